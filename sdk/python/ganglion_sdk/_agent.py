@@ -28,11 +28,13 @@ def _observation_hint(hint: Any) -> Any:
 class Player:
     """Answers `forward` calls with a new agent for each episode."""
 
-    def __init__(self, load: Function, new_agent: abc.Callable[[], Any]) -> None:
+    def __init__(
+        self, load: Function, new_agent: abc.Callable[[], Any], codec: _arrays.Codec
+    ) -> None:
         convert = load.converter(_observation_hint(load.result_hint), "observation")
         self._read_observation = _arrays.reader(convert, "observation", trusted=True)
         self._read_task = _arrays.reader(convert, "observation", trusted=False)
-        self._new_agent = new_agent
+        self._new_agent, self._codec = new_agent, codec
         self._act: abc.Callable[[Any], Any] | None = None
 
     def forward(self, params: dict[str, Any]) -> bytes:
@@ -45,8 +47,8 @@ class Player:
             observation = read(params.get("input"))
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
-        if step is None:  # The callers of a hosted leader get plain JSON.
-            return b'{"output":%b}' % _json.encode(self._begin()(observation))
+        if step is None:  # The callers of a hosted leader get packed arrays only by opt-in.
+            return b'{"output":%b}' % _json.encode(self._begin()(observation), self._codec.default)
         if step == 0:
             self._act = self._begin()
         if self._act is None:

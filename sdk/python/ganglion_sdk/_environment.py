@@ -29,19 +29,19 @@ class _Secret:
 class Environment:
     """Plays one episode at a time."""
 
-    def __init__(self, function: Function, *, error_codes: bool) -> None:
+    def __init__(self, function: Function, codec: _arrays.Codec, *, error_codes: bool) -> None:
         hint = function.result_hint
         is_hinted = (get_origin(hint) or hint) is abc.Generator
         if function.is_async or not (function.is_generator or is_hinted):
             raise DefinitionError(_not_a_generator(function))
-        self._function, self._error_codes = function, error_codes
+        self._function, self.error_codes = function, error_codes
         action = [*get_args(hint), Any, Any][1] if is_hinted else Any
         convert = function.converter(action, "action")
         self._read_action = _arrays.reader(convert, "action", trusted=False)
         hints = [*function.hints, Any, Any]
         self._read_seeded = converter(_Secret, "secret")
-        self._read_secret = function.converter(hints[1], "secret")
-        self._read_input = function.converter(hints[2], "input")
+        self._read_secret = function.converter(hints[1], "secret", codec.values)
+        self._read_input = function.converter(hints[2], "input", codec.values)
         self._episode: abc.Generator[Any, Any, Any] | None = None
 
     def start(self, params: dict[str, Any], context: Context) -> bytes:
@@ -66,7 +66,7 @@ class Environment:
             action = self._read_action(params.get("action"))
         except BaseException as error:  # The validators of a model may raise anything.
             reraise_interrupt(error)
-            is_told = isinstance(error, Mismatch) and not self._error_codes
+            is_told = isinstance(error, Mismatch) and not self.error_codes
             return self._end((0, f"invalid {error}" if is_told else _MISMATCH))
         return self._advance(self._episode, action)
 

@@ -10,8 +10,9 @@ from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, get_type_hints
 
 from . import _fork, _json, _pydantic
+from ._arrays import PACKED, PLAIN, Codec, packed_form
 from ._cancel import Cancellation
-from ._hints import Converter, converter
+from ._hints import Compiler, Converter, converter
 from ._text import describe
 from .context import Context
 from .errors import DefinitionError, NoAnswer
@@ -93,10 +94,10 @@ class Function:
         except Exception as error:
             raise DefinitionError(f"invalid type hint in {self.name}: {describe(error)}") from None
 
-    def converter(self, hint: Any, name: str) -> Converter:
+    def converter(self, hint: Any, name: str, compiler: type[Compiler] = Compiler) -> Converter:
         """Returns the converter of an argument."""
         try:
-            return converter(hint, name)
+            return converter(hint, name, compiler)
         except DefinitionError as error:
             raise DefinitionError(f"invalid {name} of {self.name}: {error}") from None
 
@@ -170,18 +171,20 @@ async def _await(awaitable: Awaitable[Any], cancellation: Cancellation) -> Any:
         return await awaitable
 
 
-def encoder(hint: Any, name: str) -> Callable[[Any], bytes]:
+def encoder(hint: Any, name: str, codec: Codec = PLAIN) -> Callable[[Any], bytes]:
     """Returns a function that encodes a result as JSON and checks it against `hint`."""
     try:
-        check = None if hint is Any else converter(hint, name)
+        check = None if hint is Any else converter(hint, name, codec.values)
     except DefinitionError:  # For example a tensor, which can be sent but not read back.
         check = None
 
     def encode(value: Any) -> bytes:
-        encoded = _json.encode(value)
+        # An array is checked before it becomes base64, which saves parsing and decoding it.
+        packed = packed_form(value) if codec is PACKED else None
+        encoded = _json.encode(packed or value, codec.default)
         validated = type(value) is hint and (hint in (bytes, str) or _pydantic.is_model(hint))
         if check is not None and not validated:
-            check(json.loads(encoded))
+            check(packed or json.loads(encoded))
         return encoded
 
     return encode

@@ -55,12 +55,12 @@ class Mismatch(ValueError):
         return Mismatch(self.problem, step + self.path)
 
 
-def converter(hint: Any, name: str) -> Converter:
+def converter(hint: Any, name: str, compiler: "type[Compiler] | None" = None) -> Converter:
     """Returns a converter for `hint` whose errors call the value `name`.
 
     Raises DefinitionError if the hint has no JSON form.
     """
-    convert = _Compiler().compile(hint)
+    convert = (compiler or Compiler)().compile(hint)
 
     def checked(value: Any) -> Any:
         if value is UNREADABLE:
@@ -150,14 +150,19 @@ def _guarded(build: Converter) -> Converter:
     return convert
 
 
+def scalar_hint(args: tuple[Any, ...]) -> Any:
+    """Returns the type of an array's items, from the arguments of an `ndarray` hint."""
+    return next(iter(get_args(args[-1])), args[-1]) if args else None
+
+
 def _ndarray(args: tuple[Any, ...]) -> Converter:
     import numpy
 
-    scalar = next(iter(get_args(args[-1])), args[-1]) if args else None
+    scalar = scalar_hint(args)
     concrete = scalar in set(numpy.sctypeDict.values())
 
     def convert(value: Any) -> Any:
-        is_unpacked = type(value) is numpy.ndarray  # Checked by `_arrays.decode`.
+        is_unpacked = type(value) is numpy.ndarray  # Checked by `_arrays`.
         if is_unpacked and (not concrete or value.dtype == scalar):
             return value
         array = value if is_unpacked else numpy.asarray(_exactly(list, value))
@@ -179,16 +184,18 @@ def _qualifier(hint: Any) -> str | None:
     return name if name in _QUALIFIERS else None
 
 
-class _Compiler:
+class Compiler:
+    """Compiles hints for plain JSON. `_arrays` extends it to packed arrays."""
+
     def __init__(self) -> None:
         self._named: dict[Any, Converter] = {}
 
     def compile(self, hint: Any) -> Converter:
         origin, args = get_origin(hint) or hint, get_args(hint)
         if hint in (Any, object) or isinstance(hint, typing.TypeVar):
-            return lambda value: value
+            return self._any()
         if _pydantic.is_model(hint) or _pydantic.has_constraints(hint):
-            return _guarded(_pydantic.validator(hint))
+            return _guarded(self._model(hint))
         if origin is Annotated or _qualifier(hint):
             return self.compile(args[0])
         if origin in (typing.Union, types.UnionType):
@@ -205,6 +212,12 @@ class _Compiler:
         if hint is None or isinstance(origin, type):
             return self._class(type(None) if hint is None else origin, args)
         raise DefinitionError(f"the type {hint!r} has no JSON form")
+
+    def _any(self) -> Converter:
+        return lambda value: value
+
+    def _model(self, hint: Any) -> Converter:
+        return _pydantic.validator(hint)
 
     def _class(self, cls: Any, args: tuple[Any, ...]) -> Converter:
         if cls in (type(None), bool, int, str):
@@ -223,7 +236,7 @@ class _Compiler:
             return self._mapping(*(args or (str, Any)))
         if issubclass(cls, enum.Enum):
             return _one_of([(member.value, member) for member in cls])
-        if (cls.__module__, cls.__name__) == ("numpy", "ndarray"):
+        if _pydantic.is_ndarray(cls):
             return _ndarray(args)
         return self._recursive(cls, lambda: self._record(cls))
 

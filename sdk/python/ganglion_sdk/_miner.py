@@ -9,10 +9,12 @@ from functools import partial
 from typing import Any, get_args, get_origin
 
 from . import _chat, _json
+from ._arrays import PLAIN, Codec, contains_packed
 from ._call import Call, reraise_interrupt
 from ._decorators import Mark
 from ._function import Chunks, Function, encoder
 from ._hints import Mismatch, converter
+from ._text import log
 from .context import Caller, Context
 from .errors import CallError, Cancelled, DefinitionError, InvalidInput, NoAnswer
 
@@ -48,7 +50,9 @@ def _item_hint(hint: Any, containers: tuple[type, ...]) -> Any:
 class Miner:
     """Answers `forward` calls."""
 
-    def __init__(self, function: Function, mark: Mark) -> None:
+    def __init__(self, function: Function, mark: Mark, codec: Codec) -> None:
+        # A runner's errors reach reports, which must not depend on the validator's release.
+        self._suggests_packing = codec is PLAIN and mark.kind == "miner"
         self._function = function
         self._batched = mark.batch is not None
         self.batch = mark.batch or 1
@@ -66,9 +70,9 @@ class Miner:
             takes = _item_hint(takes, (list, abc.Sequence))
             gives = _item_hint(gives, (list, abc.Sequence, *_STREAMS, *_ASYNC_STREAMS))
         self._read_params = converter(_Params, "params")
-        self._read_input = function.converter(takes, "input")
-        self._encode = encoder(gives, "output")
-        self._encode_chunk = encoder(self._chunk_hint, "chunk")
+        self._read_input = function.converter(takes, "input", codec.values)
+        self._encode = encoder(gives, "output", codec)
+        self._encode_chunk = encoder(self._chunk_hint, "chunk", codec)
 
     def forward(self, calls: list[Call], context: Context) -> None:
         """Replies to each of `calls`; there are several only if the function is batched."""
@@ -87,7 +91,9 @@ class Miner:
             input = self._read_input(params.input)
             return _Task(call, input, params.caller, deadline, params.stream, params.epoch)
         except Mismatch as mismatch:
-            raise InvalidInput(f"invalid {mismatch}") from None
+            is_packed = self._suggests_packing and contains_packed(call.params.get("input"))
+            advice = "; packed arrays need serve(packed_arrays=True)" if is_packed else ""
+            raise InvalidInput(f"invalid {mismatch}{advice}") from None
 
     def _run(self, tasks: list[_Task], context: Context) -> None:
         live = []
@@ -106,6 +112,8 @@ class Miner:
             reraise_interrupt(error)
             if len(live) == 1:
                 live[0].call.fail(error)
+                if self._suggests_packing and contains_packed(live[0].call.params["input"]):
+                    log("the input has packed arrays, which need serve(packed_arrays=True)")
                 return
         else:
             for task, output in zip(live, outputs, strict=True):

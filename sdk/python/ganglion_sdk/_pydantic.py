@@ -16,6 +16,14 @@ def is_model(hint: Any) -> bool:
     return isinstance(hint, type) and hasattr(hint, "model_fields") and hasattr(hint, "model_dump")
 
 
+def is_ndarray(hint: Any) -> bool:
+    """Returns whether `hint` is numpy's `ndarray` or `NDArray`, without importing numpy."""
+    cls = get_origin(hint) or hint
+    if type(cls).__name__ == "TypeAliasType":
+        cls = get_origin(cls.__value__) or cls.__value__
+    return isinstance(cls, type) and (cls.__module__, cls.__name__) == ("numpy", "ndarray")
+
+
 def has_constraints(hint: Any) -> bool:
     """Returns whether `hint` is `Annotated` with metadata that pydantic enforces."""
     if get_origin(hint) is not Annotated:
@@ -41,12 +49,12 @@ def validator(hint: Any) -> Callable[[Any], Any]:
     return validate
 
 
-def dump(model: Any) -> Any:
+def dump(model: Any, fallback: Callable[[Any], Any] | None = None) -> Any:
     """Returns the JSON value of a model instance."""
     from pydantic_core import to_jsonable_python
 
     value = _map_bytes(type(model), model.model_dump(by_alias=True), _to_base64)
-    return to_jsonable_python(value, inf_nan_mode="constants", fallback=to_list)
+    return to_jsonable_python(value, inf_nan_mode="constants", fallback=fallback or to_list)
 
 
 def to_list(value: Any) -> Any:
@@ -74,6 +82,35 @@ def _to_base64(value: Any, has_encoder: bool) -> Any:
 def _fields(model: Any) -> dict[str, Any]:
     fields = model.model_fields.items()
     return {field.alias or name: field.rebuild_annotation() for name, field in fields}
+
+
+def map_fields(hint: Any, value: Any, leaf: Callable[[Any, Any], Any]) -> Any:
+    """Applies `leaf(hint, part)` to the parts of `value` declared as arrays, bytes or Any."""
+    origin, args = get_origin(hint), get_args(hint)
+    if hint is Any or hint is bytes or is_ndarray(hint):
+        return leaf(hint, value)
+    if origin is Annotated:
+        has_encoder = any(hasattr(item, "encoder") for item in args[1:])
+        return value if has_encoder else map_fields(args[0], value, leaf)
+    if is_model(hint):
+        fields = _fields(hint)
+        if hint.__pydantic_root_model__:
+            return map_fields(fields["root"], value, leaf)
+        if isinstance(value, dict):
+            return {key: map_fields(fields.get(key), item, leaf) for key, item in value.items()}
+        return value
+    if all(arg in (bool, int, float, str) for arg in args):
+        return value
+    if not isinstance(origin, type) or origin.__name__.startswith("Union"):
+        present = [arg for arg in args if arg is not type(None)]
+        return map_fields(present[0], value, leaf) if len(present) == 1 else value
+    value = leaf(origin, value)  # A container may itself be a packed array.
+    if isinstance(value, dict):
+        return {key: map_fields(args[-1], item, leaf) for key, item in value.items()}
+    if isinstance(value, list):
+        fixed = origin is tuple and Ellipsis not in args and len(args) == len(value)
+        return [map_fields(args[i if fixed else 0], item, leaf) for i, item in enumerate(value)]
+    return value
 
 
 def _map_bytes(hint: Any, value: Any, leaf: _Leaf) -> Any:

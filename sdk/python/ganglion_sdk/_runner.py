@@ -5,6 +5,7 @@ from collections import abc
 from pathlib import Path
 from typing import Any, get_args, get_origin
 
+from ._arrays import Codec
 from ._decorators import Mark
 from ._function import Function
 from ._miner import Miner
@@ -25,7 +26,7 @@ def load_submission(load: Function, context: Context) -> abc.Callable[..., Any] 
     return loaded
 
 
-def as_miner(load: Function, loaded: abc.Callable[..., Any]) -> Miner:
+def as_miner(load: Function, loaded: abc.Callable[..., Any], codec: Codec) -> Miner:
     """Returns a miner that answers with the function that `load` returned."""
 
     # The wrapper hides the submission's own signature: only the runner's hints convert and check.
@@ -33,7 +34,7 @@ def as_miner(load: Function, loaded: abc.Callable[..., Any]) -> Miner:
         return loaded(input)
 
     submission.__annotations__ = _hints(load.result_hint)
-    return Miner(Function(submission, "miner", {}), Mark("miner"))
+    return Miner(Function(submission, "miner", {}), Mark("runner"), codec)
 
 
 def _hints(hint: Any) -> dict[str, Any]:

@@ -30,6 +30,7 @@ def serve(
     name: str | None = None,
     version: str = "",
     concurrency: int = 1,
+    packed_arrays: bool = False,
 ) -> None:
     """Serves the node on standard input and output until it closes the connection.
 
@@ -39,6 +40,8 @@ def serve(
         name: The model's name, shown by the node. Default: the script's name.
         version: The model's version.
         concurrency: How many calls (or batches) run at once.
+        packed_arrays: Whether to send arrays and tensors as base64, and to read that form.
+            Set it in all workers of a subnet.
     """
     _stdio.mark_served()
     if not (type(concurrency) is int and 1 <= concurrency <= CONCURRENCY_MAX):
@@ -46,7 +49,8 @@ def serve(
     caller = sys._getframe(1)
     scope = {**caller.f_globals, **caller.f_locals}
     tasks = None if task is None else [task] if isinstance(task, str) else list(task)
-    options = Options(tasks, name or Path(sys.argv[0]).stem or "python", str(version), concurrency)
+    name = name or Path(sys.argv[0]).stem or "python"
+    options = Options(tasks, name, str(version), concurrency, packed_arrays)
     try:
         marked = collect(functions or scope.values(), explicit=bool(functions))
         worker = Worker(marked, scope, options)

@@ -10,9 +10,11 @@ from dataclasses import asdict, dataclass, fields, is_dataclass, replace
 from typing import Any, get_args, get_origin
 
 from . import _json, _pydantic
+from ._arrays import PLAIN, Codec
 from ._call import reraise_interrupt
 from ._function import Function, encoder
 from ._hints import Mismatch, converter
+from ._random import SecureRandom
 from ._text import describe, log, log_traceback, printable
 from .context import Context
 from .errors import CallError, InvalidInput
@@ -59,9 +61,14 @@ def task_rng(seed: str, round_number: int, index: int) -> random.Random:
     return random.Random(int.from_bytes(hashlib.sha256(material).digest(), "big"))
 
 
-def _episode_seed(draw: _Draw, index: int) -> bytes:
+def _private_rng(seed: str, round_number: int, index: int) -> random.Random:
+    """Replaces `task_rng` with a test set: its outputs reveal neither its seed nor other draws."""
+    return SecureRandom(f"ganglion-sdk private task v1:{seed}:{round_number}:{index}")
+
+
+def _episode_seed(draw: _Draw, index: int, purpose: str = "episode") -> bytes:
     """Returns an episode's seed as JSON. It is independent of the task's generator."""
-    material = f"ganglion-sdk episode v1:{draw.seed}:{draw.round}:{index}".encode()
+    material = f"ganglion-sdk {purpose} v1:{draw.seed}:{draw.round}:{index}".encode()
     return _json.encode(hashlib.sha256(material).hexdigest())
 
 
@@ -158,8 +165,8 @@ def _count_other_keys(value: Any) -> int:
 class _KeyCheck:
     """Warns once if a part of a task has dict keys that its reader gets as strings."""
 
-    def __init__(self, name: str, hint: Any) -> None:
-        self._name, self._hint = name, hint
+    def __init__(self, name: str, hint: Any, codec: Codec) -> None:
+        self._name, self._hint, self._codec = name, hint, codec
         self._tasks_left = _KEY_CHECKS
 
     def check(self, value: Any, encoded: bytes) -> None:
@@ -173,7 +180,7 @@ class _KeyCheck:
             sent = _count_other_keys(value)
             if not sent:
                 return
-            received = converter(self._hint, self._name)(json.loads(encoded))
+            received = converter(self._hint, self._name, self._codec.values)(json.loads(encoded))
             if _count_other_keys(received) < sent:
                 self._tasks_left = 0
                 log(
@@ -187,7 +194,7 @@ class TaskMaker:
     """Answers `make_task` calls. With `episodes`, each secret also has the episode's seed."""
 
     def __init__(
-        self, function: Function | None, judge: Function | None, *, episodes: bool
+        self, function: Function | None, judge: Function | None, codec: Codec, *, episodes: bool
     ) -> None:
         self._function, self._episodes = function, episodes
         hint = function.result_hint if function else Any
@@ -195,16 +202,16 @@ class TaskMaker:
         if get_origin(hint) is not tuple or len(hints) != 2 or ... in hints:
             hints = (Any, Any)
         self._read_params = converter(_Draw, "params")
-        self._encode_input = encoder(hints[0], "input")
-        self._encode_secret = encoder(hints[1], "secret")
+        self._encode_input = encoder(hints[0], "input", codec)
+        self._encode_secret = encoder(hints[1], "secret", codec)
 
         # The judge takes (answer or rng, secret, input). A miner's hint is unknown here, so the
         # result's hint stands in for an argument that the judge does not take.
         taken = judge.hints[1:] if judge else []
         secret_hint = taken[0] if taken else hints[1]
         input_hint = taken[1] if len(taken) > 1 else hints[0]
-        self._input_keys = _KeyCheck("input", input_hint)
-        self._secret_keys = _KeyCheck("secret", secret_hint)
+        self._input_keys = _KeyCheck("input", input_hint, codec)
+        self._secret_keys = _KeyCheck("secret", secret_hint, codec)
 
     def make_task(self, params: dict[str, Any], context: Context) -> bytes:
         """Returns the encoded result of the call."""
@@ -222,8 +229,10 @@ class TaskMaker:
 
     def _draw(self, draw: _Draw, index: int, context: Context) -> tuple[bytes, bytes]:
         if self._function is None:
-            return _episode_seed(draw, index), b"null"
-        task = self._function(replace(context, index=index), task_rng(draw.seed, draw.round, index))
+            # An input can be published, so with a test set it must not be the episode's seed.
+            return _episode_seed(draw, index, "input" if context.data else "episode"), b"null"
+        rng = (_private_rng if context.data else task_rng)(draw.seed, draw.round, index)
+        task = self._function(replace(context, index=index), rng)
         if not isinstance(task, tuple) or len(task) != 2:
             raise TypeError(f"{self._function.name} must return a tuple (input, secret)")
         input, secret = self._encode_input(task[0]), self._encode_secret(task[1])
@@ -235,13 +244,17 @@ class TaskMaker:
 class Scorer:
     """Answers `score` calls."""
 
-    def __init__(self, function: Function, *, may_defer: bool, error_codes: bool) -> None:
-        self._function, self._may_defer, self._error_codes = function, may_defer, error_codes
+    def __init__(
+        self, function: Function, codec: Codec, *, may_defer: bool, error_codes: bool
+    ) -> None:
+        self._function, self._may_defer, self.error_codes = function, may_defer, error_codes
         hints = [*function.hints, Any, Any]
         self._read_params = converter(_Answers, "params")
-        self._read_answer = function.converter(hints[0], "answer")
-        self._read_secret = function.converter(hints[1], "secret")
-        self._read_input = function.converter(hints[2], "input")
+        self._read_answer = function.converter(hints[0], "answer", codec.answers)
+        # An argument that the function does not take is not unpacked.
+        readers = [codec.values] * len(function.hints) + [PLAIN.values] * 2
+        self._read_secret = function.converter(hints[1], "secret", readers[1])
+        self._read_input = function.converter(hints[2], "input", readers[2])
 
     def score(self, params: dict[str, Any], context: Context) -> bytes:
         """Returns the encoded result of the call. A bad answer costs only its own score."""
@@ -264,7 +277,7 @@ class Scorer:
                 reraise_interrupt(error)
                 problem = f"invalid {error}" if isinstance(error, Mismatch) else describe(error)
                 notes.append(f"uid {response.uid} scores 0: {problem}")
-                problem = _MISMATCH if self._error_codes else problem
+                problem = _MISMATCH if self.error_codes else problem
                 reasons[position] = problem if isinstance(error, Mismatch) else _raised(error)
                 continue
             try:

@@ -8,6 +8,7 @@ from typing import Any
 
 from . import _json
 from ._agent import Player
+from ._arrays import PACKED, PLAIN
 from ._call import DEFAULT_LINE_BYTES, Call, reraise_interrupt
 from ._decorators import CONCURRENCY_MAX, Marked
 from ._environment import Environment
@@ -43,6 +44,7 @@ class Options:
     name: str
     version: str
     concurrency: int
+    packed_arrays: bool = False
 
 
 @dataclass
@@ -58,6 +60,7 @@ class _Hello:
     max_output_bytes: int = DEFAULT_PAYLOAD_BYTES
     max_line_bytes: int | None = None
     track: str | None = None
+    data: str | None = None
 
 
 def _read(hint: Any, value: Any, name: str = "params") -> Any:
@@ -130,7 +133,9 @@ class Worker:
         self.options = options
         functions = {kind: Function(value, kind, scope) for kind, (value, _) in marked.items()}
         self._functions = functions
-        self.miner = Miner(functions["miner"], marked["miner"][1]) if "miner" in marked else None
+        self._codec = codec = PACKED if options.packed_arrays else PLAIN
+        answer = functions.get("miner")
+        self.miner = Miner(answer, marked["miner"][1], codec) if answer else None
         weighs = "weigh" in marked
         self._error_codes = codes = any(mark.error_codes for _, mark in marked.values())
         score, play = functions.get("score"), functions.get("environment")
@@ -138,9 +143,9 @@ class Worker:
             raise DefinitionError(f"{play.name} takes a secret, so it needs a @make_task function")
         draw = functions.get("make_task")
         judge = play or score
-        self._maker = TaskMaker(draw, judge, episodes=bool(play)) if judge else None
-        self.environment = Environment(play, error_codes=codes) if play else None
-        self._scorer = Scorer(score, may_defer=weighs, error_codes=codes) if score else None
+        self._maker = TaskMaker(draw, judge, codec, episodes=bool(play)) if judge else None
+        self.environment = Environment(play, codec, error_codes=codes) if play else None
+        self._scorer = Scorer(score, codec, may_defer=weighs, error_codes=codes) if score else None
         self._weigher = Weigher(functions["weigh"]) if weighs else None
         self._live_data = "make_task" in marked and marked["make_task"][1].live_data
         self.runner = functions.get("runner")
@@ -225,14 +230,17 @@ class Worker:
             max_input_bytes=hello.max_input_bytes,
             max_output_bytes=hello.max_output_bytes,
             track=hello.track,
+            data=Path(hello.data) if hello.data and hello.role == "validator" else None,
         )
+        if context.data and (judge := self._scorer or self.environment):
+            self._error_codes = judge.error_codes = True  # Error texts could quote the test set.
         if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
             context = self._load("setup", context)
             if self.runner and (loaded := load_submission(self.runner, context)) is not None:
                 if self.episodes:
-                    self._player = Player(self.runner, loaded)
+                    self._player = Player(self.runner, loaded, self._codec)
                 else:
-                    self.miner = as_miner(self.runner, loaded)
+                    self.miner = as_miner(self.runner, loaded, self._codec)
             self.context = context
         miner = self.miner if hello.role == "miner" else None
         offered = {

@@ -63,6 +63,8 @@ class Context:
     """In `weigh`: the hotkey whose weight is burned, if the subnet has a burn uid."""
     track: str | None = None
     """The track that this process serves; None in a subnet without tracks."""
+    data: Path | None = None
+    """In a validator: the directory or file of the test set; None if the node names none."""
 
     @property
     def cancelled(self) -> bool:
