@@ -3,14 +3,15 @@
 import http.client
 import json
 import os
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, TypeVar, overload
 from urllib.parse import urlencode, urlsplit
 
 from . import _json
+from ._arrays import PACKED, PLAIN, contains_packed
 from ._files import read_small
-from ._hints import converter
+from ._hints import Mismatch, converter
 from ._text import printable
 from .errors import ApiError
 from .receipt import Receipt, verify_receipt
@@ -33,7 +34,7 @@ class Answer:
     receipt: Receipt | None
     """None if verification was turned off."""
     raw: dict[str, Any] = field(repr=False)
-    """The answer as the node sent it, for `verify_receipt`."""
+    """The answer as the API describes it, with `output` as plain JSON, for `verify_receipt`."""
     submission: str | None = None
     """In a competition, the leader's commitment. `hotkey` is then the node that ran it."""
 
@@ -66,6 +67,8 @@ class Client:
         token_file: A file that contains the token.
         subnet: The subnet id that receipts must name. Default: the one the node reports.
         timeout: Seconds to wait for a response, on top of a task's own timeout.
+        packed_arrays: Whether to send arrays and tensors as base64, and to unpack those in
+            answers. The subnet's miners must have the same option.
     """
 
     def __init__(
@@ -76,6 +79,7 @@ class Client:
         token_file: str | os.PathLike[str] | None = None,
         subnet: str | None = None,
         timeout: float = 30.0,
+        packed_arrays: bool = False,
     ) -> None:
         self.url = (url if "://" in url else f"http://{url}").rstrip("/")
         self._address = urlsplit(self.url)
@@ -85,16 +89,21 @@ class Client:
             raise ValueError("pass either token or token_file, not both")
         self._token, self._token_file = token, token_file
         self._subnet, self._timeout = subnet, timeout
+        self._codec = PACKED if packed_arrays else PLAIN
         self._task: str | None = None
 
     @classmethod
-    def from_data_dir(cls, path: str | os.PathLike[str]) -> "Client":
+    def from_data_dir(
+        cls, path: str | os.PathLike[str], *, packed_arrays: bool = False
+    ) -> "Client":
         """Returns a client, with token, for the running node that has this data directory."""
         try:
             address = read_small(Path(path, "api.addr")).strip()
         except OSError as error:
             raise ApiError(f"no running node found in {path}: {error.strerror}") from None
-        return cls(address, token_file=Path(path, "api.token"))
+        # A subclass's constructor may lack the option.
+        options: dict[str, Any] = {"packed_arrays": True} if packed_arrays else {}
+        return cls(address, token_file=Path(path, "api.token"), **options)
 
     def __repr__(self) -> str:
         return f"Client({self.url!r})"
@@ -138,10 +147,17 @@ class Client:
 
         Raises ApiError if no miner answers, and ReceiptError if a receipt is invalid.
         """
-        input_json = _json.encode(input)
-        body = b'{"input":%b,"miners":%d,"timeout_ms":%d}' % (input_json, miners, timeout * 1000)
+        result = self._submit(input, track, miners, timeout, verify)
+        return _unpacked(result) if self._codec is PACKED else result
+
+    def _submit(
+        self, input: Any, track: str | None, miners: int, timeout: float, verify: bool
+    ) -> TaskResult:
+        input_json = _json.encode(input, self._codec.default)
+        options = b'"miners":%d,"timeout_ms":%d' % (miners, timeout * 1000)
         if track is not None:
-            body = b'%b,"track":%b}' % (body[:-1], _json.encode(track))
+            options += b',"track":%b' % _json.encode(track)
+        body = b'{"input":%b,%b,"omit_output":true}' % (input_json, options)
         response = self._request("POST", "/v1/tasks", body, wait=timeout)
         try:
             answers = [self._answer(raw, input_json, verify) for raw in response["answers"]]
@@ -149,7 +165,7 @@ class Client:
                 Failure(raw["uid"], raw["hotkey"], printable(raw["reason"]))
                 for raw in response["failures"]
             ]
-        except (KeyError, TypeError) as error:
+        except (KeyError, TypeError, ValueError, RecursionError) as error:
             raise ApiError(f"invalid response from {self.url}: {error!r}") from None
         if not answers:
             raise ApiError(f"invalid response from {self.url}: no answers")
@@ -168,8 +184,16 @@ class Client:
 
         Raises ValueError if the output does not fit that type.
         """
-        convert = converter(output_type, "output")
-        return convert(self.submit(input, track=track, timeout=timeout).answers[0].output)
+        convert = converter(output_type, "output", self._codec.values)
+        if self._codec is PACKED:
+            return convert(self._submit(input, track, 1, timeout, True).answers[0].output)
+        output = self.submit(input, track=track, timeout=timeout).answers[0].output
+        try:
+            return convert(output)
+        except Mismatch:
+            if not contains_packed(output):
+                raise
+        return converter(output_type, "output", PACKED.values)(output)
 
     def get(self, path: str, **query: str | int | None) -> Any:
         """Returns the JSON response of any GET route."""
@@ -192,6 +216,9 @@ class Client:
             receipt = verify_receipt(
                 raw, input_json=input_json, task=self._task, subnet=self._subnet
             )
+        if "output" not in raw:  # A node that knows `omit_output` sends only the text.
+            parsed = _copy(receipt.output) if receipt else json.loads(raw["output_json"])
+            raw = {"output": parsed, **raw}
         output = receipt.output if receipt else raw["output"]
         uid, hotkey, submission = raw["uid"], raw["hotkey"], raw.get("submission")
         return Answer(output, uid, hotkey, raw["latency_ms"], receipt, raw, submission)
@@ -228,6 +255,29 @@ class Client:
         finally:
             connection.close()
         return _parse(response.status, data, f"{method} {path}")
+
+
+def _copy(value: Any) -> Any:
+    """Copies a JSON value, which is cheaper than parsing it again."""
+    if type(value) is dict:
+        return {key: _copy(item) for key, item in value.items()}
+    if type(value) is not list:
+        return value
+    return value.copy() if {list, dict}.isdisjoint(map(type, value)) else list(map(_copy, value))
+
+
+def _unpacked(result: TaskResult) -> TaskResult:
+    """Unpacks the arrays in answers. A malformed one is a failure of its miner alone."""
+    unpack = converter(Any, "output", PACKED.values)
+    answers, failures = [], list(result.failures)
+    for answer in result.answers:
+        try:
+            answers.append(replace(answer, output=unpack(answer.output)))
+        except Mismatch as mismatch:
+            failures.append(Failure(answer.uid, answer.hotkey, f"invalid {mismatch}"))
+    if not answers:
+        raise ApiError(f"no miner gave a readable answer: {failures[-1].reason}")
+    return TaskResult(answers, failures, result.input_json)
 
 
 def _read_body(response: http.client.HTTPResponse) -> bytearray:

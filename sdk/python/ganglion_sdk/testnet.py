@@ -119,9 +119,9 @@ class Testnet:
         self._finalizer()
         self._process = None
 
-    def client(self, node: str | None = None) -> Client:
+    def client(self, node: str | None = None, *, packed_arrays: bool = False) -> Client:
         """Returns a client for the named node. Default: a node that is not a miner."""
-        return Client.from_data_dir(self._node_dir(node))
+        return Client.from_data_dir(self._node_dir(node), packed_arrays=packed_arrays)
 
     def wait_for_epoch(self, epoch: int, timeout: float | None = None) -> None:
         """Waits until `epoch` is certified. With commit-reveal, miners earn from epoch 2 on."""

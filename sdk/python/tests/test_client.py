@@ -3,11 +3,21 @@
 import json
 import socket
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from typing import Any
 
+import numpy as np
 import pytest
 
-from ganglion_sdk import Answer, ApiError, Client, ReceiptError, Testnet, TestnetError
+from ganglion_sdk import (
+    Answer,
+    ApiError,
+    Client,
+    ReceiptError,
+    Testnet,
+    TestnetError,
+    verify_receipt,
+)
 from signing import SUBNET, sign
 from tests.harness.api import in_thread
 
@@ -79,7 +89,8 @@ def test_an_older_node_is_trusted_only_on_request(server):
         client.submit(b"a")
     unverified = client.submit(b"a", miners=2, timeout=1.5, verify=False).answers[0]
     assert (unverified.output, unverified.receipt) == (2, None)
-    assert server.requests[-1][2] == b'{"input":"YQ==","miners":2,"timeout_ms":1500}'
+    body = b'{"input":"YQ==","miners":2,"timeout_ms":1500,"omit_output":true}'
+    assert server.requests[-1][2] == body
 
 
 def test_a_hosted_answer_is_bound_to_its_submission(server: Any) -> None:
@@ -121,3 +132,53 @@ def test_the_leaderboard_names_a_track_only_if_asked(server):
     server.routes["/v1/competition?track=b"] = (200, {"leader": 2})
     client = Client(server.address)
     assert (client.competition(), client.competition("b")) == ({"leader": 1}, {"leader": 2})
+
+
+PAIR = {"$array": "yAE=", "dtype": "uint8", "shape": [2]}
+
+
+def answer_with(server: Any, input: object, *outputs: object) -> None:
+    """Makes the server answer as a node that knows `omit_output`."""
+    request, *texts = (json.dumps(one, separators=(",", ":")) for one in (input, *outputs))
+    answers = [
+        {**sign("t", request.encode(), text.encode()), "output_json": text, "latency_ms": 1.0}
+        for text in texts
+    ]
+    server.routes["/v1/status"] = (200, {"task": "t", "subnet": SUBNET.hex()})
+    server.routes["/v1/tasks"] = (200, {"answers": answers, "failures": []})
+
+
+@pytest.mark.parametrize("verify", [True, False])
+def test_raw_has_the_output_that_the_node_omits(server: Any, verify: bool) -> None:
+    answer_with(server, 1, {"a": [[2]]})
+    answer = Client(server.address).submit(1, verify=verify).answers[0]
+    assert answer.output == answer.raw["output"] == {"a": [[2]]}
+    if verify:
+        answer.output["a"][0].clear()
+    receipt = verify_receipt(answer.raw, input_json="1", task="t", subnet=SUBNET.hex())
+    assert receipt.output == answer.raw["output"]
+    server.routes["/v1/tasks"][1]["answers"][0]["output_json"] = "{"
+    with pytest.raises(ReceiptError if verify else ApiError):
+        Client(server.address).submit(1, verify=verify)
+
+
+def test_a_client_packs_and_unpacks_arrays_on_request(server: Any, tmp_path: Path) -> None:
+    (tmp_path / "api.addr").write_text(server.address)
+    client = Client.from_data_dir(tmp_path, packed_arrays=True)
+    pair = np.array([200, 1], np.uint8)
+    answer_with(server, PAIR, PAIR, {"$array": 1})
+    assert (client.ask(pair).dtype, client.ask(pair, list[int])) == (np.uint8, [200, 1])
+    result = client.submit(pair, miners=2)
+    [answer], [failure] = result.answers, result.failures
+    assert (answer.output.tolist(), answer.raw["output"]) == ([200, 1], PAIR)
+    assert failure.reason.startswith("invalid output")
+    answer_with(server, PAIR, {"$array": 1})
+    with pytest.raises(ApiError, match="no miner gave a readable answer"):
+        client.submit(pair)
+
+
+def test_without_the_option_only_a_type_unpacks_an_answer(server: Any) -> None:
+    client, pair = Client(server.address), np.array([200, 1], np.uint8)
+    answer_with(server, [200, 1], PAIR)
+    assert client.ask(pair) == client.ask(pair, dict) == PAIR
+    assert client.ask(pair, np.ndarray).tolist() == [200, 1]
