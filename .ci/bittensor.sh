@@ -77,6 +77,16 @@ step_bittensor_clients() {
         "$OUT"/python-{bittensor-9,bittensor-11,btcli,substrate}/bin/python
 }
 
+# CPU time per answer beside Bittensor's axon and dendrite: bench/peers/README.md.
+step_peers() {
+    need_binary
+    need_offline
+    local dir="$OUT/python-peers"
+    venv "$dir"
+    limited 900 "$dir/bin/pip" install --quiet bittensor==10.5.0 blake3 pynacl
+    limited 900 "${offline[@]}" env GANGLION_BINARY="$binary" "$dir/bin/python" bench/peers/run.py
+}
+
 # The better forecaster earns more, and a validator that is killed loses no pending answer.
 step_forecast() {
     need_binary

@@ -1,0 +1,1 @@
+"""Compares the CPU time of an answer in Ganglion, Bittensor and FastAPI."""
