@@ -73,7 +73,7 @@ lane() {
 
 # stage "STEP... | STEP...": runs each lane's steps in order, and the lanes at the same time.
 stage() {
-    local names name at note failed=()
+    local parts name at note failed=()
     if [[ $1 != *"|"* ]]; then
         for name in $1; do
             step "$name"
@@ -82,17 +82,17 @@ stage() {
     fi
 
     printf '\n== %s (output in %s)\n' "$1" "$OUT/lane-*.log"
-    IFS="|" read -ra names <<<"$1"
+    IFS="|" read -ra parts <<<"$1"
     rm -f "$OUT"/lane-*
     # Each in its own process group, so that it can be ended and does not ignore SIGINT.
     set -m
-    for at in "${!names[@]}"; do
-        (lane "$OUT/lane-$at" "${names[at]}") >"$OUT/lane-$at.log" 2>&1 </dev/null &
+    for at in "${!parts[@]}"; do
+        (lane "$OUT/lane-$at" "${parts[at]}") >"$OUT/lane-$at.log" 2>&1 </dev/null &
         lanes[at]=$!
     done
     set +m
 
-    for at in "${!names[@]}"; do
+    for at in "${!parts[@]}"; do
         if wait "${lanes[at]}"; then
             cat "$OUT/lane-$at.log"
         else
