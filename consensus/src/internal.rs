@@ -4,7 +4,7 @@ pub use crate::agreement::wal::logged_signature;
 pub use crate::ledger::contest::outage::Outage;
 pub use crate::ledger::contest::{
     RoundScores, fetch_epochs, has_payout, history_roots, longest_sequential_trial, longest_trial,
-    track_results, winning_submission,
+    steady_pay, track_results, winning_submission,
 };
 pub use crate::ledger::eras::{
     ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, all_eras, closed_eras, complete_era, epoch_row,
@@ -22,6 +22,6 @@ pub use crate::ledger::revocation::{
 pub use crate::ledger::support::{has_weights, is_active};
 pub use crate::ledger::tracks::{
     TrackResult, TrackState, proposed_tracks, scored_since, track_flags, track_weights, tracks,
-    violations,
+    violations, weights_in_track,
 };
 pub use crate::ledger::turns::Turns;

@@ -26,7 +26,36 @@ pub(in crate::ledger) fn redistribute(
     let earned = total(shares.iter().map(|share| share.mining));
     let part = if earned == 0 && is_reserved { TOTAL_INCENTIVE } else { earned };
     let Some(rules) = payout else { return part.saturating_sub(earned) };
+    divide(&rules, part, shares, |amount| prizes(track, &rules, amount, consensus))
+}
 
+/// Returns each miner's part of a million, once all validators set these weights and the first of
+/// the heaviest miners leads, without former leaders. The rest is burned.
+#[must_use]
+pub fn steady_pay(rules: Option<PayoutRules>, weights: &[u64]) -> Vec<u64> {
+    let mut rules = rules.unwrap_or(PayoutRules::OFF);
+    rules.burn_uid = None;
+    let mut shares: Vec<Share> = (0..=u16::MAX)
+        .zip(split(MILLION.into(), weights))
+        .map(|(uid, mining)| Share { uid: Uid::new(uid), mining, validating: 0, forfeited: false })
+        .collect();
+    let working = shares.iter().rev().filter(|share| share.mining > 0);
+    let leader = working.max_by_key(|share| share.mining).map(|share| share.uid);
+
+    divide(&rules, MILLION.into(), &mut shares, |amount| {
+        let (parts, proportional) = prize_parts(&rules, amount);
+        (leader.map(|uid| (uid, total(parts.into_iter()))).into_iter().collect(), proportional)
+    });
+    shares.iter().map(|share| share.mining).collect()
+}
+
+/// Divides `part` among the mining claims in `shares`, and returns what is left to burn.
+fn divide(
+    rules: &PayoutRules,
+    part: u64,
+    shares: &mut [Share],
+    prizes: impl FnOnce(u64) -> (BTreeMap<Uid, u64>, u64),
+) -> u64 {
     // The burn uid's incentive and the `burn` fraction of the rest go to nobody.
     let burn_uid = rules.burn_uid;
     inject!(RuleBug::BurnUidPaid, burn_uid = None);
@@ -41,8 +70,7 @@ pub(in crate::ledger) fn redistribute(
     let kept = [MILLION.saturating_sub(burn), burn].map(u64::from);
     let kept = split(rest, &kept).first().copied().unwrap_or(0);
 
-    let (prizes, proportional) =
-        if rules.leader { prizes(track, &rules, kept, consensus) } else { (BTreeMap::new(), kept) };
+    let (prizes, proportional) = if rules.leader { prizes(kept) } else { (BTreeMap::new(), kept) };
     for (share, claim) in shares.iter_mut().zip(split(proportional, &incentives)) {
         let prize = if is_paid(share) { prizes.get(&share.uid) } else { None };
         share.mining = claim.saturating_add(prize.copied().unwrap_or(0));
@@ -67,10 +95,7 @@ fn prizes(
         return (prizes, 0);
     };
 
-    let mut shares = rules.shares.map(u64::from).to_vec();
-    shares.push(u64::from(MILLION).saturating_sub(total(shares.iter().copied())));
-    let mut parts = split(amount, &shares);
-    let proportional = parts.pop().unwrap_or(0);
+    let (parts, proportional) = prize_parts(rules, amount);
 
     // Validators do not run the submissions of former leaders, so those have no weight.
     let is_competition = state.hyperparameters().extensions.competition.is_some();
@@ -90,6 +115,15 @@ fn prizes(
         }
     }
     (prizes, proportional)
+}
+
+/// Splits `amount` into one part for each of `rules.shares`, and the remainder.
+fn prize_parts(rules: &PayoutRules, amount: u64) -> (Vec<u64>, u64) {
+    let mut shares = rules.shares.map(u64::from).to_vec();
+    shares.push(u64::from(MILLION).saturating_sub(total(shares.iter().copied())));
+    let mut parts = split(amount, &shares);
+    let proportional = parts.pop().unwrap_or(0);
+    (parts, proportional)
 }
 
 fn total(claims: impl Iterator<Item = u64>) -> u64 {

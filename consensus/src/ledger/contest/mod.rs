@@ -26,6 +26,7 @@ use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::{Rules, TrackFlags, TrackId, inject};
 use ganglion_types::{Digest, Epoch, Hotkey, Role, Uid};
 
+pub use claims::steady_pay;
 pub(super) use claims::{TOTAL_INCENTIVE, redistribute};
 pub use evidence::longest as longest_sequential_trial;
 pub use queue::{Submission, SubmissionStatus, Tally, fetch_epochs};

@@ -14,7 +14,7 @@ use ganglion_types::{Epoch, Manifest, TaskParams, Uid};
 
 pub use changes::violations;
 pub(super) use pay::divide;
-pub use pay::track_weights;
+pub use pay::{track_weights, weights_in_track};
 pub use result::TrackResult;
 pub(super) use result::TrackResults;
 
