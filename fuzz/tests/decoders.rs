@@ -20,6 +20,7 @@ const CRATES: &[&str] = &[
     "node/gateway",
     "node/packs",
     "node/worker",
+    "node/project",
     "node/sandbox",
     "node/testnet",
     "node/subtensor",

@@ -53,7 +53,17 @@ pub trait AskMiners: Send + Sync {
         None
     }
 
-    /// Like [`Self::ask`], for the miners of `track` if one is named.
+    /// Like [`Self::ask_leader`], but may leave `output` null.
+    #[doc(hidden)]
+    fn ask_leader_for_text(
+        &self,
+        input: Vec<u8>,
+        timeout: Duration,
+    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
+        self.ask_leader(input, timeout)
+    }
+
+    /// Like [`Self::ask`], for the miners of `track` if one is named. It may leave `output` null.
     #[doc(hidden)]
     fn ask_in_track(
         &self,

@@ -95,6 +95,13 @@ impl Diagnose for FileError {
 
     fn hint(&self) -> String {
         match self {
+            // No secret is written as executable, but such drives show every file so.
+            Self::TooOpen { path, mode } if mode & 0o100 != 0 => format!(
+                "Its drive seems to keep no permissions, like /mnt/c in WSL, a shared folder of \
+                 Docker or FAT. Use a Linux file system, with --home or a testnet's --dir. On any \
+                 other drive, run: chmod 600 {}",
+                shell_word(&path.display().to_string())
+            ),
             Self::TooOpen { path, .. } => {
                 format!("Run: chmod 600 {}", shell_word(&path.display().to_string()))
             }

@@ -4,9 +4,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 pub use crate::document::named::named_tables;
 pub use crate::exhaustion::hint_for_exhaustion;
+pub use crate::json::is_json;
 pub use crate::output_file::OutputFile;
 pub use crate::publishing::{
-    Listing, SelectError, is_secret, matches_pattern, select_files, source_of,
+    Listing, SelectError, is_secret, list_files, matches_pattern, select_files, source_of,
 };
 pub use crate::settings_lock::lock_settings;
 pub use crate::similar::most_similar;
@@ -39,4 +40,10 @@ pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
 #[must_use]
 pub fn quoting_bytes(text: &[u8]) -> u64 {
     32 * text.iter().filter(|byte| **byte > b'~').count() as u64
+}
+
+/// Returns the diagnostics of a failure, for a caller that reports it in another form.
+#[must_use]
+pub fn diagnostics_of(failure: &crate::exit::Failure) -> &[crate::diagnostics::Diagnostic] {
+    &failure.problems
 }

@@ -11,6 +11,7 @@ pub mod files;
 pub mod footprint;
 #[doc(hidden)]
 pub mod internal;
+mod json;
 mod output_file;
 mod publishing;
 mod settings_lock;

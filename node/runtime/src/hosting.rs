@@ -9,6 +9,7 @@ use std::time::Duration;
 use ed25519_dalek::SigningKey;
 use ganglion_api::LeaderAnswer;
 use ganglion_api::types::TaskAnswer;
+use ganglion_base::internal::is_json;
 use ganglion_base::units::now_ms;
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
@@ -224,11 +225,10 @@ impl Host {
         let receipt = Receipt { signer: me, request, output: digest, time: now_ms() };
         let receipt = Item::sign(*state.subnet(), Body::Receipt(receipt), &key);
 
-        let not_json = "the leader's answer is not JSON";
-        let output_json = String::from_utf8(output).map_err(|_| not_json)?;
+        let output_json = String::from_utf8(output).ok().filter(|text| is_json(text));
         let answer = TaskAnswer {
-            output: serde_json::from_str(&output_json).map_err(|_| not_json)?,
-            output_json,
+            output: serde_json::Value::Null,
+            output_json: output_json.ok_or("the leader's answer is not JSON")?,
             caller: me.to_string(),
             nonce: nonce.to_string(),
             uid: target.uid.get(),

@@ -6,9 +6,7 @@ pub use ganglion_services::rounds::ROUNDS_MAX;
 
 pub use crate::jobs::loaded::decide_loading;
 pub use crate::network_faults::{FAULTS_APPLIED_FILE, FAULTS_FILE, FaultOrder, TESTNET_MARKER};
-pub use crate::package::allow_list::AllowList;
-pub use crate::package::installer::PIP_INSTALL;
-pub use crate::package::rehearsal::{Rehearsal, StoredPackage, rehearse};
+pub use crate::package::transfer::stored_package;
 pub use crate::returning::dropping::is_drop_requested;
 pub use crate::returning::obstacle::Obstacle;
 pub use crate::submissions::details::reported_metrics;

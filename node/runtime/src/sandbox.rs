@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Diagnose as _;
-use ganglion_config::settings::{Config, Worker};
-use ganglion_sandbox::{Limits, Sandbox, Settings, Subnet};
-use ganglion_types::Competition;
+use ganglion_config::settings::Config;
+use ganglion_project::internal::Host;
+pub use ganglion_project::internal::limits_of;
+use ganglion_sandbox::{Limits, Sandbox, Subnet};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
@@ -13,20 +14,7 @@ const LOG: &str = "ganglion::node::parts";
 /// Creates the sandbox described by the settings. It hides the node's keys, data and scorer.
 #[must_use]
 pub fn sandbox_of(config: &Config) -> Sandbox {
-    Sandbox::new(settings_of(config))
-}
-
-pub(crate) fn settings_of(config: &Config) -> Settings {
-    let competition = config.competition();
-    let mut settings = Settings::default();
-    settings.runner.clone_from(&competition.runner_command);
-    settings.runner_paths.clone_from(&competition.runner_paths);
-    settings.sandbox_command.clone_from(&competition.sandbox_command);
-    settings.private = config.private_paths();
-    if let Worker::Command(scorer) = &config.worker {
-        settings.scorer.clone_from(scorer);
-    }
-    settings
+    Sandbox::new(Host::of(config).sandbox)
 }
 
 /// Tests the sandbox and the runner at startup and logs any failure, before a submission depends on
@@ -37,16 +25,5 @@ pub(crate) async fn check_sandbox(sandbox: Sandbox, limits: Limits, mut subnet: 
     subnet.load_time = subnet.load_time.max(Some(limits.time));
     if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {
         tracing::error!(target: LOG, %fault, hint = fault.hint(), "this node cannot run submissions");
-    }
-}
-
-/// Returns the resource limits that a competition sets for each submission.
-#[must_use]
-pub fn limits_of(competition: &Competition) -> Limits {
-    Limits {
-        time: Duration::from_millis(competition.time_limit_ms),
-        memory_bytes: competition.memory_bytes,
-        processes: competition.processes.into(),
-        scratch_bytes: competition.scratch_bytes,
     }
 }

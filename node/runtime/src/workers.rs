@@ -14,13 +14,15 @@ use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
+pub(crate) use ganglion_project::internal::pack_of;
+pub use ganglion_project::internal::{STARTUP_TIMEOUT, subnet_of, worker_spec};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_services::internal::track_setups;
 use ganglion_types::internal::{TrackId, Tracks};
-use ganglion_types::{Competition, Digest, Hotkey, Manifest, Role, TaskParams, TaskSpec};
+use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams};
 use ganglion_worker as worker;
 use ganglion_worker::internal::TrackSetup;
-use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
+use ganglion_worker::{WorkerHandle, WorkerSpec, WorkerState};
 
 use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;
@@ -28,29 +30,8 @@ use crate::package::Packages;
 use crate::sandbox::limits_of;
 use crate::submissions::Submissions;
 
-/// Default of `worker_startup_timeout`: enough to download and load a large model.
-pub const STARTUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);
-
 /// How often an idle worker is asked for its health.
 const HEALTH_EVERY: Duration = Duration::from_secs(5);
-
-/// Builds the worker specification for `command`, with the task's size limits and genesis
-/// parameters.
-#[must_use]
-pub fn worker_spec(
-    command: Vec<String>,
-    role: worker::Role,
-    subnet: &str,
-    task: &TaskSpec,
-) -> WorkerSpec {
-    let mut spec = WorkerSpec::new(command, role, subnet, &task.task_type);
-    spec.params = task.params.as_ref().map(worker_params);
-    spec.payloads =
-        PayloadLimits { input: task.input_limit() as usize, output: task.output_limit() as usize };
-    spec.limits.hello = STARTUP_TIMEOUT;
-    spec.prepare = pack_of(task).and_then(Pack::prepare);
-    spec
-}
 
 /// Returns the resource limits and the task description with which a submission runs in the next
 /// epoch, or `None` outside a competition.
@@ -63,23 +44,6 @@ pub(crate) fn conditions(state: &State, track: TrackId) -> Option<(Limits, Subne
     subnet.track = track.name().map(String::from);
     subnet.params = track.params().as_ref().map(worker_params);
     Some((limits_of(&rules), subnet))
-}
-
-/// Returns the task description and loading settings for a competition's sandbox. [`limits_of`]
-/// returns its resource limits.
-#[doc(hidden)]
-#[must_use]
-pub fn subnet_of(id: &str, task: &TaskSpec, rules: &Competition) -> Subnet {
-    let mut subnet = Subnet::from(&worker_spec(Vec::new(), worker::Role::Miner, id, task));
-    subnet.cores = rules.cores;
-    subnet.keep_loaded = rules.keep_loaded;
-    subnet.load_time = (rules.load_time_ms > 0).then(|| Duration::from_millis(rules.load_time_ms));
-    subnet
-}
-
-/// Returns the built-in pack that implements `task`, if any.
-pub(crate) fn pack_of(task: &TaskSpec) -> Option<&'static dyn Pack> {
-    models::pack_of(&task.task_type, Some(&task.scorer))
 }
 
 /// Returns the model server's options, or `None` if `worker_url` is not set.

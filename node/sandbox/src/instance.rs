@@ -90,7 +90,11 @@ impl Instance {
         };
 
         let limit = self.subnet.load_time.unwrap_or(self.limits.time);
-        self.send("hello", TrackHello { hello, track, is_first: false }, Instant::now() + limit);
+        self.send(
+            "hello",
+            TrackHello { hello, track, is_first: false, data: None },
+            Instant::now() + limit,
+        );
         let info = self.receive().await?.and_then(|info| {
             serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
         });

@@ -10,6 +10,7 @@ use tokio::process::{Child, Command};
 
 use crate::bubblewrap::Watcher;
 use crate::error::MachineFault;
+use crate::internal::DIGEST_MARK;
 use crate::pipes::Pipes;
 use crate::spec::{Limits, Settings};
 
@@ -105,6 +106,9 @@ impl Process {
         let words = [&settings.sandbox_command[..], &settings.runner].concat();
         let dir = submission.map(|submission| submission.dir.clone());
         let path = submission.map(|submission| submission.path_below(&submission.dir));
+        let name = submission.and_then(|submission| submission.dir.to_str());
+        let digest = name.and_then(|name| name.rsplit_once(DIGEST_MARK)).map(|(_, digest)| digest);
+
         let mut command = Command::new(&words[0]);
         command
             .args(&words[1..])
@@ -114,6 +118,7 @@ impl Process {
             .env("GANGLION_LIMIT_CORES", cores.to_string())
             .env("GANGLION_SUBMISSION", path.unwrap_or_default())
             .env("GANGLION_SUBMISSION_DIR", dir.unwrap_or_default())
+            .env("GANGLION_SUBMISSION_DIGEST", digest.unwrap_or_default())
             .env("GANGLION_LIMIT_MEMORY", limits.memory_bytes.to_string())
             .env("GANGLION_LIMIT_PROCESSES", limits.processes.to_string())
             .env("GANGLION_LIMIT_SCRATCH", limits.scratch_bytes.to_string());

@@ -8,6 +8,7 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use ganglion_api::AskMiners;
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
+use ganglion_base::internal::is_json;
 use ganglion_consensus::internal::TrackState;
 use ganglion_p2p as p2p;
 use ganglion_types::task::request_digest;
@@ -26,6 +27,7 @@ const ERROR_GRACE: Duration = Duration::from_millis(250);
 const POLL_PAUSE: Duration = Duration::from_millis(20);
 /// Maximum number of validators asked in turn for a sample task.
 const SAMPLE_VALIDATORS: usize = 3;
+const NOT_JSON: &str = "the answer is not JSON";
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Node-level error codes in peer responses. Codes below 16 belong to the network layer.
@@ -234,6 +236,19 @@ impl TaskClient {
     /// If the receipt is missing or invalid, or the answer is not JSON.
     pub fn checked(
         &self,
+        miner: (u16, Hotkey),
+        task: (&[u8], u64),
+        answer: proto::TaskAnswer,
+        start: Instant,
+    ) -> Result<TaskAnswer, String> {
+        let answer = self.checked_text(miner, task, answer, start)?;
+        Ok(TaskAnswer { output: answer.output_json.parse().map_err(|_| NOT_JSON)?, ..answer })
+    }
+
+    /// Like [`Self::checked`], but leaves `output` null.
+    #[doc(hidden)]
+    pub fn checked_text(
+        &self,
         (uid, miner): (u16, Hotkey),
         (input, nonce): (&[u8], u64),
         answer: proto::TaskAnswer,
@@ -250,11 +265,10 @@ impl TaskClient {
             return Err("the receipt is not valid for this request and answer".into());
         }
 
-        let not_json = || "the answer is not JSON".to_owned();
-        let output_json = String::from_utf8(answer.output).map_err(|_| not_json())?;
+        let output_json = String::from_utf8(answer.output).ok().filter(|text| is_json(text));
         Ok(TaskAnswer {
-            output: serde_json::from_str(&output_json).map_err(|_| not_json())?,
-            output_json,
+            output: serde_json::Value::Null,
+            output_json: output_json.ok_or(NOT_JSON)?,
             caller: self.me.to_string(),
             nonce: nonce.to_string(),
             uid,

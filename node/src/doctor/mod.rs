@@ -186,6 +186,7 @@ pub(crate) async fn examine_config(
     machine::clock(&target, &mut report);
     let is_running = running::node(&target, &mut report);
     service::check(&target, &mut report);
+    package::test_data(&target, &mut report);
     package::confinement(&target, &mut report);
     sandbox::check(&target, &mut report).await;
     network::addresses(&target, is_running, &mut report);

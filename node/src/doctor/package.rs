@@ -1,7 +1,7 @@
 //! Checks whether the node runs the subnet's package, and how its code is confined.
 
 use ganglion_api::package::{PackageStatus, SubnetPackages};
-use ganglion_runtime::internal::AllowList;
+use ganglion_project::internal::{AllowList, Host, read_test_data};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 use ganglion_worker::internal::Enforcement;
@@ -29,6 +29,19 @@ pub(crate) fn enforcement_of(package: &PackageStatus, config: &Config) -> Enforc
     match allowed.enforcement(true) {
         impossible @ Enforcement::None(_) => impossible,
         possible => allowed.enforcement(package.confinement.as_deref() == Some(possible.name())),
+    }
+}
+
+pub(super) fn test_data(Target { config, .. }: &Target, report: &mut Report) {
+    let host = Host::of(config);
+    match read_test_data(&host).map(|data| data?.id()) {
+        Ok(Some(id)) => report.good("test data", format!("readable, with the id {id}")),
+        Ok(None) => return,
+        Err(error) => return report.error(Code::TEST_DATA, error.to_string()),
+    }
+    if let Enforcement::None(why) = host.allowed.enforcement(true) {
+        let message = format!("the installers of upgrades can read the test data: {why}");
+        report.warning_with_hint(Code::TEST_DATA, message, "Read each upgrade before allowing it.");
     }
 }
 

@@ -4,7 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use ganglion_config::internal::intended_track;
+use ganglion_project::internal::Host;
 use ganglion_services::internal::track_setups;
+use ganglion_worker::internal::TestData;
+use ganglion_worker::{Launch, Program};
 use tokio::time::timeout;
 
 use super::package::{PACKAGE_REMEDY, lacks_package_worker};
@@ -79,6 +82,14 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
     }
 }
 
+/// A scorer may need its test set to start. It draws no task here, so it needs no key.
+fn launch(target: &Target, command: &[String]) -> Launch {
+    let mut program = Program::new(command.to_vec());
+    let data = Host::of(&target.config).test_data().and_then(|path| path.canonicalize().ok());
+    program.data = data.map(|path| TestData { path, key: None, withholds_texts: false });
+    Launch::Run(program.into())
+}
+
 async fn program(target: &Target, command: &[String], report: &mut Report) {
     let Some(word) = command.first() else { return };
     match find(word) {
@@ -109,7 +120,7 @@ async fn program(target: &Target, command: &[String], report: &mut Report) {
     let mut tracks = track_setups(&genesis.tracks, target.manifest.task.params.as_ref(), role, own);
     tracks.truncate(1);
 
-    let handle = WorkerHandle::spawn_tracks(spec, None, &tracks);
+    let handle = WorkerHandle::spawn_tracks(spec, Some(launch(target, command)), &tracks);
     let mut state = handle.state();
     let settled = state.wait_for(|state| *state != WorkerState::Starting);
     let settled = timeout(WORKER_TIMEOUT, settled).await;

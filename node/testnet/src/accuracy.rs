@@ -36,6 +36,7 @@ pub async fn measure(
 ) -> Result<Measured, WorkerError> {
     let launcher = Launcher {
         track: None,
+        programs: std::sync::Arc::default(),
         ganglion: ganglion.to_owned(),
         subnet: subnet.to_owned(),
         task: DEFAULT_PACK.defaults(),

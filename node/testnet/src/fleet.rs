@@ -62,6 +62,7 @@ pub struct Fleet {
     pub(crate) settings: spec::Settings,
     /// The network faults, in a testnet that may have any.
     pub(crate) network: Mutex<Option<crate::network::Ordered>>,
+    pub(crate) programs: Arc<crate::project::Programs>,
     pub(crate) chain: Option<Arc<Chain>>,
     seen: Mutex<Observation>,
     /// Locked after `seen`.
@@ -133,6 +134,7 @@ impl Fleet {
             started_ms: ganglion_base::units::now_ms(),
             settings: Vec::new(),
             network: Mutex::default(),
+            programs: Arc::default(),
             chain: None,
             seen: Mutex::new(seen),
             history: Mutex::default(),
@@ -457,6 +459,7 @@ impl Fleet {
             subnet: self.seen().subnet.clone(),
             task: manifest::parse("the testnet's manifest", &self.manifest)?.task,
             track: None,
+            programs: Arc::clone(&self.programs),
             startup_ms: self.worker_startup_ms,
             server: ganglion_packs::ServerOptions::default(),
         })
@@ -503,6 +506,7 @@ impl Fleet {
         settings.extend(startup.filter(|setting| !self.settings.contains(setting)));
         // A neuron runs beside its node, and is not its worker.
         let model = if self.has_external_weights() { None } else { spec.model };
+        let model = model.map(|it| self.programs.on_node(it, Role::Miner, &self.layout.node(name)));
         let written = NodeRecord { model, ..record.clone() };
         setup::write_node(&self.layout, &written, &bootnodes, &self.manifest, &settings)
             .map_err(setup_error)?;

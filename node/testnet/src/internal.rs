@@ -9,16 +9,16 @@ pub use crate::export::{Export, Exported, Target};
 pub use crate::launched::{Launched, log_to, set_home};
 use crate::layout::Layout;
 use crate::observe::Observation;
+pub use crate::project::{line_up, runner_of, set_host, stand_in_of};
 pub use crate::report::file::{Format, ReportFile};
 use crate::screen::{Screen, Show};
 use crate::services::Services;
 use crate::spec::processes::MAIN;
 pub use crate::spec::service::image_name;
-use crate::spec::{Entrants, Model, Spec};
+use crate::spec::{Entrants, Spec};
 pub use crate::summary::Summary;
 pub use crate::timeline::{Entry, Moment};
 pub use crate::tracks::tracks_table;
-use crate::trial::Launcher;
 use crate::up::{Options, UpError};
 
 /// Returns whether the testnet uses features that an export supports but a deployment bundle does
@@ -107,36 +107,6 @@ pub fn package_dir(parts: &Entrants) -> Option<PathBuf> {
 #[must_use]
 pub fn submission_of(parts: &Entrants, node: &str) -> Option<PathBuf> {
     parts.entries.iter().find(|entry| entry.node == node).map(|entry| entry.path.clone())
-}
-
-/// Returns the track on which a miner starts.
-#[must_use]
-pub fn track_of(parts: &Entrants, node: &str) -> Option<String> {
-    parts.tracks.of(node).map(|track| track.name.clone())
-}
-
-/// Returns the command that starts a model's worker. `reference_of` is a validator's track, and
-/// `ganglion` this executable.
-#[must_use]
-pub fn worker_command(
-    spec: &Spec,
-    model: &Model,
-    reference_of: Option<&str>,
-    ganglion: PathBuf,
-) -> Vec<String> {
-    let url = match spec.resolve(model) {
-        Model::Builtin(name) => return vec![name],
-        Model::Command(words) => return words,
-        Model::Url { url, .. } => url,
-    };
-    let settings = spec.node_settings();
-    let references = settings.iter().filter(|(key, _)| *key == "worker_references");
-    let mut references = references.filter_map(|(_, text)| text.split_once('='));
-    let own = references.find(|(track, _)| Some(*track) == reference_of);
-
-    let mut launcher = Launcher::before_genesis(ganglion, spec.task.clone(), spec);
-    launcher.server.url = own.map_or(url, |(_, url)| url.into());
-    launcher.server.command(&launcher.ganglion, &spec.task.scorer)
 }
 
 /// Starts the file's services, with their logs below `dir`. Dropping the result kills them.

@@ -46,6 +46,7 @@ mod plural_tests;
 pub mod ports;
 pub mod problems;
 pub mod process;
+mod project;
 pub mod report;
 pub mod screen;
 mod services;

@@ -21,17 +21,31 @@ const PACKAGE: Field = Field {
     origin: "",
 };
 
+const INSTALL: Field = Field {
+    key: "install",
+    unit: "true or false",
+    bounds: "true or false",
+    default: "false",
+    about: "Whether commands start with the package's requirements and confinement.",
+    origin: "",
+};
+
 /// The package's project directory, and the line of the testnet file that names it.
 #[derive(Clone, Debug)]
 pub(crate) struct PackageSource {
     pub(crate) dir: PathBuf,
+    pub(crate) install: bool,
     line: usize,
 }
 
 impl PackageSource {
     pub(crate) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Self> {
-        let dir = root.read(notes, &PACKAGE, take::text)?.into();
-        Some(Self { dir, line: notes.line_of(PACKAGE.key) })
+        let dir = root.read(notes, &PACKAGE, take::text);
+        let install = root.read(notes, &INSTALL, take::boolean).unwrap_or_default();
+        if install && dir.is_none() {
+            notes.broken(INSTALL.key, "needs a package".into(), "Add package = \".\".".into());
+        }
+        Some(Self { dir: dir?.into(), install, line: notes.line_of(PACKAGE.key) })
     }
 
     /// Adds the package's id to the manifest, and saves its archive in the testnet's home for the

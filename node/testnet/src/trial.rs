@@ -2,18 +2,22 @@
 //! measures the startup time and, for a task with a pack, a miner's accuracy.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ganglion_api::internal::TrackRule;
 use ganglion_config::keys::KeyPair;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions};
-use ganglion_runtime::jobs::feature_conflict;
+pub use ganglion_project::internal::start_hint;
+use ganglion_project::internal::{feature_conflict, started, worker_spec};
 use ganglion_types::{Hyperparameters, TaskSpec};
-use ganglion_worker::internal::NO_ANSWER;
-use ganglion_worker::{Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
+use ganglion_worker::internal::TrackSetup;
+use ganglion_worker::{Launch, Program, Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
+use tempfile::TempDir;
 
 use super::accuracy::{self, Measured};
+use super::project::Programs;
 use super::spec::tracks::TrackPlan;
 use super::spec::{Model, Spec};
 
@@ -30,6 +34,7 @@ pub(crate) struct Launcher {
     pub(crate) startup_ms: Option<u64>,
     /// Options for calling model servers. The URL is set per worker.
     pub(crate) server: ServerOptions,
+    pub(crate) programs: Arc<Programs>,
 }
 
 impl Launcher {
@@ -50,6 +55,7 @@ impl Launcher {
             track: None,
             startup_ms: spec.worker_startup_ms,
             server,
+            programs: Arc::default(),
         }
     }
 
@@ -76,8 +82,19 @@ impl Launcher {
             Model::Url { url, .. } => ServerOptions { url: url.clone(), ..self.server.clone() }
                 .command(&self.ganglion, &self.task.scorer),
         };
-        let mut spec: WorkerSpec =
-            ganglion_runtime::workers::worker_spec(command, role, &self.subnet, &self.task);
+        // A worker that has state in `dev` and on its node must not lack it here.
+        let scratch = self.programs.is_installed().then(tempfile::tempdir).transpose();
+        let scratch =
+            scratch.map_err(|error| WorkerError::NotReady { reason: error.to_string() })?;
+        let dir = state.or(scratch.as_ref().map(TempDir::path));
+        let program = match (model, dir) {
+            (Model::Command(_), Some(dir)) => {
+                self.programs.program(&command, role == Role::Validator, dir)
+            }
+            _ => Program::new(command.clone()),
+        };
+
+        let mut spec: WorkerSpec = worker_spec(command, role, &self.subnet, &self.task);
         spec.hotkey = Some(KeyPair::from_seed(&[1; 32]).hotkey().to_string());
         if let Some(ms) = self.startup_ms {
             spec.limits.hello = Duration::from_millis(ms);
@@ -87,13 +104,15 @@ impl Launcher {
         {
             spec.env.push((learner.frozen_env.into(), "1".into()));
         }
-        spec.dir = state.map(Path::to_owned);
+        spec.dir = dir.map(Path::to_owned);
 
         for (key, value) in self.track.iter().filter_map(|own| own.params.as_object()).flatten() {
             spec.params.get_or_insert_default()[key] = value.clone();
         }
-        let track = self.track.as_ref().map(|track| track.name.clone());
-        Ok(Trial { handle: WorkerHandle::spawn_in_track(spec, track), started: Instant::now() })
+        let name = self.track.as_ref().map(|track| track.name.clone());
+        let track = TrackSetup { name, params: spec.params.clone(), has_own_dir: false };
+        let handle = WorkerHandle::spawn_tracks(spec, Some(Launch::Run(program.into())), &[track]);
+        Ok(Trial { handle, _scratch: scratch, started: Instant::now() })
     }
 }
 
@@ -101,6 +120,7 @@ impl Launcher {
 #[derive(Debug)]
 pub(crate) struct Trial {
     handle: WorkerHandle,
+    _scratch: Option<TempDir>,
     started: Instant,
 }
 
@@ -120,16 +140,8 @@ impl Trial {
 
     /// Waits for the reply to `hello` and returns the start-up time. A failed start is not retried.
     pub(crate) async fn ready(&self) -> Result<Duration, WorkerError> {
-        let mut state = self.handle.state();
-        // The worker handle enforces the startup timeout.
-        let settled = state.wait_for(|state| *state != WorkerState::Starting).await;
-        match settled.as_deref() {
-            Ok(WorkerState::Ready(_)) => Ok(self.started.elapsed()),
-            Ok(WorkerState::BackOff { reason, .. }) => {
-                Err(WorkerError::NotReady { reason: reason.clone() })
-            }
-            Ok(WorkerState::Starting | WorkerState::Stopped) | Err(_) => Err(WorkerError::Stopped),
-        }
+        started(&self.handle).await.map_err(|reason| WorkerError::NotReady { reason })?;
+        Ok(self.started.elapsed())
     }
 
     /// Returns the reason, if any, why this scorer cannot generate tasks under `rules`. The worker
@@ -156,77 +168,5 @@ pub(crate) fn reason(error: WorkerError) -> String {
     match error {
         WorkerError::NotReady { reason } => reason,
         other => other.to_string(),
-    }
-}
-
-/// The likely cause of a worker's failure to start.
-enum StartFailure {
-    MissingSdk,
-    MissingModule,
-    ModelServer,
-    MissingFile,
-    Timeout,
-    Unknown,
-}
-
-impl StartFailure {
-    /// Classifies a message. The released [`WorkerState::BackOff`] carries only text, and most
-    /// causes are known only from the output of the worker's process.
-    fn of(reason: &str) -> Self {
-        let mut words = reason.split(|c: char| !c.is_alphanumeric());
-        if reason.contains("No module named 'ganglion_sdk'") {
-            Self::MissingSdk
-        } else if reason.contains("No module named") {
-            Self::MissingModule
-        } else if reason.contains("the server") || words.any(|word| word == "reference") {
-            Self::ModelServer
-        } else if reason.contains("No such file") {
-            Self::MissingFile
-        } else if reason.contains(&format!("{NO_ANSWER} hello")) {
-            Self::Timeout
-        } else {
-            Self::Unknown
-        }
-    }
-}
-
-/// Returns a hint for a worker that failed to start with the message `reason`.
-pub fn start_hint(reason: &str) -> &'static str {
-    match StartFailure::of(reason) {
-        StartFailure::MissingSdk => {
-            "Install the package ganglion-sdk for the Python that the command runs, or activate \
-             the virtual environment that has it."
-        }
-        StartFailure::MissingModule => {
-            "Install the missing package for the Python that the command runs, or activate the \
-             virtual environment that has it."
-        }
-        StartFailure::ModelServer => {
-            "Check the node's url: start that server first, or let the testnet run it as a \
-             [[service]]."
-        }
-        StartFailure::MissingFile => {
-            "Install the program or correct the path. Paths in a testnet file are relative to that \
-             file, or else to the working directory."
-        }
-        StartFailure::Timeout => {
-            "Raise worker_startup_timeout if the model needs longer, and flush standard output \
-             after each reply."
-        }
-        StartFailure::Unknown => {
-            "Run the command in a terminal to see all of its output; docs/spec/worker.md has the \
-             protocol."
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_python_error_is_not_blamed_on_the_reference_server() {
-        assert!(start_hint("URL cannot be a reference: no logprobs").contains("node's url"));
-        assert!(start_hint("variable 'x' referenced before assignment").contains("in a terminal"));
     }
 }

@@ -24,11 +24,12 @@ const LAYERS: &str = "
     services: api base chain config consensus gateway p2p persist storage subnet types worker
     explorer:
     http: api base config consensus explorer gateway persist services storage subnet types worker
-    runtime: api base chain config consensus gateway http openai p2p packs persist sandbox services storage subnet types worker
-    testnet: api base chain config openai packs runtime sandbox services storage subnet types worker
+    project: api base config consensus packs sandbox types worker
+    runtime: api base chain config consensus gateway http openai p2p packs persist project sandbox services storage subnet types worker
+    testnet: api base chain config openai packs project runtime sandbox services storage subnet types worker
     subtensor: api base types
     sim: consensus persist storage subnet types
-    ganglion: api base chain config consensus gateway http openai p2p packs persist runtime sandbox services storage subnet subtensor testnet types worker
+    ganglion: api base chain config consensus gateway http openai p2p packs persist project runtime sandbox services storage subnet subtensor testnet types worker
     soak: ganglion consensus p2p persist storage subnet types
     fuzz: ganglion chain consensus gateway openai p2p persist sandbox services storage subnet subtensor types
     dev: fuzz services sim";
@@ -42,12 +43,12 @@ const DETERMINISTIC: &str = "
 
 /// Dependencies for IO, entropy and models, each with the only crates that may use it.
 const RESTRICTED: &str = "
-    tokio: ganglion chain fuzz gateway http openai p2p packs runtime sandbox services soak subtensor testnet worker dev watchdog
+    tokio: ganglion chain fuzz gateway http openai p2p packs project runtime sandbox services soak subtensor testnet worker dev watchdog
     subxt: chain
     libp2p: p2p
     sled: storage
     smartcore: packs
-    serde_json: ganglion api base chain config fuzz gateway http openai packs runtime sandbox services sim soak subtensor testnet worker
+    serde_json: ganglion api base chain config fuzz gateway http openai packs project runtime sandbox services sim soak subtensor testnet worker
     getrandom: ganglion api config gateway runtime services testnet";
 
 fn rows(table: &str) -> impl Iterator<Item = (&str, BTreeSet<&str>)> {

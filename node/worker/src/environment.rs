@@ -69,7 +69,7 @@ impl Environment {
         let input = payload(INPUT_LABEL, task.input, limits.input)?;
         let secret = payload("the secret", task.secret, limits.secret())?;
         let request = Request::StartEpisode { task: String::new(), input, secret };
-        read_transition("start_episode", &self.call(request, due).await?, limits.input)
+        self.advance(request, due).await
     }
 
     /// Applies an action to the open episode.
@@ -79,7 +79,17 @@ impl Environment {
     pub async fn step(&self, action: Vec<u8>, due: Instant) -> Result<Transition, WorkerError> {
         let limits = self.0.payloads();
         let request = Request::Step { action: payload("the action", action, limits.output)? };
-        read_transition("step", &self.call(request, due).await?, limits.input)
+        self.advance(request, due).await
+    }
+
+    async fn advance(&self, request: Request, due: Instant) -> Result<Transition, WorkerError> {
+        let method = request.method();
+        let reply = self.call(request, due).await?;
+        let mut transition = read_transition(method, &reply, self.0.payloads().input)?;
+        if let Transition::Outcome { reason, .. } = &mut transition {
+            self.0.withhold(reason.iter_mut());
+        }
+        Ok(transition)
     }
 
     /// Runs the environment's self-check, which needs no submission, and then starts `task` if one

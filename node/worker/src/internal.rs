@@ -3,6 +3,7 @@
 pub use crate::confinement::{
     Confinement, Enforcement, enforcement, kernel_limit, launch_if_asked,
 };
+pub use crate::data::TestData;
 pub use crate::environment::{EPISODES, Environment, Transition};
 pub use crate::handle::tracks::{TrackHello, TrackSetup, track_input};
 pub use crate::measures::{Better, METRICS_MAX, Means, Measure};

@@ -18,6 +18,9 @@ pub struct Program {
     pub dir: Option<PathBuf>,
     /// Distinguishes programs that have the same command.
     pub version: String,
+    /// The test set that the program gets as a validator.
+    #[doc(hidden)]
+    pub data: Option<crate::internal::TestData>,
 }
 
 impl Program {

@@ -20,6 +20,7 @@ mod child;
 mod compat;
 pub mod concurrent;
 mod confinement;
+mod data;
 mod environment;
 mod error;
 #[cfg(feature = "fuzzing")]

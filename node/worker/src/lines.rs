@@ -119,8 +119,8 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
     }
 
     fn line_end(&self) -> Option<usize> {
-        let ends = |byte: &u8| *byte == b'\n' || (self.splits_at_cr && *byte == b'\r');
-        let at = self.scanned + self.buffer[self.scanned..].iter().position(ends)?;
+        let other = if self.splits_at_cr { b'\r' } else { b'\n' };
+        let at = self.scanned + memchr::memchr2(b'\n', other, &self.buffer[self.scanned..])?;
         Some(at + usize::from(self.buffer[at..].starts_with(b"\r\n")))
     }
 

@@ -48,6 +48,7 @@ pub(crate) struct ProcessStatus {
     pub(crate) program: Option<Arc<Program>>,
     pub(crate) last_line: Option<String>,
     pub(crate) features: Features,
+    pub(crate) withholds_texts: bool,
     /// Number of calls in flight.
     pub(crate) in_flight: usize,
     /// The earliest deadline of a round's calls among those.

@@ -529,7 +529,7 @@ mod tests {
             max_output_bytes: None,
             max_line_bytes: None,
         };
-        let hello = Request::Hello(TrackHello { hello, track: None, is_first: false });
+        let hello = Request::Hello(TrackHello { hello, track: None, is_first: false, data: None });
         let line = RequestLine {
             jsonrpc: "2.0",
             id: 7,

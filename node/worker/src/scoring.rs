@@ -143,6 +143,9 @@ impl WorkerHandle {
 
         let scores = reply.scores.iter().map(|score| millionths(score.get())).collect();
         let metrics = measures::of_reply(&result, expected);
-        Ok((Scored { scores, findings }, reasons::of_reply(&result, expected), metrics))
+        let mut reasons = reasons::of_reply(&result, expected);
+        self.withhold(reasons.iter_mut().flatten());
+        self.withhold(findings.rejected.iter_mut().map(|rejection| &mut rejection.reason));
+        Ok((Scored { scores, findings }, reasons, metrics))
     }
 }

@@ -35,7 +35,7 @@ pub(crate) fn payload(
     }
     let not_json = |_| WorkerError::NotJson { what };
     let mut text = String::from_utf8(bytes).map_err(|_| WorkerError::NotJson { what })?;
-    if text.contains(['\n', '\r']) {
+    if memchr::memchr2(b'\n', b'\r', text.as_bytes()).is_some() {
         serde_json::from_str::<&RawValue>(&text).map_err(not_json)?;
         // Valid JSON holds line breaks only between its tokens, where a space means the same.
         text = text.replace(['\n', '\r'], " ");

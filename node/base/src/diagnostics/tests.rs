@@ -59,7 +59,7 @@ fn every_code_is_used() {
     append_sources(&node.join("src"), &mut sources);
     for name in [
         "base", "config", "api", "gateway", "services", "http", "runtime", "testnet", "packs",
-        "worker", "sandbox",
+        "worker", "sandbox", "project",
     ] {
         append_sources(&node.join(name).join("src"), &mut sources);
     }

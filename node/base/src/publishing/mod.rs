@@ -89,17 +89,30 @@ pub fn select_files(
     entries_max: usize,
     is_wanted: &dyn Fn(&str, bool) -> bool,
 ) -> Result<Listing, SelectError> {
-    let mut walk = Walk { entries_max, is_wanted, listing: Listing::default() };
-    walk.enter(dir, "")?;
-    let mut listing = walk.listing;
-    for paths in [&mut listing.files, &mut listing.directories, &mut listing.left_out] {
-        paths.sort();
-    }
+    let listing = list_files(dir, entries_max, is_wanted)?;
     for name in &listing.files {
         let source = source_of(dir.join(name));
         if is_secret(name, &source).map_err(|error| SelectError::Io(source, error))? {
             return Err(SelectError::Secret(name.clone()));
         }
+    }
+    Ok(listing)
+}
+
+/// Like [`select_files`], but opens no file, and so finds no secret.
+///
+/// # Errors
+/// See [`SelectError`].
+pub fn list_files(
+    dir: &Path,
+    entries_max: usize,
+    is_wanted: &dyn Fn(&str, bool) -> bool,
+) -> Result<Listing, SelectError> {
+    let mut walk = Walk { entries_max, is_wanted, listing: Listing::default() };
+    walk.enter(dir, "")?;
+    let mut listing = walk.listing;
+    for paths in [&mut listing.files, &mut listing.directories, &mut listing.left_out] {
+        paths.sort();
     }
     Ok(listing)
 }
@@ -120,13 +133,13 @@ impl Walk<'_> {
             let name = found.file_name();
             let is_dir = found.file_type().map_err(io_error)?.is_dir();
             let path = format!("{prefix}{}", name.display());
-            let is_skipped =
-                SKIPPED.iter().any(|pattern| matches_name(pattern, &name.to_string_lossy()))
-                    || DOWNLOAD_METADATA.iter().any(|record| path.ends_with(record))
-                    || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
+            let is_skipped = !(self.is_wanted)(&path, is_dir)
+                || SKIPPED.iter().any(|pattern| matches_name(pattern, &name.to_string_lossy()))
+                || DOWNLOAD_METADATA.iter().any(|record| path.ends_with(record))
+                || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
 
             let Listing { files, directories, left_out } = &mut self.listing;
-            if is_skipped || !(self.is_wanted)(&path, is_dir) {
+            if is_skipped {
                 left_out.push(if is_dir { path + "/" } else { path });
             } else if files.len() + directories.len() == self.entries_max {
                 return Err(SelectError::TooMany);

@@ -12,6 +12,8 @@ use crate::settings::split_words;
 
 /// Name of the file at the root of a project and of its package.
 pub const FILE_NAME: &str = "ganglion.toml";
+/// The input that nodes show in place of a private one.
+pub const SAMPLE_FILE: &str = "sample.json";
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 const DESCRIPTION_CHARS_MAX: usize = 1_000;
 const LINKS_MAX: usize = 8;
@@ -33,6 +35,9 @@ const RUNNER_PATHS: Field = field("runner_paths", "a list of paths", "such as [\
 const REQUIREMENTS: Field = field("requirements", "a path", "such as \"requirements.txt\"");
 const PYTHON: Field = field("python", "a version", "such as \"3.12\" or \">=3.11\"");
 const CONFINED: Field = field("confined", "a boolean", "true or false");
+const PUBLIC_DATA: Field = field("public_data", "a path", "such as \"data\"");
+const TEST_DATA_ID: Field =
+    field("test_data_id", "a text", "as `ganglion dev --test-data` prints it");
 const INCLUDE: Field = field("include", "a list of patterns", "such as [\"*.py\", \"data\"]");
 const EXCLUDE: Field = field("exclude", "a list of patterns", "such as [\"tests\"]");
 
@@ -61,6 +66,12 @@ pub struct Project {
     /// Whether the package declares that it runs confined.
     #[doc(hidden)]
     pub confined: bool,
+    /// The packed stand-in for the test set that each validator brings.
+    #[doc(hidden)]
+    pub public_data: Option<String>,
+    /// The id of the only test set that validators may use.
+    #[doc(hidden)]
+    pub test_data_id: Option<String>,
     pub(super) include: Vec<String>,
     pub(super) exclude: Vec<String>,
 }
@@ -97,10 +108,20 @@ impl Project {
             requirements: root.read(n, &REQUIREMENTS, |found| path(&take::text(found)?)),
             python: root.read(n, &PYTHON, python),
             confined: root.read(n, &CONFINED, take::boolean).unwrap_or_default(),
+            public_data: root.read(n, &PUBLIC_DATA, |found| path(&take::text(found)?)),
+            test_data_id: root.read(n, &TEST_DATA_ID, data_id),
             include: root.read(n, &INCLUDE, paths).unwrap_or_else(default_include),
             exclude: root.read(n, &EXCLUDE, paths).unwrap_or_default(),
         };
         root.finish(n);
+
+        if project.public_data.is_some() && !project.confined {
+            let hint = "Set confined = true, or the package's other programs could read the data.";
+            n.broken(PUBLIC_DATA.key, "needs a confined package".into(), hint.into());
+        }
+        if project.test_data_id.is_some() && project.public_data.is_none() {
+            n.broken(TEST_DATA_ID.key, "needs public_data".into(), "Name a stand-in.".into());
+        }
         if notes.is_clean() { Ok(project) } else { Err(notes.into_problems(file)) }
     }
 
@@ -176,6 +197,12 @@ fn python_rule(rule: &str, text: &str) -> String {
         Some(minor) => format!("{rule}: write \"3.{minor}\" or \">=3.{minor}\""),
         None => format!("{rule}: write it like \"3.12\" or \">=3.11\""),
     }
+}
+
+fn data_id(found: &Found<'_>) -> Result<String, String> {
+    let id = take::text(found)?.trim().to_lowercase();
+    let is_id = id.len() == 16 && id.chars().all(|c| c.is_ascii_hexdigit());
+    if is_id { Ok(id) } else { Err("must be 16 hexadecimal digits".into()) }
 }
 
 fn description(found: &Found<'_>) -> Result<String, String> {
@@ -294,6 +321,10 @@ mod tests {
             ("validator = ''", "must name a program"),
             ("python = 3.10", "a version in quotes"),
             ("python = '<3.13,>=3.9.2'", r#""3.9" or ">=3.9""#),
+            ("public_data = 'data'", "needs a confined package"),
+            ("public_data = '../data'", "inside the project"),
+            ("test_data_id = '7c1e'", "16 hexadecimal digits"),
+            ("test_data_id = '0123456789abcdef'", "needs public_data"),
             ("validator = 3", "must be a command line"),
             ("miner = \"a 'b\"", "unclosed quote"),
             ("miner = \"a\\u001b[2J\"", "control characters"),

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use ganglion_base::files::FileError;
-use ganglion_base::internal::{SelectError, matches_pattern, select_files};
+use ganglion_base::internal::{SelectError, list_files, matches_pattern, select_files};
 
-use super::project::{self, FILE_NAME};
+use super::project::{self, FILE_NAME, SAMPLE_FILE};
 use super::{PackageError, Project, requirements};
 
 /// Directories that are never packaged, in addition to hidden ones and those that [`select_files`]
@@ -33,20 +33,7 @@ impl Project {
         let needed = needed.transpose()?.unwrap_or_default();
         let named = self.named_files(dir);
 
-        let is_wanted = |path: &str, is_dir: bool| {
-            let name = path.rsplit('/').next().unwrap_or_default();
-            let any =
-                |patterns: &[String]| patterns.iter().any(|pattern| matches_pattern(pattern, path));
-            if name.starts_with('.') || any(&self.exclude) {
-                false
-            } else if is_dir {
-                !SKIPPED.contains(&name)
-            } else {
-                any(&self.include)
-                    || named.iter().any(|file| is_within(path, file))
-                    || needed.iter().any(|file| file == path)
-            }
-        };
+        let is_wanted = |path: &str, is_dir| self.packs(path, is_dir, &named, &needed);
         let listing = select_files(dir, usize::MAX, &is_wanted).map_err(package_error)?;
 
         let is_packed = |path: &String| listing.files.iter().any(|file| is_within(file, path));
@@ -60,6 +47,38 @@ impl Project {
             return Err(PackageError::Content(format!("{by} names {missing}, but {why}")));
         }
         Ok(Selection { files: listing.files, left_out: listing.left_out })
+    }
+
+    fn packs(&self, path: &str, is_dir: bool, named: &[String], needed: &[String]) -> bool {
+        let any =
+            |patterns: &[String]| patterns.iter().any(|pattern| matches_pattern(pattern, path));
+        is_visible(path, is_dir)
+            && !any(&self.exclude)
+            && (is_dir
+                || any(&self.include)
+                || named.iter().any(|file| is_within(path, file))
+                || needed.iter().any(|file| file == path))
+    }
+
+    /// Lists what a play of the project depends on, even while it cannot be packed: the files that
+    /// would be, and the modules of unpacked miners. Returns `None` above `entries_max`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sources(&self, dir: &Path, entries_max: usize) -> Option<Vec<String>> {
+        let needed = self.requirements.iter().flat_map(|file| requirements::local_paths(dir, file));
+        let needed: Vec<String> = needed.flatten().collect();
+        let named = self.named_files(dir);
+
+        let is_wanted = |path: &str, is_dir: bool| {
+            if is_dir {
+                let dir = dir.join(path);
+                let is_testnet = dir.join("testnet.json").exists();
+                return is_visible(path, true) && !is_testnet && dir.read_dir().is_ok();
+            }
+            (path.ends_with(".py") && is_visible(path, false))
+                || self.packs(path, false, &named, &needed)
+        };
+        Some(list_files(dir, entries_max, &is_wanted).ok()?.files)
     }
 
     /// Rejects `exclude` patterns in unsupported glob syntax. They would match nothing, and the
@@ -81,9 +100,20 @@ impl Project {
         let words = commands.into_iter().flatten().filter_map(|word| project::path(word).ok());
         let is_script = |word: &String| word.ends_with(".py") && !word.contains(['=', ' ']);
         let scripts = words.filter(|word| is_script(word) || dir.join(word).is_file());
-        let listed = self.requirements.iter().chain(&self.runner_paths).cloned();
-        [FILE_NAME.to_owned()].into_iter().chain(scripts).chain(listed).collect()
+        let listed = self.requirements.iter().chain(&self.runner_paths).chain(&self.public_data);
+
+        let mut all = vec![FILE_NAME.to_owned()];
+        all.extend(scripts.chain(listed.cloned()));
+        if self.public_data.is_some() && dir.join(SAMPLE_FILE).is_file() {
+            all.push(SAMPLE_FILE.into());
+        }
+        all
     }
+}
+
+fn is_visible(path: &str, is_dir: bool) -> bool {
+    let name = path.rsplit('/').next().unwrap_or_default();
+    !(name.starts_with('.') || (is_dir && SKIPPED.contains(&name)))
 }
 
 fn is_within(path: &str, above: &str) -> bool {

@@ -1,5 +1,12 @@
 //! Flags of newer settings. The released `ConfigArgs` is exhaustive, so it cannot gain them.
 
+use std::path::Path;
+
+use super::competition::SANDBOX_COMMAND;
+use super::package::PackageSettings;
+use super::resolve::Resolver;
+use super::{ConfigArgs, ConfigError};
+
 /// Flags of the settings that `ConfigArgs` lacks. `None` and empty lists were not given.
 #[derive(Clone, Debug, Default, clap::Args)]
 #[non_exhaustive]
@@ -17,6 +24,9 @@ pub struct ExtraConfigArgs {
     /// File or directory that a confined package may use; may be repeated
     #[arg(long = "package-path", value_name = "PATH", help_heading = "Settings")]
     package_paths: Vec<String>,
+    /// A validator's private test set, which only the scorer reads
+    #[arg(long, value_name = "PATH", help_heading = "Settings")]
+    test_data: Option<String>,
     /// Whether a validator plays a round of each upgrade before it takes effect [default: true]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
@@ -70,6 +80,41 @@ pub struct ExtraConfigArgs {
     metrics: Option<String>,
 }
 
+/// The flags of the settings under which a command without a node of its own runs a project.
+#[derive(Clone, Debug, Default, clap::Args)]
+pub struct HostArgs {
+    /// Private test set for the scorer, in place of the package's `public_data`
+    #[arg(long, value_name = "PATH", help_heading = "This machine")]
+    pub test_data: Option<String>,
+    /// File or directory that confined code may use, such as your models; may be repeated
+    #[arg(long = "package-path", value_name = "PATH", help_heading = "This machine")]
+    pub package_paths: Vec<String>,
+    /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
+    #[arg(long, value_name = "COMMAND", help_heading = "This machine")]
+    pub sandbox_command: Option<String>,
+}
+
+impl HostArgs {
+    /// Resolves these settings as a node would, from the flags, `env` and the file in `data_dir`.
+    ///
+    /// # Errors
+    /// Every invalid setting, with its source.
+    pub fn resolve(
+        &self,
+        data_dir: &Path,
+        env: &dyn Fn(&str) -> Option<String>,
+    ) -> Result<(PackageSettings, Vec<String>), ConfigError> {
+        let Self { test_data, package_paths, sandbox_command } = self.clone();
+        let extra =
+            ExtraConfigArgs { test_data, package_paths, sandbox_command, ..Default::default() };
+        let args = ConfigArgs::default();
+
+        let mut resolver = Resolver::new(&args, &extra, env, data_dir)?;
+        let settings = (resolver.packages(), resolver.command(&SANDBOX_COMMAND));
+        resolver.finish().map(|_| settings)
+    }
+}
+
 impl ExtraConfigArgs {
     /// Returns the values given on the command line for the setting `key`.
     pub(super) fn given(&self, key: &str) -> Vec<String> {
@@ -79,6 +124,7 @@ impl ExtraConfigArgs {
             "worker_host" => single(&self.worker_host),
             "confine_packages" => single(&self.confine_packages),
             "package_paths" => self.package_paths.clone(),
+            "test_data" => single(&self.test_data),
             "trial_rounds" => single(&self.trial_rounds),
             "worker_references" => self.worker_references.clone(),
             "metrics" => single(&self.metrics),

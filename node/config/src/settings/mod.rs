@@ -8,7 +8,7 @@ pub(crate) mod bootnodes;
 mod competition;
 pub(crate) mod edit;
 mod explorer;
-mod extra_args;
+pub(crate) mod extra_args;
 pub(crate) mod history;
 pub(crate) mod metrics;
 pub(crate) mod node_flag;

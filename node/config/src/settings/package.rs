@@ -6,7 +6,7 @@ use ganglion_types::Role;
 
 use super::resolve::{CONFLICT_HINT, Resolver, Violation, precedence};
 use super::serving::WORKER_URL;
-use super::table::{Setting, WORKER, WORKER_COMMAND, setting};
+use super::table::{Setting, ValueKind, WORKER, WORKER_COMMAND, setting};
 use super::{Config, Worker};
 
 pub(super) const PACKAGE_WORKER: Setting = setting!(
@@ -53,6 +53,17 @@ pub(super) const TRIAL_ROUNDS: Setting = setting!(
      effect. The new validator and miner then run beside the worker, and need memory of their own."
 );
 
+pub(super) const TEST_DATA: Setting = setting!(
+    "test_data",
+    "GANGLION_TEST_DATA",
+    false,
+    ValueKind::Path.unit(),
+    "a directory or a file",
+    "",
+    "A validator's private test set, which only the scorer in force may read, as `ctx.data`. Every \
+     package is then confined, where that is possible. Restart the node after changing the files."
+);
+
 /// How the operator wants packages run.
 #[derive(Clone, Debug, Default)]
 pub struct PackageSettings {
@@ -62,6 +73,8 @@ pub struct PackageSettings {
     pub paths: Vec<PathBuf>,
     /// Whether the setting `trial_rounds` is off.
     pub skips_trials: bool,
+    /// The setting `test_data`.
+    pub test_data: Option<PathBuf>,
 }
 
 /// Returns the settings for confining packages.
@@ -77,6 +90,7 @@ impl Resolver<'_> {
             confines_all: self.single(&CONFINE_PACKAGES, boolean).unwrap_or_default(),
             paths: self.paths(&PACKAGE_PATHS, 32),
             skips_trials: self.single(&TRIAL_ROUNDS, boolean) == Some(false),
+            test_data: self.file(&TEST_DATA),
         }
     }
 

@@ -185,7 +185,7 @@ pub(super) struct Resolver<'a> {
 }
 
 impl<'a> Resolver<'a> {
-    fn new(
+    pub(super) fn new(
         args: &'a ConfigArgs,
         extra_args: &'a ExtraConfigArgs,
         env: &'a dyn Fn(&str) -> Option<String>,
@@ -201,7 +201,7 @@ impl<'a> Resolver<'a> {
     }
 
     /// Returns each setting's value and source, or every problem that was found.
-    fn finish(self) -> Result<Vec<Shown>, ConfigError> {
+    pub(super) fn finish(self) -> Result<Vec<Shown>, ConfigError> {
         if !self.problems.is_empty() {
             return Err(ConfigError::Problems(self.problems));
         }

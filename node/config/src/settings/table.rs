@@ -294,10 +294,11 @@ pub fn all_settings() -> &'static [Setting] {
 }
 
 /// The settings that [`SETTINGS`] lacks, each after the one that precedes it in `node.toml`.
-const LATER_SETTINGS: [(Setting, Setting); 6] = [
+const LATER_SETTINGS: [(Setting, Setting); 7] = [
     (WORKER, super::remote::WORKER_HOST),
     (serving::WORKER_URL, serving::WORKER_REFERENCES),
     (package::PACKAGE_PATHS, package::TRIAL_ROUNDS),
+    (package::TRIAL_ROUNDS, package::TEST_DATA),
     (competition::HOST_LEADER, competition::HOST_TRACK),
     (history::REQUIRE_CHECKPOINT, history::WAIT_IF_EMPTY),
     (anchor::ANCHOR_DAILY_BUDGET, anchor::ANCHOR_PUBLISHERS),

@@ -9,7 +9,7 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use ganglion_api::AskMiners;
-use ganglion_api::types::{TaskAnswers, TaskSample};
+use ganglion_api::types::{TaskAnswers, TaskFailure, TaskSample};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State as Ledger;
@@ -18,8 +18,9 @@ use ganglion_gateway::wire::Failure;
 use ganglion_services::metrics::{Task, task_ended};
 use ganglion_services::tasks::INPUT_BYTES;
 use ganglion_worker::internal::track_input;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use serde_json::{Map, Value};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::guard::read_json;
@@ -42,6 +43,41 @@ pub(crate) struct TaskCall {
     timeout_ms: Option<u64>,
     /// The track whose miners are asked; by default the first that is not retired.
     track: Option<String>,
+    /// With `true`, answers lack `output`, which only repeats `output_json`.
+    omit_output: Option<bool>,
+}
+
+/// An answer on its way to the client, whose `output` is the miner's own text.
+#[derive(Serialize)]
+struct SentAnswer {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    output: Option<Box<RawValue>>,
+    #[serde(flatten)]
+    others: Map<String, Value>,
+}
+
+impl SentAnswer {
+    fn of(answer: impl Serialize, omits_output: bool) -> Self {
+        let mut others = match serde_json::to_value(answer) {
+            Ok(Value::Object(fields)) => fields,
+            _ => Map::new(),
+        };
+        // The node leaves `output` null, but a program's own `AskMiners` may fill only that.
+        let text = others.get("output_json").and_then(Value::as_str).unwrap_or_default();
+        if text.is_empty() {
+            return Self { output: None, others };
+        }
+
+        let output = if omits_output { None } else { serde_json::from_str(text).ok() };
+        others.remove("output");
+        Self { output, others }
+    }
+}
+
+#[derive(Serialize)]
+struct SentAnswers {
+    answers: Vec<SentAnswer>,
+    failures: Vec<TaskFailure>,
 }
 
 /// Returns the active track of this name, or the default one.
@@ -100,6 +136,7 @@ pub(crate) async fn call(
     let call: TaskCall = read_json(&headers, body, body_bytes(&state)).await?;
     let miners = call.miners.unwrap_or(1);
     let timeout_ms = call.timeout_ms.unwrap_or(TIMEOUT_MS_DEFAULT);
+    let omits_output = call.omit_output == Some(true);
     if !MINERS.contains(&miners) {
         return Err(ApiError::bad_request("`miners` must be 1 to 16"));
     }
@@ -117,7 +154,7 @@ pub(crate) async fn call(
             let message = format!("this node hosts only the track {hosted}; see its host_track");
             return Err(ApiError::busy(message).with_cause(&Code::LEADER_NOT_HOSTED));
         }
-        return ask_leader(&*app.context.tasks, input, timeout_ms).await;
+        return ask_leader(&*app.context.tasks, input, timeout_ms, omits_output).await;
     }
 
     if state.hyperparameters().extensions.external_weights {
@@ -149,17 +186,20 @@ pub(crate) async fn call(
     if answers.answers.is_empty() {
         return Err(nobody_answered(&answers, timeout_ms));
     }
-    Ok(Json(answers).into_response())
+    let TaskAnswers { answers, failures } = answers;
+    let answers = answers.into_iter().map(|answer| SentAnswer::of(answer, omits_output)).collect();
+    Ok(Json(SentAnswers { answers, failures }).into_response())
 }
 
 async fn ask_leader(
     tasks: &dyn AskMiners,
     input: Vec<u8>,
     timeout_ms: u64,
+    omits_output: bool,
 ) -> Result<Response, ApiError> {
     let began = Instant::now();
     let timeout = Duration::from_millis(timeout_ms);
-    let Some(asked) = tasks.ask_leader(input, timeout) else {
+    let Some(asked) = tasks.ask_leader_for_text(input, timeout) else {
         task_ended(Task::NoMiners, began.elapsed());
         return Err(ApiError::not_hosted());
     };
@@ -169,7 +209,8 @@ async fn ask_leader(
     let answer = answer.map_err(|reason| {
         if began.elapsed() >= timeout { ApiError::timeout(reason) } else { ApiError::busy(reason) }
     })?;
-    Ok(Json(serde_json::json!({"answers": [answer], "failures": []})).into_response())
+    let answers = vec![SentAnswer::of(answer, omits_output)];
+    Ok(Json(SentAnswers { answers, failures: Vec::new() }).into_response())
 }
 
 fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {
@@ -202,7 +243,7 @@ pub(crate) struct SampleQuery {
     track: Option<String>,
 }
 
-/// A sample task from a validator's latest round.
+/// A sample task from a validator's latest round or, if its inputs are private, from the package.
 #[utoipa::path(
     get, path = "/tasks/sample", operation_id = "sample_task", tag = "tasks",
     params(SampleQuery),

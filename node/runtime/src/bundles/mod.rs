@@ -12,7 +12,7 @@ use ganglion_types::bundle::{BundleIndex, BundleIndexer};
 
 pub(crate) use fetch::{FetchError, Fetcher, Wanted};
 pub(crate) use kept::KeptAnswers;
-pub(crate) use serve::{Audience, Bundles};
+pub(crate) use serve::{Audience, Bundles, Samples};
 use spool::Body;
 pub(crate) use spool::{Spool, SpoolError};
 

@@ -43,14 +43,22 @@ pub(crate) struct Bundles {
 #[derive(Debug, Default)]
 struct StoredBundles {
     offers: BTreeMap<Digest, Offer>,
-    /// This validator's latest tasks, from which any peer may request samples.
-    samples: Option<Arc<Bundle>>,
+    samples: Option<Samples>,
 }
 
 impl Default for Bundles {
     fn default() -> Self {
         Self::new(Spool::new(std::env::temp_dir()))
     }
+}
+
+/// What a validator shows to any peer that asks for a sample.
+#[derive(Clone, Debug)]
+pub(crate) enum Samples {
+    /// Its latest tasks.
+    Tasks(Arc<Bundle>),
+    /// The package's sample, if it has one, because the tasks are private.
+    Packaged(Option<Vec<u8>>),
 }
 
 impl Bundles {
@@ -75,8 +83,8 @@ impl Bundles {
         self.stored().offers.retain(|_, offer| offer.epoch > certified);
     }
 
-    pub(crate) fn set_samples(&self, tasks: Arc<Bundle>) {
-        self.stored().samples = Some(tasks);
+    pub(crate) fn set_samples(&self, samples: Samples) {
+        self.stored().samples = Some(samples);
     }
 
     /// Returns one of this validator's latest tasks, selected by `number` modulo the task count.
@@ -86,7 +94,15 @@ impl Bundles {
         number: u32,
         bytes_max: usize,
     ) -> Result<proto::Sample, &'static str> {
-        let tasks = self.stored().samples.clone().ok_or("it has made no tasks yet")?;
+        let tasks = match self.stored().samples.clone().ok_or("it has made no tasks yet")? {
+            Samples::Tasks(tasks) => tasks,
+            Samples::Packaged(Some(input)) if input.len() <= bytes_max => {
+                return Ok(proto::Sample { input, count: 1 });
+            }
+            Samples::Packaged(_) => {
+                return Err("its inputs are private, and the package has no usable sample.json");
+            }
+        };
         let count = u32::try_from(tasks.index.count()).unwrap_or(u32::MAX).max(1);
         let task = (number % count) as usize;
         if tasks.len(task) > bytes_max {

@@ -116,6 +116,6 @@ async fn exchange(
     };
 
     client
-        .checked((miner.uid, miner.hotkey), task, answer, start)
+        .checked_text((miner.uid, miner.hotkey), task, answer, start)
         .map_err(|reason| (Failure::Receipt, reason))
 }

@@ -27,7 +27,7 @@ use ganglion_subnet::{JobId, Response};
 use ganglion_types::internal::{Rules, TrackId};
 use ganglion_types::{Canonical as _, Competition, Uid};
 use ganglion_worker::WorkerHandle;
-use ganglion_worker::internal::{ERROR_CODES, Means};
+use ganglion_worker::internal::Means;
 use ganglion_worker::reasons::Reasons;
 use tokio::time::Instant;
 
@@ -327,14 +327,17 @@ impl JobContext {
     }
 
     fn report_problem(&self, entry: &Entry) {
-        if let Some(Problem { text, .. }) = entry.problem.clone() {
+        if let Some(Problem { code, text }) = entry.problem.clone() {
+            // Anyone who reaches the API can read the round's report.
+            let scorer = self.scorer_of(TrackState::of_miner(&self.state, entry.uid()).id);
+            let text = if scorer.is_some_and(|it| it.withholds_texts()) { code } else { text };
             self.report(|round| round.miner_problem(&entry.response.hotkey, text));
         }
     }
 
     fn publish_samples(&self, tasks: &BTreeMap<TrackId, Arc<RoundTasks>>) {
         if let Some(any) = tasks.values().next() {
-            self.blobs.bundles.set_samples(Arc::clone(&any.published));
+            self.offer_samples(any);
         }
     }
 
@@ -387,9 +390,7 @@ impl JobContext {
         }
 
         if let Some(submissions) = self.workers.submissions() {
-            let only_codes = round.tasks.keys().any(|track| {
-                self.scorer_of(*track).is_none_or(|worker| worker.has_feature(ERROR_CODES))
-            });
+            let only_codes = round.tasks.values().any(|tasks| tasks.is_private);
             let rounds =
                 entries.values().map(|entry| (&entry.submission, entry.report(self.epoch().get())));
             submissions.note_rounds(rounds.collect(), only_codes);

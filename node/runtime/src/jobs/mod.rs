@@ -25,6 +25,7 @@ use std::time::Duration;
 use ganglion_consensus::internal::{TrackState, tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
+pub use ganglion_project::internal::feature_conflict;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
 use ganglion_subnet::{Input, InputExtension, Job, JobId, Schedule};
@@ -36,7 +37,6 @@ use tokio::time::Instant;
 
 use self::drawing::Draw;
 use self::validating::RoundTasks;
-pub use self::weighing::feature_conflict;
 use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
 use crate::driver::Driver;

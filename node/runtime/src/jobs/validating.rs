@@ -12,10 +12,12 @@ use ganglion_types::internal::TrackId;
 use ganglion_types::marking::AUTHORS;
 use ganglion_types::{Digest, Epoch, Hotkey, Payload, limits};
 use ganglion_worker::WorkerError;
+use ganglion_worker::internal::ERROR_CODES;
 use tokio::time::Instant;
 
 use super::drawing::{Draw, Drawn, DrawnTrack, MakeError};
 use super::{JobContext, SHARED_BYTES};
+use crate::bundles::Samples;
 use crate::bundles::{Audience, Bundle, FetchError, SpoolError, Wanted};
 
 /// One track's tasks in a round, and the answers that were fetched for them.
@@ -31,6 +33,8 @@ pub(super) struct RoundTasks {
     pub(super) secrets: Arc<Bundle>,
     /// The tasks as miners get them, with the inputs of all tracks.
     pub(super) published: Arc<Bundle>,
+    /// Whether the scorers that made them keep their inputs private.
+    pub(super) is_private: bool,
     answers: Mutex<BTreeMap<Hotkey, Bundle>>,
 }
 
@@ -86,14 +90,32 @@ impl JobContext {
         let payloads = self.publishable_tasks(&published).await?;
         self.store_tasks(job, draw, drawn, &published);
         // A competition's tasks stay secret until their round ends, since new entries can join it.
-        if !self.is_competition() {
-            self.blobs.bundles.set_samples(published);
+        let made = TrackState::active(&self.state).find_map(|track| self.tasks_of(job, track.id));
+        if let Some(made) = made.filter(|made| made.is_private || !self.is_competition()) {
+            self.offer_samples(&made);
         }
 
         self.report(|round| round.made(draw.count));
         self.workers.service().follow(&self.state);
         self.workers.service().round_began.notify_one();
         Ok(payloads)
+    }
+
+    /// Returns whether any track's inputs are private. A published task has those of all tracks.
+    fn has_private_inputs(&self) -> bool {
+        let mut scorers = TrackState::active(&self.state).filter_map(|it| self.scorer_of(it.id));
+        scorers.any(|scorer| {
+            scorer.withholds_texts() || (self.is_competition() && scorer.has_feature(ERROR_CODES))
+        })
+    }
+
+    /// Lets any peer ask for one of `tasks`, unless they are private.
+    pub(super) fn offer_samples(&self, tasks: &RoundTasks) {
+        self.blobs.bundles.set_samples(if tasks.is_private {
+            Samples::Packaged(self.workers.packages().and_then(|all| all.sample(&self.state)))
+        } else {
+            Samples::Tasks(Arc::clone(&tasks.published))
+        });
     }
 
     /// Names the tracks for which `job` made no tasks, if there are any.
@@ -170,6 +192,7 @@ impl JobContext {
                 inputs,
                 secrets,
                 published: Arc::clone(published),
+                is_private: self.has_private_inputs(),
                 answers: Mutex::default(),
             }));
         }

@@ -1,5 +1,4 @@
-//! Asks a worker that sets its own weights for them at the end of a validator's round, and detects
-//! subnet rules that conflict with a worker's features.
+//! Asks a worker that sets its own weights for them at the end of a validator's round.
 
 use std::collections::BTreeMap;
 
@@ -9,59 +8,16 @@ use ganglion_consensus::ledger::{RowRules, State};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::tasks::mean_scores;
 use ganglion_subnet::{InputExtension, JobId, Response};
-use ganglion_types::{Hotkey, Hyperparameters, Role};
-use ganglion_worker::internal::EPISODES;
-use ganglion_worker::protocol::{LIVE_DATA, WEIGH, Weigh, WeighedMiner};
+use ganglion_types::{Hotkey, Role};
+use ganglion_worker::protocol::{WEIGH, Weigh, WeighedMiner};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
-use super::JobContext;
 use super::scoring::Scores;
+use super::{JobContext, feature_conflict};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::jobs::weighing";
-
-/// Returns the reason why a validator's worker cannot be used under `rules`, if any. The worker
-/// must have answered `hello`, which declares its features.
-#[must_use]
-pub fn feature_conflict(worker: &WorkerHandle, rules: &Hyperparameters) -> Option<&'static str> {
-    let is_marking = rules.active_marking().is_some();
-    let has_episodes = rules.extensions.competition.is_some_and(|table| table.max_steps > 0);
-    if has_episodes && !worker.has_feature(EPISODES) {
-        Some(
-            "the subnet has episodes, but the worker lacks the feature `episodes`. Give it an \
-             environment, or remove max_steps and environment_time from [competition]",
-        )
-    } else if !has_episodes && worker.has_feature(EPISODES) {
-        Some(
-            "the worker's feature `episodes` needs a competition with episodes. Set max_steps and \
-             environment_time in [competition]",
-        )
-    } else if worker.has_feature(WEIGH) && worker.track().is_some() {
-        Some(
-            "the worker's feature `weigh` cannot be used with tracks, whose weights follow from \
-             their scores and shares. Remove `weigh` from the worker",
-        )
-    } else if worker.has_feature(WEIGH) && is_marking {
-        Some(
-            "the worker's feature `weigh` cannot be used with cross-marking, in which the ledger \
-             computes the weights. Remove `weigh` from the worker, or [marking] from the subnet",
-        )
-    } else if worker.has_feature(WEIGH) && rules.extensions.competition.is_some() {
-        Some(
-            "the worker's feature `weigh` cannot be used in a competition, in which each round's \
-             scores are the weights. Remove `weigh` from the worker, or [competition] from the subnet",
-        )
-    } else if worker.has_feature(LIVE_DATA) && is_marking {
-        Some(
-            "the worker's feature `live_data` cannot be used with cross-marking, in which other \
-             validators draw the same tasks again. Draw tasks from the seed alone, or remove \
-             [marking] from the subnet",
-        )
-    } else {
-        None
-    }
-}
 
 /// Returns the deadline for scoring that leaves a quarter of the time until `deadline` for `weigh`.
 pub(super) fn scoring_ends(deadline: Instant) -> Instant {

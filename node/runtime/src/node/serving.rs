@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ganglion_api::LeaderAnswer;
+use ganglion_api::types::TaskAnswer;
 use ganglion_api::types::TaskAnswers;
 use ganglion_http as http;
 use ganglion_http::SubmitError;
@@ -47,6 +48,11 @@ pub(super) struct Tasks {
     pub(super) leader: Option<HostedLeader>,
 }
 
+/// Builds the tree that an embedding program expects. The text has been checked.
+fn parse_output(answer: &mut TaskAnswer) {
+    answer.output = answer.output_json.parse().unwrap_or_default();
+}
+
 impl http::AskMiners for Tasks {
     fn ask(
         &self,
@@ -54,7 +60,11 @@ impl http::AskMiners for Tasks {
         miners: u16,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
-        self.ask_in_track(None, input, miners, timeout)
+        Box::pin(async move {
+            let mut all = self.ask_in_track(None, input, miners, timeout).await?;
+            all.answers.iter_mut().for_each(parse_output);
+            Ok(all)
+        })
     }
 
     fn ask_in_track(
@@ -75,6 +85,19 @@ impl http::AskMiners for Tasks {
     }
 
     fn ask_leader(
+        &self,
+        input: Vec<u8>,
+        timeout: Duration,
+    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
+        let asked = self.ask_leader_for_text(input, timeout)?;
+        Some(Box::pin(async move {
+            let mut leader = asked.await?;
+            parse_output(&mut leader.answer);
+            Ok(leader)
+        }))
+    }
+
+    fn ask_leader_for_text(
         &self,
         input: Vec<u8>,
         timeout: Duration,

@@ -2,43 +2,18 @@
 
 use futures::future::BoxFuture;
 use ganglion_api::internal::PackageReadme;
-use ganglion_api::package::{
-    PackageLink, PackageState, PackageStatus, PackageUpgrade, SubnetPackages,
-};
+use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade, SubnetPackages};
 use ganglion_api::submissions::Holding;
-use ganglion_base::files::shell_word;
-use ganglion_config::package::Project;
 use ganglion_http::{PackageStore, UploadError};
+use ganglion_project::internal::{AllowList, describe};
 use ganglion_types::Digest;
 use ganglion_types::package::PackageId;
 use ganglion_types::submission::SubmissionIndex;
 
 use super::Packages;
-use super::allow_list::AllowList;
 use super::policy::{PolicyInputs, Progress};
 use super::schedule::Upgrade;
 use crate::submissions::{blocking, lock};
-
-/// Copies the fields of `ganglion.toml` into `status`.
-pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
-    status.description.clone_from(&project.description);
-    status.links = project
-        .links
-        .iter()
-        .map(|(name, url)| PackageLink::new(name.clone(), url.clone()))
-        .collect();
-    status.validator = command_line(&project.validator);
-    status.miner = command_line(&project.miner);
-    status.runner = command_line(&project.runner);
-    status.requirements.clone_from(&project.requirements);
-    status.python = project.python.map(|version| version.to_string());
-}
-
-/// Quotes and joins `words` for a shell. Returns `None` for an empty command.
-fn command_line(words: &[String]) -> Option<String> {
-    let words: Vec<_> = words.iter().map(|word| shell_word(word)).collect();
-    Some(words.join(" ")).filter(|line| !line.is_empty())
-}
 
 fn status(policy: &PolicyInputs<'_>, allowed: &AllowList, id: PackageId) -> PackageStatus {
     let mut status = PackageStatus::new(id, policy.allows(&id.digest));
@@ -69,7 +44,7 @@ impl PackageStore for Packages {
         let local = lock(&self.0.local);
         let policy = self.policy(&state, &local, None);
         let schedule = &policy.schedule;
-        let allowed = &self.0.allowed;
+        let allowed = &self.0.host.allowed;
 
         let mut packages = SubnetPackages::default();
         packages.current = schedule.current.map(|id| status(&policy, allowed, id));

@@ -12,16 +12,18 @@ use ganglion_base::text;
 use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
 use ganglion_consensus::internal::tracks;
+use ganglion_project::internal::{
+    Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache, unpack,
+};
 use ganglion_services::notices::Level;
 use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Role};
 use serde::{Deserialize, Serialize};
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
-use super::install;
-use super::policy::Worker;
+use super::policy::{Data, Worker};
 use super::{LOG, Packages};
 use crate::sandbox::check_sandbox;
 use crate::submissions::{blocking, lock};
@@ -40,6 +42,7 @@ const LAG_EPOCHS: u64 = 5;
 /// `UPLOAD_KEPT_MS`.
 const UPLOADS_KEPT: usize = 4;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
+const LOG_EVERY: Duration = Duration::from_secs(15);
 const PERSISTED_BYTES_MAX: u64 = 4 * 1024;
 
 /// Package state that persists across restarts.
@@ -79,11 +82,28 @@ enum Step {
     Try(u64),
 }
 
+/// Logs an installer's progress, with the time of the last entry.
+struct Logged(Instant);
+
+impl Progress for Logged {
+    fn show(&mut self, text: &str) {
+        if self.0.elapsed() >= LOG_EVERY {
+            self.note(text);
+        }
+    }
+
+    fn note(&mut self, text: &str) {
+        self.0 = Instant::now();
+        tracing::info!(target: LOG, "{text}");
+    }
+}
+
 impl Packages {
     /// Keeps the packages in line with the ledger and the operator's consent. Never returns.
     pub(crate) async fn follow_ledger(self) {
         let mut certified = self.0.view.certified();
         let mut tasks = JoinSet::new();
+        tasks.spawn(self.clone().load_test_data());
         let mut running: BTreeMap<(Step, PackageId), AbortHandle> = BTreeMap::new();
         loop {
             let this = self.clone();
@@ -127,6 +147,21 @@ impl Packages {
         }
     }
 
+    /// A large set takes minutes to hash, during which the node already votes.
+    async fn load_test_data(self) {
+        let host = self.0.host.clone();
+        let data = match blocking(move || read_test_data(&host)).await {
+            Ok(Some(data)) => {
+                tracing::info!(target: LOG, id = data.id(), "read the private test data");
+                Data::Ready(data)
+            }
+            Ok(None) => return,
+            Err(error) => Data::Failed(error),
+        };
+        lock(&self.0.local).data = data;
+        self.0.wake.notify_one();
+    }
+
     fn is_syncing(&self) -> bool {
         self.0.view.read(|now| is_outdated(now, now_ms()))
     }
@@ -146,7 +181,7 @@ impl Packages {
         let old = old.map(|entry| PackageId::of_index(&entry.index));
         let wanted: BTreeMap<PackageId, bool> =
             policy.schedule.all().chain(old).map(|id| (id, policy.prepares(&id.digest))).collect();
-        let trial = if self.0.allowed.skips_trials() { None } else { policy.due_trial() };
+        let trial = if self.0.host.allowed.skips_trials() { None } else { policy.due_trial() };
         let trial = trial.map(|(revision, id)| (Step::Try(revision), id));
         local.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
         local.trials.retain(|revision, _| state.revisions().contains_key(revision));
@@ -202,15 +237,15 @@ impl Packages {
         // Unpack only once. An archive damaged on disk is refetched without touching the files of
         // running programs.
         if self.project(id).is_none() {
-            let project = Arc::new(
-                blocking(move || install::unpack(entry.reader(), entry.index.size(), &dir)).await?,
-            );
+            let project =
+                Arc::new(blocking(move || unpack(entry.reader(), entry.index.size(), &dir)).await?);
             tracing::info!(target: LOG, digest = %id.digest, bytes = id.size, "holding a package");
             let dir = self.dir_of(id);
-            let readme = blocking(move || install::readme(&dir)).await;
+            let (readme, sample) = blocking(move || (readme(&dir), sample(&dir))).await;
             self.note(&id.digest, |progress| {
                 progress.project = Some(project);
                 progress.readme = Some(readme);
+                progress.sample = sample;
                 progress.failure = None;
             });
         }
@@ -220,8 +255,9 @@ impl Packages {
     async fn prepare(&self, id: PackageId) -> Result<(), String> {
         let Some(project) = self.project(id) else { return Ok(()) };
         let dir = self.dir_of(id);
-        let settings = (&self.0.allowed, &self.0.sandbox);
-        let installed = Arc::new(install::prepare(&project, &dir, settings, false).await?);
+        let site = Site { cache: shared_cache(&self.0.home, &id.digest), ..Site::at(&dir) };
+        let installed = prepare(&project, &self.0.host, &site, &mut Logged(Instant::now())).await?;
+        let installed = Arc::new(installed);
         tracing::info!(target: LOG, digest = %id.digest, "a package is ready to run");
 
         let state = self.0.view.state();
@@ -332,7 +368,7 @@ impl Packages {
         let current = policy.schedule.current;
         let mined = current.filter(|id| {
             matches!(policy.worker, Worker::Package(Role::Miner))
-                && policy.runnable(*id).is_ok_and(|ready| ready.worker(Role::Miner).is_some())
+                && policy.runnable(*id).is_ok_and(|ready| !ready.miner.is_empty())
         });
         let allowed = current.filter(|id| policy.allows(&id.digest));
         let is_confined = allowed.and_then(|id| policy.declares_confined(&id.digest));
@@ -366,7 +402,7 @@ impl Packages {
         for found in fs::read_dir(self.installed_dir()).into_iter().flatten().flatten() {
             if !wanted.contains(&*found.file_name().to_string_lossy()) {
                 // A failed deletion is retried on the next pass.
-                let _ = install::remove_dir(&found.path());
+                let _ = remove_dir(&found.path());
             }
         }
     }

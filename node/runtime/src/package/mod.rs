@@ -2,23 +2,17 @@
 //!
 //! This module bypasses the driver and follows the certified state. `schedule` reads the packages
 //! from the ledger, and `follow` runs a task for each: `transfer` fetches its archive, and
-//! `install` unpacks it and, with consent, installs its requirements. `policy` decides which
+//! `ganglion-project` unpacks it and, with consent, installs its requirements. `policy` decides which
 //! program the worker runs and which notices the operator sees. On a validator, `trial` plays a round
 //! of each approved upgrade.
 
-pub(crate) mod allow_list;
 mod api;
 mod follow;
-mod install;
-pub(crate) mod installer;
-mod interpreter;
-mod pack;
 mod policy;
-pub(crate) mod rehearsal;
 mod schedule;
 #[cfg(all(test, unix))]
 mod tests;
-mod transfer;
+pub(crate) mod transfer;
 mod trial;
 
 use std::collections::BTreeMap;
@@ -30,20 +24,20 @@ pub use ganglion_config::package::{Consent, allow};
 use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
-use ganglion_sandbox::{Sandbox, Settings};
+pub use ganglion_project::internal::Packed;
+use ganglion_project::internal::{Host, remove_dir};
+use ganglion_sandbox::Sandbox;
 use ganglion_services::view::View;
 pub use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Role};
 use ganglion_worker::internal::TrackSetup;
 use ganglion_worker::{Launch, WorkerHandle, WorkerSpec};
-pub use pack::Packed;
 use tokio::sync::Notify;
 
-use self::allow_list::AllowList;
 use self::follow::Persisted;
-use self::policy::{PolicyInputs, Progress, Worker};
+use self::policy::{Data, PolicyInputs, Progress, Worker};
 use self::schedule::Schedule;
-use crate::sandbox::settings_of;
+use crate::network_faults::TESTNET_MARKER;
 use crate::submissions::{Store, lock};
 
 /// Log target, which operators name in `log_level`.
@@ -63,7 +57,7 @@ pub fn of(state: &State) -> Option<PackageId> {
 /// packages/
 /// ├── archives/DIGEST/{index,archive.tar}
 /// ├── installed/DIGEST/{files,venv,build}/
-/// ├── home/, tmp/, sdk/
+/// ├── home/, tmp/, sdk/, scorer/{home,tmp}/
 /// └── memory.json
 /// ```
 #[derive(Clone, Debug)]
@@ -84,8 +78,10 @@ struct Shared {
     intended_role: Option<Role>,
     /// Whether the node hosts a competition's leader and has no runner of its own.
     hosts_leader: bool,
-    sandbox: Settings,
-    allowed: AllowList,
+    host: Host,
+    /// The directory of the worker's state.
+    worker_dir: PathBuf,
+    is_testnet: bool,
     /// The node's worker, with the command from the settings. The command matters only if the
     /// worker is the operator's own.
     worker: OnceLock<(WorkerHandle, Vec<String>)>,
@@ -105,24 +101,32 @@ struct LocalState {
     /// The outcomes of trial rounds, by revision.
     trials: BTreeMap<u64, Result<(), String>>,
     persisted: Persisted,
+    data: Data,
 }
 
 impl Packages {
     /// Opens the package store, or returns `None` if this node can never have a package. Nothing is
     /// fetched until [`Self::follow_ledger`] runs.
     pub(crate) fn open(config: &Config, view: &View, network: &Network) -> Option<Self> {
-        if view.state().task_params().is_none() && config.package_worker().is_none() {
+        let host = Host::of(config);
+        let needs_none = config.package_worker().is_none() && host.test_data().is_none();
+        if view.state().task_params().is_none() && needs_none {
             return None;
         }
 
         let data_dir = &config.data_dir;
         let data_dir = std::path::absolute(data_dir).unwrap_or_else(|_| data_dir.clone());
         // A failure is ignored, because leftover temporary files only waste space.
-        let _ = install::remove_dir(&data_dir.join("packages/tmp"));
+        for dir in ["packages/tmp", "packages/scorer/tmp"] {
+            let _ = remove_dir(&data_dir.join(dir));
+        }
+        let data = if host.test_data().is_some() { Data::Loading } else { Data::None };
 
         let competition = config.competition();
         let packages = Self(Arc::new(Shared {
             store: Store::open(data_dir.join(ARCHIVES)),
+            worker_dir: data_dir.join("worker"),
+            is_testnet: data_dir.join(TESTNET_MARKER).exists(),
             data_dir,
             home: config.home().into(),
             node_flag: ganglion_config::internal::node_flag(config),
@@ -131,10 +135,9 @@ impl Packages {
             package_worker: config.package_worker(),
             intended_role: ganglion_config::intended_role::read(&config.data_dir),
             hosts_leader: competition.host_leader && competition.runner_command.is_empty(),
-            sandbox: settings_of(config),
-            allowed: AllowList::of(config),
+            host,
             worker: OnceLock::new(),
-            local: Mutex::default(),
+            local: Mutex::new(LocalState { data, ..LocalState::default() }),
             writing: Mutex::default(),
             wake: Notify::new(),
         }));
@@ -188,6 +191,11 @@ impl Packages {
         }
     }
 
+    /// Returns the sample input of the package in force, if it has one.
+    pub(crate) fn sample(&self, state: &State) -> Option<Vec<u8>> {
+        lock(&self.0.local).progress.get(&of(state)?.digest)?.sample.clone()
+    }
+
     /// Collects the inputs for policy decisions. `command` is the command of the node's worker, if
     /// any.
     fn policy<'a>(
@@ -217,7 +225,11 @@ impl Packages {
             was_confined: local.persisted.was_confined,
             consented: &local.persisted.consented,
             trials: &local.trials,
-            confines_all: self.0.allowed.confines_all(),
+            confines_all: self.0.host.allowed.confines_all(),
+            data: &local.data,
+            rules: *state.hyperparameters(),
+            is_testnet: self.0.is_testnet,
+            worker_dir: &self.0.worker_dir,
             node_flag: &self.0.node_flag,
         }
     }

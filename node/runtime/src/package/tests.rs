@@ -47,7 +47,7 @@ enum PeerKind {
 impl Subnet {
     fn with(archive: Vec<u8>) -> Self {
         let mut manifest = Manifest::clone(fixture::genesis(true).manifest());
-        let id = PackageId::of_index(&pack::index_of(&archive).unwrap());
+        let id = PackageId::of_index(&ganglion_project::internal::index_of(&archive).unwrap());
         id.put_into(manifest.task.params.get_or_insert_default());
         Self { state: State::genesis(Arc::new(manifest)).unwrap(), archive, addresses: Vec::new() }
     }
@@ -211,15 +211,4 @@ async fn code_runs_only_while_it_has_consent() {
     withdraw(node.dir.path(), Consent::All).unwrap();
     until(|| matches!(*node.worker.state().borrow(), WorkerState::BackOff { attempt: 0, .. }))
         .await;
-}
-
-#[tokio::test]
-async fn an_installer_error_quotes_its_last_output_lines_sanitised() {
-    let mut command = tokio::process::Command::new("sh");
-    command.args(["-c", r"seq 20000; printf '\033[2Jno https://u:secret@x.test/a\n' >&2; exit 1"]);
-    let error = installer::run("cannot install r.txt", command).await.unwrap_err();
-    let lines: Vec<_> = error.lines().collect();
-    assert_eq!((lines[0], lines[7], lines.len()), ("cannot install r.txt:", "  20000", 9));
-    assert!(lines[8].contains("no https://") && !error.contains('\x1b'), "{error}");
-    assert!(!error.contains("secret"), "{error}");
 }

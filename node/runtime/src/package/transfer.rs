@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use ganglion_base::files;
 use ganglion_config::package::saved_archive;
+use ganglion_config::settings::Config;
 use ganglion_p2p::RequestError;
+use ganglion_project::internal::{AllowList, Packed, index_of, parts};
 use ganglion_types::package::PackageId;
 use ganglion_types::submission::SubmissionIndex;
 use ganglion_types::{Digest, Hotkey, proto};
 use tokio::time::{Instant, sleep};
 
-use super::pack::{index_of, parts};
 use super::{LOG, Packages};
 use crate::submissions::{AppendError, Entry, Store, TransferLimits, blocking};
 
@@ -63,6 +64,21 @@ pub(super) fn accept(
     let index =
         index.filter(|index| PackageId::of_index(index) == id).ok_or(TransferError::Mismatch)?;
     Ok(store.insert(id.digest, index).map_err(AppendError::from)?)
+}
+
+/// Verifies and reads a package that a node of this machine has fetched.
+///
+/// # Errors
+/// Fails if the node lacks the package or could not use it.
+pub fn stored_package(config: &Config, digest: &Digest) -> Result<Packed, String> {
+    let entry = Entry::load(&config.data_dir.join(super::ARCHIVES).join(digest.to_hex()));
+    let entry = entry.filter(|entry| entry.index.digest() == *digest).inspect(Entry::verify);
+    let entry = entry.filter(Entry::is_complete).ok_or("the node does not have it")?;
+
+    let mut archive = Vec::new();
+    std::io::copy(&mut entry.reader(), &mut archive).map_err(|error| error.to_string())?;
+    let packed = Packed::of_archive(archive)?;
+    AllowList::of(config).confines(packed.project.confined).map(|_| packed)
 }
 
 impl Packages {

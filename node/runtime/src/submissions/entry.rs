@@ -11,8 +11,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use ganglion_base::files::{self, Access};
-use ganglion_base::units::{now_ms, show_bytes};
+use ganglion_base::units::now_ms;
 use ganglion_consensus::ledger::Submission;
+use ganglion_project::internal::require_space;
 use ganglion_sandbox::archive;
 use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex, commitment};
 use ganglion_types::{Digest, Hotkey};
@@ -21,8 +22,6 @@ use super::{LOG, Unavailable, lock};
 
 const INDEX: &str = "index";
 const ARCHIVE: &str = "archive.tar";
-/// Free disk space that is left to the ledger's store.
-pub(crate) const RESERVE_BYTES: u64 = 1 << 30;
 /// Number of parts written between two `fsync` calls. Flushing an entire archive at once would
 /// delay the flushes of the agreement log.
 const SYNC_PARTS: u32 = 16;
@@ -269,15 +268,6 @@ impl Entry {
         self.held.store(0, Ordering::Release);
         fs::remove_dir_all(&self.dir)
     }
-}
-
-pub(crate) fn require_space(dir: &Path, bytes: u64) -> io::Result<()> {
-    if fs4::available_space(dir)? >= bytes.saturating_add(RESERVE_BYTES) {
-        return Ok(());
-    }
-    let reserve = show_bytes(RESERVE_BYTES);
-    let message = format!("less than {reserve} of the data directory's disk would stay free");
-    Err(io::Error::new(io::ErrorKind::StorageFull, message))
 }
 
 /// Reads the archive through [`Entry::read`], so that a damaged disk is never blamed on the author.

@@ -24,11 +24,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-pub(crate) use entry::{AppendError, Entry, Unpacked, require_space};
+pub(crate) use entry::{AppendError, Entry, Unpacked};
 pub(crate) use ganglion_base::internal::lock;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::Handle as Network;
+pub(crate) use ganglion_project::internal::blocking;
 use ganglion_services::view::View;
 use ganglion_types::Hotkey;
 use tokio::sync::{Notify, Semaphore};
@@ -205,15 +206,5 @@ impl Submissions {
                 tracing::warn!(target: LOG, commitment = %row.commitment, problem, "cannot hold a submission");
             }
         }
-    }
-}
-
-/// Runs disk work off the async threads.
-pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    match tokio::task::spawn_blocking(work).await {
-        Ok(result) => result,
-        Err(error) if error.is_panic() => std::panic::resume_unwind(error.into_panic()),
-        // The runtime is shutting down and will drop this task too.
-        Err(_) => std::future::pending().await,
     }
 }

@@ -7,11 +7,12 @@ use ganglion_api::internal::{Privacy, former_winners, reads_all};
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::internal::{TrackState, winning_submission};
 use ganglion_consensus::ledger::{Reign, State, Submission};
+use ganglion_project::internal::RESERVE_BYTES;
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, timeout};
 
-use super::entry::{Entry, RESERVE_BYTES};
+use super::entry::Entry;
 use super::{LOG, MachineProblem, Submissions, blocking, lock, reports};
 
 /// Maximum interval between two passes of the planning loop.

@@ -16,6 +16,7 @@ use std::{fs, io};
 
 use ganglion_base::files;
 use ganglion_consensus::ledger::Submission;
+use ganglion_sandbox::internal::DIGEST_MARK;
 use ganglion_types::Digest;
 use ganglion_types::submission::SubmissionIndex;
 
@@ -111,6 +112,7 @@ impl Store {
         let number = self.unpackings.fetch_add(1, Ordering::Relaxed);
         // The timestamp prevents a collision with a directory that startup failed to delete.
         let name = format!("{}-{number}", ganglion_base::units::now_ms());
+        let name = name + DIGEST_MARK + &entry.index.digest().to_hex();
         entry.unpack(self.dir.join(UNPACKED).join(name))
     }
 }

@@ -2,11 +2,12 @@
 
 use ganglion_api::submissions::Holding;
 use ganglion_http::UploadError;
+use ganglion_project::internal::require_space;
 use ganglion_types::Digest;
 use ganglion_types::submission::SubmissionIndex;
 
 use super::Store;
-use super::entry::{AppendError, Entry, require_space};
+use super::entry::{AppendError, Entry};
 
 impl Store {
     /// Starts or resumes an upload. Fails if the disk lacks space for the remaining bytes.

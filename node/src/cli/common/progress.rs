@@ -32,8 +32,13 @@ impl ProgressLine {
 
     pub(crate) fn show(&mut self, text: &str) {
         if self.terminal {
+            // A line that wraps cannot be redrawn.
+            let size = terminal_size::terminal_size_of(std::io::stderr());
+            let width =
+                size.map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1));
+            let line: String = ganglion_base::text::line(text).chars().take(width).collect();
             // Progress output is best effort.
-            let _ = write!(std::io::stderr(), "\r\x1b[K{}", ganglion_base::text::line(text));
+            let _ = write!(std::io::stderr(), "\r\x1b[K{line}");
             self.shown = true;
         } else if self.should_log(text) {
             output::note(&ganglion_base::text::line(text));
@@ -60,6 +65,17 @@ impl ProgressLine {
             let _ = writeln!(std::io::stderr());
             self.shown = false;
         }
+    }
+}
+
+impl ganglion_project::internal::Progress for ProgressLine {
+    fn show(&mut self, text: &str) {
+        Self::show(self, text);
+    }
+
+    fn note(&mut self, text: &str) {
+        self.clear();
+        output::note(text);
     }
 }
 

@@ -37,8 +37,23 @@ macro_rules! files {
     };
 }
 
+const INSTALLED: &str = "
+package = \".\"
+install = true  # commands get the package's requirements and confinement, as in `ganglion dev`
+";
+const ROOMY_INPUT: &str = "max_input_bytes = 2097152  # per task, as JSON: room for a photograph;";
+const PACKED: &str = ".serve(packed_arrays=True)  # numpy arrays travel as bytes, not as digits";
+
 /// What `create` replaces in the released files.
-const EDITS: [(&str, &str, &str); 3] = [
+const EDITS: [(&str, &str, &str); 10] = [
+    ("testnet.toml", "\npackage = \".\"\n", INSTALLED),
+    // Size limits cannot change after the launch.
+    ("testnet.toml", "max_input_bytes = 65536  # per task, as JSON;", ROOMY_INPUT),
+    ("testnet.toml", "max_output_bytes = 65536", "max_output_bytes = 2097152"),
+    ("validator.py", ".serve()", PACKED),
+    ("miner.py", ".serve()", PACKED),
+    ("runner.py", ".serve()", PACKED),
+    ("useless.py", ".serve()", PACKED),
     // The useless miner is for the author's tests alone.
     ("ganglion.toml", r#"# exclude = ["tests"]"#, r#"exclude = ["useless.py"]"#),
     // The scenario submits better.py itself.

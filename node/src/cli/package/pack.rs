@@ -1,11 +1,15 @@
 //! `ganglion package pack`, and the packing behind `subnet new --package` and `subnet revise --package`.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_api::submissions::Holding;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_config::internal::HostArgs;
+use ganglion_config::package::FILE_NAME;
+use ganglion_project::internal::Host;
 use ganglion_runtime::package::Packed;
 use ganglion_types::TaskSpec;
 use ganglion_types::package::PARAM;
@@ -13,6 +17,7 @@ use serde_json::json;
 
 use crate::api::Client;
 use crate::cli::common::archive::{LISTED_MAX, listing};
+use crate::cli::common::local_nodes;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -36,7 +41,7 @@ pub(crate) struct PackArgs {
 }
 
 pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
-    let packed = Packed::of(&args.dir)?;
+    let packed = checked(global, &args.dir)?;
     let saved = args.save.then(|| packed.save(global.home().path())).transpose()?;
     let saved = saved.map(|path| path.display().to_string());
     if global.json {
@@ -53,6 +58,29 @@ pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
     output::print(&format!("{}{saved}", summary(&packed, usize::MAX)))
 }
 
+fn checked(global: &Global, dir: &Path) -> Result<Packed, Failure> {
+    let packed = Packed::of(dir)?;
+    for host in hosts_with_data(global) {
+        host.check_published(dir, &packed.selection.files)?;
+    }
+
+    if dir.join(FILE_NAME).metadata().is_ok_and(|file| file.mode() & 0o100 != 0) {
+        output::note(&format!(
+            "Note: {FILE_NAME} is executable, as all files are on a drive without permissions. The \
+             same project has another digest on other drives."
+        ));
+    }
+    Ok(packed)
+}
+
+/// Finds the test sets that must not be published: those of `GANGLION_TEST_DATA` and of local nodes.
+pub(crate) fn hosts_with_data(global: &Global) -> Vec<Host> {
+    let mut hosts = Vec::from_iter(Host::resolve(&HostArgs::default(), global.home().path(), None));
+    hosts.extend(local_nodes::all(global).iter().map(|node| Host::of(&node.config)));
+    hosts.retain(|host| host.test_data().is_some_and(Path::exists));
+    hosts
+}
+
 fn summary(packed: &Packed, listed_max: usize) -> String {
     let files = &packed.selection.files;
     let left_out = &packed.selection.left_out;
@@ -61,8 +89,8 @@ fn summary(packed: &Packed, listed_max: usize) -> String {
 }
 
 /// Packs a project and prints its contents to standard error.
-pub(crate) fn shown(dir: &Path) -> Result<Packed, Failure> {
-    let packed = Packed::of(dir)?;
+pub(crate) fn shown(global: &Global, dir: &Path) -> Result<Packed, Failure> {
+    let packed = checked(global, dir)?;
     output::note(summary(&packed, LISTED_MAX).trim_end());
     Ok(packed)
 }
@@ -70,7 +98,7 @@ pub(crate) fn shown(dir: &Path) -> Result<Packed, Failure> {
 /// Packs a project, adds its id to a new manifest's task params, and saves the archive where local
 /// nodes find it.
 pub(crate) fn into_task(global: &Global, dir: &Path, task: &mut TaskSpec) -> Result<(), Failure> {
-    let packed = shown(dir)?;
+    let packed = shown(global, dir)?;
     let params = task.params.get_or_insert_default();
     if params.0.contains_key(PARAM) {
         return Err(Failure::input(Code::USAGE, format!("--package and --param both set {PARAM}")));

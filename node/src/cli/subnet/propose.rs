@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_config::internal::HostArgs;
 use ganglion_config::package::{self, Consent};
+use ganglion_project::internal::Host;
 use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{Epoch, Manifest, Operation, TaskParams};
 
@@ -24,7 +26,7 @@ use crate::units::show_ms;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Packs the project, and takes the task params from its testnet.toml, or else keeps those in force.
-It plays exactly these in a clean installation, with the subnet's limits and times. If that fails,
+It plays exactly these as nodes will run them, with the subnet's limits and times. If that fails,
 nothing is signed. Your node must be running. It gets the package, and your consent to run it.
 
 The other validators then run `ganglion review`. `ganglion subnet revise` changes everything else,
@@ -52,6 +54,8 @@ pub(crate) struct ProposeArgs {
     yes: bool,
     #[command(flatten)]
     sign: VoterArgs,
+    #[command(flatten)]
+    host: HostArgs,
 }
 
 pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
@@ -67,7 +71,10 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let changes = describe(&voter, &project, &current, &params)?;
     let mut manifest = node.manifest.clone();
     manifest.task.params = Some(params.clone());
-    project.check(global, &manifest).inspect_err(|_| {
+    // The node's own test set is only for the scorer in force.
+    let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
+    Host::of(&node.config).check_published(&project.dir, &project.packed.selection.files)?;
+    project.check(&host, &manifest, args.host.test_data.is_some()).inspect_err(|_| {
         output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
     })?;
 
@@ -79,6 +86,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     // The ledger has moved on meanwhile.
     let voter = Voter::new(global, &args.sign)?;
     if !send.dry_run {
+        project.share_downloads(global.home().path())?;
         pack::upload(&voter.sender.client, &project.packed)?;
     }
     let effective = Epoch::new(voter.report.pending.epoch.saturating_add(delay));

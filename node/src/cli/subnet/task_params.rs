@@ -65,7 +65,8 @@ impl TaskParamsArgs {
             None => current.clone(),
         };
         edit(&mut proposed, &self.unset, &self.set)?;
-        let packed = self.package.as_deref().map(pack::shown).transpose()?;
+        let packed =
+            self.package.as_deref().map(|dir| pack::shown(sender.global, dir)).transpose()?;
         match &packed {
             Some(packed) => packed.id().put_into(&mut proposed),
             None => super::upgrade::keep_package(&current, &mut proposed, waiting)?,

@@ -5,7 +5,7 @@ use std::sync::Once;
 
 use ganglion_testnet::internal::{package_dir, submission_of};
 use ganglion_testnet::setup::base_manifest;
-use ganglion_testnet::spec::{Entrants, Flags, Spec};
+use ganglion_testnet::spec::{Entrants, Flags, Model, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
 
 use crate::cli::exit::Failure;
@@ -51,8 +51,18 @@ impl Tested {
         package_dir(&self.parts)
     }
 
-    pub(crate) fn submissions(&self) -> impl Iterator<Item = PathBuf> {
-        self.spec.nodes.iter().filter_map(|node| submission_of(&self.parts, &node.name))
+    /// Returns the submissions, and the scripts that commands name in `dir`, even if they are missing.
+    pub(crate) fn inputs(&self, dir: &Path) -> Vec<PathBuf> {
+        let mut paths = Vec::new();
+        for node in &self.spec.nodes {
+            paths.extend(submission_of(&self.parts, &node.name));
+            if let Some(Model::Command(words)) = &node.model {
+                // What follows an option may be a log, which would start a play after each play.
+                let words = words.iter().take_while(|word| !word.starts_with('-'));
+                paths.extend(words.map(|word| dir.join(word)).filter(|path| !path.is_dir()));
+            }
+        }
+        paths
     }
 }
 

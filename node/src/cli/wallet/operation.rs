@@ -117,7 +117,7 @@ pub(crate) struct Summary {
 
 /// Sends operations through one node.
 pub(crate) struct Sender<'a> {
-    global: &'a Global,
+    pub(crate) global: &'a Global,
     pub(crate) args: &'a SendArgs,
     pub(crate) client: Client,
     pub(crate) status: Status,

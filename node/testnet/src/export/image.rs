@@ -92,7 +92,7 @@ fn installation(
             project.relative(&dir.join(path), file)?;
         }
         let dir = Path::new(PROJECT_DIR).join(base);
-        let script = ganglion_runtime::internal::PIP_INSTALL;
+        let script = ganglion_project::internal::PIP_INSTALL;
         let pip = json!([
             "env",
             "-C",

@@ -68,6 +68,8 @@ pub struct Export {
     pub repository: String,
     /// Overrides the default base image. It must include Python.
     pub base_image: Option<String>,
+    /// The settings of this machine whose test sets no image may have.
+    pub private: Vec<ganglion_project::internal::Host>,
 }
 
 /// A summary of a completed export.

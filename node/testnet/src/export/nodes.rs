@@ -191,6 +191,15 @@ impl<'a> Nodes<'a> {
                 project.worker_command(&split_words(line).unwrap_or_default(), "the runner")?;
             settings.insert(key, Model::Command(words).name());
         }
+        if node.spec.role == Role::Validator
+            && let Some(data) = crate::project::stand_in_of(&self.export.parts)
+        {
+            let path = project.relative(&data.path, "public_data")?;
+            settings.insert("test_data", format!("{}/{path}", super::project::PROJECT_DIR));
+            let warning = "the validators get the public stand-in, which a test_data_id refuses. \
+                           Mount a private set in their containers, and set GANGLION_TEST_DATA";
+            project.warnings.insert(warning.into());
+        }
         if hosts_leader {
             settings.insert("host_leader", "true".into());
         }

@@ -111,6 +111,9 @@ impl Project {
                 unsupported(&dir.to_string_lossy(), &format!("it has more than {FILES_MAX} files"))
             }
         })?;
+        if let Some(Listing { files, .. }) = &listing {
+            export.private.iter().try_for_each(|host| host.check_published(&dir, files))?;
+        }
 
         let urls = spec
             .services

@@ -49,6 +49,7 @@ fn export(dir: &Path, rest: &str, target: Target) -> Result<Exported, Failure> {
         program,
         repository: "test".into(),
         base_image: None,
+        private: Vec::new(),
     }
     .write()
 }

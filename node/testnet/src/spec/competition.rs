@@ -62,6 +62,8 @@ pub struct Entrants {
     /// The names of the nodes that serve the leading submission.
     pub(crate) hosts: Vec<String>,
     pub(crate) package: Option<PackageSource>,
+    /// The settings of this machine, which come from the command line.
+    pub(crate) host: Option<ganglion_project::internal::Host>,
     pub(crate) work_assertions: crate::assertions::WorkAssertions,
     /// The container image of each service, in the order of `Spec::services`.
     pub(crate) images: Vec<ServiceImage>,

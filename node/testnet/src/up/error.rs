@@ -3,8 +3,9 @@
 use std::io;
 
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, shell_word};
-use ganglion_base::internal::counted;
+use ganglion_base::internal::{counted, diagnostics_of};
 use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
@@ -100,10 +101,21 @@ pub enum UpError {
 struct CodedError {
     code: Code,
     reason: String,
+    hint: Option<String>,
 }
 
 pub(crate) fn coded_error(what: String, code: Code, reason: String) -> UpError {
-    UpError::System { what, source: io::Error::other(CodedError { code, reason }) }
+    UpError::System { what, source: io::Error::other(CodedError { code, reason, hint: None }) }
+}
+
+pub(super) fn project_error(failure: &Failure) -> UpError {
+    let first = diagnostics_of(failure).first();
+    let error = CodedError {
+        code: first.map_or(Code::PACKAGE_CONTENT, |it| it.code),
+        reason: first.map(|it| it.sentence.clone()).unwrap_or_default(),
+        hint: first.map(|it| it.cure.clone()),
+    };
+    UpError::System { what: "start the project".into(), source: io::Error::other(error) }
 }
 
 impl From<FileError> for UpError {
@@ -149,6 +161,12 @@ impl Diagnose for UpError {
     }
 
     fn hint(&self) -> String {
+        if let Self::System { source, .. } = self
+            && let Some(CodedError { hint: Some(hint), .. }) =
+                source.get_ref().and_then(|inner| inner.downcast_ref())
+        {
+            return hint.clone();
+        }
         match self {
             Self::Setup(error) => error.hint(),
             Self::Spec(error) => error.hint(),

@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use ganglion_config::settings::split_words;
-use ganglion_runtime::sandbox::limits_of;
-use ganglion_runtime::workers::subnet_of;
+use ganglion_project::internal::{Plan, limits_of, subnet_of};
 use ganglion_sandbox::{Limits, Sandbox};
 use ganglion_types::Manifest;
 use ganglion_worker as worker;
@@ -14,7 +12,6 @@ use tokio::time::{Instant, interval_at, timeout};
 
 use super::UpError;
 use crate::screen::Screen;
-use crate::spec::competition::RUNNER_SETTING;
 use crate::spec::tracks::TrackPlan;
 use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial;
@@ -142,7 +139,7 @@ impl Preflight {
 
 /// Fails before any node starts if a submission is missing, or the runner or the sandbox does not work.
 pub(super) async fn check_competition(
-    spec: &Spec,
+    sandbox: &ganglion_sandbox::Settings,
     entrants: &Entrants,
     manifest: &Manifest,
 ) -> Result<(), UpError> {
@@ -153,20 +150,13 @@ pub(super) async fn check_competition(
             source,
         })?;
     }
-    let mut settings = ganglion_sandbox::Settings::default();
-    let runner = spec.node_settings().into_iter().find(|(key, _)| *key == RUNNER_SETTING);
-    let command = runner.map(|(_, command)| command).unwrap_or_default();
-    settings.runner = split_words(&command).unwrap_or_default();
-    let mut subnet = subnet_of(&"0".repeat(64), &manifest.task, &rules);
-    if let Some(track) = entrants.tracks.genesis.0.first() {
-        let params = track.merged_params(manifest.task.params.as_ref());
-        subnet.params = Some(ganglion_api::worker_params(&params));
-        subnet.track = Some(track.name.clone());
-    }
+    let plan = Plan::of(manifest, None);
+    let mut subnet = subnet_of(&plan.subnet, &plan.task, &rules);
+    subnet.track = plan.track;
     // Allow extra time, because the first start loads the interpreter with a cold disk cache.
     let limits = Limits { time: SLOW_START, ..limits_of(&rules) };
     subnet.load_time = subnet.load_time.max(Some(SLOW_START));
-    Sandbox::new(settings).check(&limits, &subnet).await.map_err(|fault| UpError::System {
+    Sandbox::new(sandbox.clone()).check(&limits, &subnet).await.map_err(|fault| UpError::System {
         what: "run submissions".into(),
         source: std::io::Error::other(fault),
     })

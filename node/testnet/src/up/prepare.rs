@@ -15,6 +15,7 @@ use super::anchors::Anchors;
 use super::authorisation::GatewayAuthorisation;
 use super::capacity::Size;
 use super::contest::Contest;
+use super::error::project_error;
 use super::external::{self, FirstWeights};
 use super::load_state::LoadState;
 use super::neurons::{Launch, Neurons};
@@ -28,6 +29,7 @@ use crate::fleet::Fleet;
 use crate::layout::Layout;
 use crate::observe::{NodeView, Observation};
 use crate::ports::Ports;
+use crate::project::Programs;
 use crate::screen::Screen;
 use crate::services::Services;
 use crate::serving::Audit;
@@ -57,12 +59,16 @@ impl Run {
         // The services and the chain start first, because they add ports and settings to `spec`.
         let services = Services::start(&mut spec, &layout, screen).await?;
         let chain = start_chain(&mut spec, &entrants, &layout, &ganglion, screen).await?;
+        let programs = Box::pin(Programs::prepare(&mut spec, &entrants, &layout, screen)).await;
+        let programs = Arc::new(programs.map_err(|failure| project_error(&failure))?);
         let scope = Scope { spec: &spec, parts: &entrants };
 
-        let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
+        let launcher =
+            Launcher { programs, ..Launcher::before_genesis(ganglion, base.task.clone(), &spec) };
         let is_external = spec.has_external_weights();
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
-        Box::pin(preflight::check_competition(&spec, &entrants, &base)).await?;
+        Box::pin(preflight::check_competition(&launcher.programs.sandbox, &entrants, &base))
+            .await?;
         let (tried, tracks) = with_later_workers(scope);
         let preflight =
             Preflight::run(&launcher, &tried, &tracks, genesis_in.is_some(), screen).await?;
@@ -80,7 +86,7 @@ impl Run {
         let wait = plan_genesis(genesis_in, &preflight, &spec, &base, screen);
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
-        write_files(&layout, &made, &text, scope)?;
+        write_files(&layout, &made, &text, scope, &launcher.programs)?;
 
         screen.note(&describe_schedule(&base, wait.as_secs()));
         if neurons.is_some() {
@@ -95,12 +101,8 @@ impl Run {
         if is_external && let Some(note) = external::how_to_post(&seen, &layout) {
             screen.note(&note);
         }
-        let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
-        fleet.worker_startup_ms = spec.worker_startup_ms;
-        fleet.settings = spec.node_settings();
-        fleet.chain = chain.clone();
-        fleet.save();
-        let fleet = Arc::new(fleet);
+        let fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
+        let fleet = configure(fleet, &spec, launcher.programs, chain.clone());
 
         let rules = base.hyperparameters.extensions;
         Ok(Self {
@@ -129,6 +131,21 @@ impl Run {
             anchors: chain.map(|chain| Anchors::new(chain, &base)).transpose()?,
         })
     }
+}
+
+/// Gives a fleet what it needs for the nodes that it starts later.
+fn configure(
+    mut fleet: Fleet,
+    spec: &Spec,
+    programs: Arc<Programs>,
+    chain: Option<Arc<Chain>>,
+) -> Arc<Fleet> {
+    fleet.worker_startup_ms = spec.worker_startup_ms;
+    fleet.settings = spec.node_settings();
+    fleet.programs = programs;
+    fleet.chain = chain;
+    fleet.save();
+    Arc::new(fleet)
 }
 
 /// Starts the file's chain, if any, and adds its settings to `spec`.
@@ -362,6 +379,7 @@ fn write_files(
     made: &[Made],
     text: &str,
     Scope { spec, parts }: Scope<'_>,
+    programs: &Programs,
 ) -> Result<(), UpError> {
     files::write_atomic(&layout.manifest(), text.as_bytes(), Access::Shared, true)?;
 
@@ -376,7 +394,10 @@ fn write_files(
     for node in made {
         // With external weights the model is a neuron, which is not the node's worker.
         let model = match &node.record.model {
-            Some(model) if !spec.has_external_weights() => Some(spec.resolve(model)),
+            Some(model) if !spec.has_external_weights() => {
+                let dir = layout.node(&node.record.name);
+                Some(programs.on_node(spec.resolve(model), node.record.role, &dir))
+            }
             _ => None,
         };
         let record = NodeRecord { model, ..node.record.clone() };

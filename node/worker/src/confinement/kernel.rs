@@ -1,7 +1,8 @@
 //! Confinement by Landlock, which needs no privileges.
 
 use std::error::Error;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use landlock::{
     ABI, Access as _, AccessFs, CompatLevel, Compatible as _, Ruleset, RulesetAttr as _,
@@ -30,7 +31,10 @@ pub(super) fn enforcement() -> Enforcement {
     if !supports(ABI::V1) {
         Enforcement::None("Landlock is missing from this kernel, or blocked for this process")
     } else if geteuid().is_root() {
-        Enforcement::Partial("it runs as root, which has other ways to them")
+        Enforcement::Partial(
+            "it runs as root, which has other ways to them. CUDA then fails in its child processes \
+             (error 304), so use another user",
+        )
     } else if !supports(ABI::V3) {
         Enforcement::Partial("this kernel lets it empty them, send signals and use Unix sockets")
     } else if !supports(COMPLETE) {
@@ -42,6 +46,8 @@ pub(super) fn enforcement() -> Enforcement {
 
 /// Restricts the calling thread, as far as the kernel can.
 pub(super) fn restrict(rules: &Confinement) -> Result<(), Box<dyn Error>> {
+    create_gpu_devices();
+
     let all = AccessFs::from_all(COMPLETE);
     let read = AccessFs::from_read(COMPLETE);
     let write = all & !(AccessFs::MakeChar | AccessFs::MakeBlock);
@@ -56,12 +62,22 @@ pub(super) fn restrict(rules: &Confinement) -> Result<(), Box<dyn Error>> {
         .add_rules(path_beneath_rules(["/proc", "/sys"], read))?
         .add_rules(path_beneath_rules(["/dev"], AccessFs::ReadDir))?
         .add_rules(path_beneath_rules(devices().chain([threads.into()]), device))?
+        .add_rules(path_beneath_rules(&rules.list, AccessFs::ReadDir))?
         .add_rules(path_beneath_rules(&rules.read, read))?
         .add_rules(path_beneath_rules(&rules.write, write))?
         .restrict_self()?;
     match status.ruleset {
         RulesetStatus::NotEnforced => Err("Landlock is not available".into()),
         _ => Ok(()),
+    }
+}
+
+/// CUDA has a set-user-id helper create its devices at their first use after a boot. A confined
+/// program could neither run that helper, nor open a device that appears later.
+fn create_gpu_devices() {
+    if !Path::new("/dev/nvidia-uvm").exists() {
+        // Most machines lack the helper. On the others, CUDA reports a failure itself.
+        let _ = Command::new("/usr/bin/nvidia-modprobe").args(["-u", "-c=0"]).output();
     }
 }
 

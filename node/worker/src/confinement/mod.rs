@@ -26,6 +26,9 @@ pub struct Confinement {
     pub read: Vec<PathBuf>,
     /// Canonical paths that the program may also write.
     pub write: Vec<PathBuf>,
+    /// Canonical paths below which the program may list names.
+    #[serde(default)]
+    pub list: Vec<PathBuf>,
     /// Environment variables to set; `None` removes one.
     pub env: BTreeMap<String, Option<String>>,
     /// The program's working directory.

@@ -25,7 +25,7 @@ pub struct TrackSetup {
     pub has_own_dir: bool,
 }
 
-/// The parameters of `hello`, with the field that the released [`Hello`] lacks.
+/// The parameters of `hello`, with the fields that the released [`Hello`] lacks.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct TrackHello {
     /// The other fields.
@@ -37,6 +37,9 @@ pub struct TrackHello {
     /// For a validator: whether that is the subnet's oldest track, which continues its former task.
     #[serde(default, rename = "first_track", skip_serializing_if = "std::ops::Not::not")]
     pub is_first: bool,
+    /// For a validator: the path of its test set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data: Option<std::path::PathBuf>,
 }
 
 /// Takes one track's input out of a published task. Without a track, the task is the input.
@@ -49,12 +52,6 @@ pub fn track_input(task: Vec<u8>, track: Option<&str>) -> Option<Vec<u8>> {
 
 #[doc(hidden)]
 impl WorkerHandle {
-    /// Like [`Self::spawn`], for one track, whose params `spec` must have.
-    pub fn spawn_in_track(spec: WorkerSpec, name: Option<String>) -> Self {
-        let track = TrackSetup { name, params: spec.params.clone(), has_own_dir: false };
-        Self::spawn_tracks(spec, None, &[track])
-    }
-
     /// Returns the role in which the worker runs.
     pub fn role(&self) -> Role {
         self.shared.assignment.borrow().role

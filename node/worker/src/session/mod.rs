@@ -17,13 +17,13 @@ use crate::child::{Child, PipeEvent};
 use crate::error::WorkerError;
 use crate::handle::WorkerState;
 use crate::health::HealthChecks;
-use crate::internal::{NO_ANSWER, TrackHello};
+use crate::internal::{NO_ANSWER, TestData, TrackHello};
 use crate::launch::{Launch, Program, Standby};
 use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
 use crate::protocol::{
-    CONCURRENCY_MAX, CONFIGURE, Hello, Line, Log, PROTOCOL, Request, RequestLine, RequestParams,
-    Role, RpcError, STREAM, WorkerInfo,
+    CONCURRENCY_MAX, CONFIGURE, Hello, Line, Log, MakeTask, PROTOCOL, Request, RequestLine,
+    RequestParams, Role, RpcError, STREAM, WorkerInfo,
 };
 use crate::queue::{Call, CallResult, Class};
 
@@ -66,6 +66,7 @@ pub(crate) struct Session {
     role: Role,
     track: Option<String>,
     task: String,
+    data: Option<TestData>,
     in_flight: BTreeMap<u64, InFlight>,
     next_id: u64,
     concurrency: usize,
@@ -92,6 +93,7 @@ impl Session {
             role: link.spec.role,
             track: None,
             task: link.spec.task.clone(),
+            data: program.data.clone(),
             in_flight: BTreeMap::new(),
             next_id: 1,
             concurrency: 1,
@@ -242,7 +244,9 @@ impl Session {
             max_line_bytes: Some(spec.payloads.line()),
         };
         let is_first = role == Role::Validator && track.name.is_some() && !track.has_own_dir;
-        let hello = TrackHello { hello, track: track.name, is_first };
+        self.data.take_if(|_| role != Role::Validator);
+        let data = self.data.as_ref().map(|data| data.path.clone());
+        let hello = TrackHello { hello, track: track.name, is_first, data };
         let result = self.exchange(Request::Hello(hello)).await?;
         let info = self.on_hello(&result)?;
         link.isolation().startup = started.elapsed();
@@ -265,6 +269,7 @@ impl Session {
 
         let mut status = self.link.status();
         status.features = serde_json::from_str(result.get()).unwrap_or_default();
+        status.withholds_texts = self.data.as_ref().is_some_and(|data| data.withholds_texts);
         status.task_mismatch = (!info.tasks.contains(&self.task)).then(|| {
             let named = printable(info.tasks.join(", ").as_bytes(), QUOTE_CHARS_MAX);
             format!("it serves [{named}], this subnet's task is {}", self.task)
@@ -361,7 +366,14 @@ impl Session {
     /// Serializes a call, queues it for the worker's stdin, and marks it as in flight.
     fn send(&mut self, mut call: Call, cutoff: Option<Instant>) {
         let sent = Instant::now();
+        // The call keeps its public seed, because it may be sent again.
+        let mut reseeded = None;
         match &mut call.request {
+            Request::MakeTask { call, start } => {
+                let seed = self.data.as_ref().and_then(|data| data.secret_seed(&call.seed));
+                let call = seed.map(|seed| MakeTask { seed, ..*call });
+                reseeded = call.map(|call| Request::MakeTask { call, start: *start });
+            }
             Request::Forward(forward) => {
                 let deadline = cutoff.map_or(call.deadline, |cutoff| cutoff.min(call.deadline));
                 let left = deadline.saturating_duration_since(sent).as_millis();
@@ -373,7 +385,8 @@ impl Session {
             _ => {}
         }
         let stream = call.chunks.is_some() && self.link.status().features.has(STREAM);
-        let params = RequestParams { request: &call.request, stream, epoch: call.epoch };
+        let request = reseeded.as_ref().unwrap_or(&call.request);
+        let params = RequestParams { request, stream, epoch: call.epoch };
         let method = call.request.method();
         let line = RequestLine { jsonrpc: "2.0", id: self.next_id, method, params };
         let bytes_max = self.link.spec.payloads.line();

@@ -7,6 +7,8 @@ area! { PACKAGES "Packages"
         "Correct ganglion.toml; docs/spec/packages.md lists its fields.";
     PACKAGE_CONTENT "package-content" "A package's files cannot be packed or unpacked."
         "Leave the file out with `include` or `exclude` in ganglion.toml, or correct it.";
+    TEST_DATA "test-data" "A private test set is missing, unusable, or about to be published."
+        "Keep it outside the project, and name it with --test-data; see docs/guides/data.md.";
     PACKAGE_UNKNOWN "package-unknown" "The subnet has no package, or none with this digest."
         "List the current and the proposed packages with `ganglion package show`.";
     PACKAGE_TRANSFER "package-transfer" "A node does not hold a package, cannot store it, or sent other bytes."

@@ -2,16 +2,18 @@
 //! module has side effects.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use ganglion_base::units::show_ms;
 use ganglion_config::package::{Consents, Project};
+use ganglion_project::internal::{DataError, Installed, check_data, check_marking};
 use ganglion_services::notices::Level;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Digest, Role};
+use ganglion_types::{Digest, Hyperparameters, Role};
+use ganglion_worker::internal::{Enforcement, TestData};
 use ganglion_worker::{Launch, Program};
 
-use super::install::Installed;
 use super::schedule::Schedule;
 
 /// Number of epochs before an upgrade at which the new program is started, so that it loads in
@@ -25,6 +27,7 @@ pub(super) struct Progress {
     /// The parsed `ganglion.toml`, set once the package is unpacked.
     pub(super) project: Option<Arc<Project>>,
     pub(super) readme: Option<ganglion_api::internal::PackageReadme>,
+    pub(super) sample: Option<Vec<u8>>,
     /// The package's programs, set once they can run.
     pub(super) installed: Option<Arc<Installed>>,
     pub(super) is_preparing: bool,
@@ -32,6 +35,16 @@ pub(super) struct Progress {
     pub(super) transfer_problem: Option<String>,
     /// Why the last attempt to unpack or install the package failed.
     pub(super) failure: Option<String>,
+}
+
+/// The state of the setting `test_data`.
+#[derive(Debug, Default)]
+pub(super) enum Data {
+    #[default]
+    None,
+    Loading,
+    Ready(TestData),
+    Failed(DataError),
 }
 
 /// Where the node's worker comes from.
@@ -60,6 +73,11 @@ pub(super) struct PolicyInputs<'a> {
     pub(super) trials: &'a BTreeMap<u64, Result<(), String>>,
     /// The setting `confine_packages`.
     pub(super) confines_all: bool,
+    pub(super) data: &'a Data,
+    pub(super) rules: Hyperparameters,
+    /// A testnet may run on the stand-in, which no pin admits.
+    pub(super) is_testnet: bool,
+    pub(super) worker_dir: &'a Path,
     /// The command-line flag that selects this node, appended to the commands that notices suggest.
     pub(super) node_flag: &'a str,
 }
@@ -145,8 +163,58 @@ impl PolicyInputs<'_> {
         }
     }
 
+    /// Returns why this validator's test set does not fit a package.
+    fn data_problem(&self, id: Option<PackageId>) -> Option<String> {
+        let project = id.and_then(|id| self.progress(id)?.project.as_ref());
+        let checked = match self.data {
+            Data::Loading => Ok(()),
+            Data::Failed(error) => Err(error.clone()),
+            Data::None => check_data(project?, None),
+            Data::Ready(_) if self.is_testnet => Ok(()),
+            Data::Ready(data) => check_data(project?, Some(data)),
+        };
+        match checked {
+            Err(error) => Some(format!(
+                "{error}. Get the set from the other validators, and start the node with --test-data PATH"
+            )),
+            Ok(()) => Some(check_marking(project?, &self.rules).err()?.to_string()),
+        }
+    }
+
+    /// Returns the test set for the scorer of the package `id`, which must be in force.
+    fn test_data(&self, id: Option<PackageId>) -> Result<Option<&TestData>, Launch> {
+        match (self.data_problem(id), self.data) {
+            (Some(why), _) => Err(Launch::Refuse(why)),
+            (_, Data::Loading) => Err(Launch::Wait("the test data is being read".into())),
+            (_, Data::Ready(data)) => Ok(Some(data)),
+            (_, Data::None | Data::Failed(_)) => Ok(None),
+        }
+    }
+
+    const fn has_data(&self) -> bool {
+        !matches!(self.data, Data::None)
+    }
+
+    const fn is_validator(&self) -> bool {
+        matches!(
+            self.worker,
+            Worker::Package(Role::Validator) | Worker::Own { is_validator: true, .. }
+        )
+    }
+
+    /// Returns whether a package asks for test data. Other scorers draw their tasks as they do on
+    /// validators without any.
+    fn asks_for_data(&self, id: PackageId) -> bool {
+        let project = self.progress(id).and_then(|progress| progress.project.as_ref());
+        project.is_some_and(|project| project.public_data.is_some())
+    }
+
     fn program(&self, id: PackageId, role: Role) -> Result<Arc<Program>, Launch> {
-        self.runnable(id)?.worker(role).ok_or_else(|| {
+        let installed = self.runnable(id)?;
+        let needs_data = role == Role::Validator && self.asks_for_data(id);
+        let data = if needs_data { self.test_data(Some(id))? } else { None };
+
+        installed.program(role, self.worker_dir, data).map(Arc::new).ok_or_else(|| {
             Launch::Refuse(format!(
                 "the subnet's package has no program for a {}. Set `worker_command` instead of \
                  `package_worker`",
@@ -178,7 +246,10 @@ impl PolicyInputs<'_> {
     pub(super) fn launch(&self) -> Launch {
         match (self.worker, self.schedule.current) {
             (Worker::Package(role), Some(id)) => {
-                let old = || self.progress.get(&self.fallback()?)?.installed.as_ref()?.worker(role);
+                let old = || {
+                    let installed = self.progress.get(&self.fallback()?)?.installed.as_ref()?;
+                    installed.program(role, self.worker_dir, None).map(Arc::new)
+                };
                 let program = self.program(id, role).or_else(|instead| old().ok_or(instead));
                 program.map_or_else(|instead| instead, Launch::Run)
             }
@@ -205,6 +276,10 @@ impl PolicyInputs<'_> {
                     Some(id) if is_validator => id.digest.to_hex(),
                     _ => String::new(),
                 };
+                match if is_validator { self.test_data(current) } else { Ok(None) } {
+                    Ok(data) => program.data = data.cloned(),
+                    Err(instead) => return instead,
+                }
                 Launch::Run(Arc::new(program))
             }
         }
@@ -214,7 +289,9 @@ impl PolicyInputs<'_> {
     pub(super) fn preload(&self) -> Option<Arc<Program>> {
         let Worker::Package(role) = self.worker else { return None };
         let upgrade = self.schedule.upcoming()?;
-        if upgrade.from_epoch > self.schedule.epoch.saturating_add(PRELOAD_EPOCHS) {
+        let is_near = upgrade.from_epoch <= self.schedule.epoch.saturating_add(PRELOAD_EPOCHS);
+        // It could read the test set or the scorer's state, although it may still be cancelled.
+        if !is_near || self.has_data() {
             return None;
         }
         self.program(upgrade.package, role).ok()
@@ -224,8 +301,12 @@ impl PolicyInputs<'_> {
     pub(super) fn due_trial(&self) -> Option<(u64, PackageId)> {
         let Worker::Package(Role::Validator) = self.worker else { return None };
         let mut approved = self.schedule.approved.iter().copied();
-        approved
-            .find(|(number, id)| !self.trials.contains_key(number) && self.runnable(*id).is_ok())
+        let is_safe = |installed: &Installed| {
+            !self.has_data() || !matches!(installed.enforcement(), Enforcement::None(_))
+        };
+        approved.find(|(number, id)| {
+            !self.trials.contains_key(number) && self.runnable(*id).is_ok_and(is_safe)
+        })
     }
 
     pub(super) fn upgrade_pending(&self) -> Notice {
@@ -279,7 +360,14 @@ impl PolicyInputs<'_> {
     }
 
     pub(super) fn package_failed(&self) -> Notice {
-        self.unusable_package().or_else(|| self.failed_trial())
+        self.unusable_package().or_else(|| self.unfit_data()).or_else(|| self.failed_trial())
+    }
+
+    fn unfit_data(&self) -> Notice {
+        let mut asking = self.schedule.decided().filter(|id| self.asks_for_data(*id));
+        let (id, why) = asking.find_map(|id| Some((id, self.data_problem(Some(id))?)))?;
+        let (level, effect) = self.effect(id);
+        self.is_validator().then(|| (level, format!("{effect}: {why}.")))
     }
 
     /// A failed trial only warns: it may be this machine's fault, and the others will switch anyway.
@@ -321,10 +409,7 @@ impl PolicyInputs<'_> {
     /// package.
     fn effect(&self, id: PackageId) -> (Level, String) {
         let is_miner = matches!(self.worker, Worker::Package(Role::Miner));
-        let is_validator = matches!(
-            self.worker,
-            Worker::Package(Role::Validator) | Worker::Own { is_validator: true, .. }
-        );
+        let is_validator = self.is_validator();
 
         let upgrade = self.schedule.upgrades.iter().find(|upgrade| upgrade.package == id);
         if self.schedule.current != Some(id)

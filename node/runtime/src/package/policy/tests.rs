@@ -25,13 +25,10 @@ impl Case {
         let installed = |number| {
             let text = format!("validator = 'v{number}'\nminer = 'm{number}'");
             let project = Arc::new(Project::parse("ganglion.toml", &text).unwrap());
-            let installed = Installed::new(
-                &project,
-                Path::new("/p"),
-                &Settings::default(),
-                &Default::default(),
-            );
-            let installed = Some(Arc::new(installed.unwrap()));
+            let mut installed = Installed::default();
+            installed.validator.clone_from(&project.validator);
+            installed.miner.clone_from(&project.miner);
+            let installed = Some(Arc::new(installed));
             (
                 id(number).digest,
                 Progress { project: Some(project), installed, ..Progress::default() },
@@ -69,6 +66,10 @@ impl Case {
             consented: &[],
             trials: &self.trials,
             confines_all: false,
+            data: &Data::None,
+            rules: Hyperparameters::default(),
+            is_testnet: false,
+            worker_dir: Path::new("/worker"),
             node_flag: "",
         }
     }
@@ -195,4 +196,28 @@ fn an_unconfined_former_package_keeps_only_the_consent_that_it_had() {
     assert!(!newcomer.prepares(&id(1).digest));
     let consented = [id(1).digest.to_hex()];
     assert!(PolicyInputs { consented: &consented, ..newcomer }.prepares(&id(1).digest));
+}
+
+#[test]
+fn only_a_scorer_in_force_that_asks_for_the_test_set_gets_it() {
+    let mut case = Case::new(&[Consent::All]);
+    let project = Project::parse("ganglion.toml", "confined = true\npublic_data = 'p'").unwrap();
+    case.progress.get_mut(&id(2).digest).unwrap().project = Some(Arc::new(project));
+    let data = TestData { path: "/set".into(), key: Some([1; 32]), withholds_texts: true };
+    let data = Data::Ready(data);
+    let with = |epoch, role| PolicyInputs { data: &data, ..case.at(epoch, Worker::Package(role)) };
+    let gets_it = |epoch, role| match with(epoch, role).launch() {
+        Launch::Run(program) => program.data.is_some(),
+        other => panic!("{other:?}"),
+    };
+
+    assert!(gets_it(10, Role::Validator));
+    assert!(!gets_it(9, Role::Validator) && !gets_it(10, Role::Miner));
+    // Nothing is confined in this process, so a trial could read it too.
+    let early = with(9, Role::Validator);
+    assert!(early.preload().is_none() && early.due_trial().is_none());
+
+    let without = |epoch| case.at(epoch, Worker::Package(Role::Validator));
+    assert!(matches!(without(10).launch(), Launch::Refuse(why) if why.contains("--test-data")));
+    assert!(without(9).package_failed().unwrap().1.starts_with("From epoch 10, this validator"));
 }

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use ganglion_config::internal::HostArgs;
 use ganglion_config::paths;
 use ganglion_testnet::internal;
 use serde_json::{Value, json};
@@ -167,6 +168,8 @@ pub(crate) struct UpArgs {
     reports: reports::ReportArgs,
     #[command(flatten)]
     dir: DirArgs,
+    #[command(flatten)]
+    host: HostArgs,
 }
 
 #[derive(Debug, Args)]
@@ -269,7 +272,8 @@ async fn up(global: &Global, args: &UpArgs) -> Result<Option<internal::Summary>,
         epoch_ms: args.epoch_length,
         learner: args.learner,
     };
-    let (spec, entrants) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
+    let (spec, mut entrants) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
+    internal::set_host(&mut entrants, &args.host, global.home().path())?;
     let epochs = spec.length(args.epochs);
     if args.reports.is_wanted() && epochs.is_none() {
         let message = "--junit and --html need --epochs: they are written when the testnet ends";

@@ -4,19 +4,22 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use ganglion_config::package::Project as ProjectFile;
-use ganglion_runtime::internal::Rehearsal;
+use ganglion_config::internal::HostArgs;
+use ganglion_config::package::{FILE_NAME, Project as ProjectFile};
+use ganglion_project::internal::{
+    Entry, Host, Installed, Lineup, PLAY_TIME, Packed, Standings, Watched, scratch,
+};
+use ganglion_worker::internal::Enforcement;
+use ganglion_worker::{Program, Role};
 use serde_json::{Value, json};
 
-use super::edits::{self, Files};
 use super::joined::Joined;
-use super::lineup::{Entry, Lineup, Player, Project};
-use super::plan::PLAY_TIME;
-use super::standings::Standings;
+use super::lineup::{self, Project};
 use super::until_stopped;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::subnet::tested;
+use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::FileError;
@@ -42,6 +45,7 @@ Examples:
   ganglion dev
   ganglion dev --once --strict --json
   ganglion dev --score-power 4
+  ganglion dev --test-data ~/private --package-path ~/models
   ganglion dev -- python3 my_miner.py
   ganglion dev --submission better.py")]
 pub(crate) struct DevArgs {
@@ -65,6 +69,8 @@ pub(crate) struct DevArgs {
     command: Vec<String>,
     #[command(flatten)]
     api: ApiArgs,
+    #[command(flatten)]
+    host: HostArgs,
 }
 
 impl DevArgs {
@@ -72,7 +78,16 @@ impl DevArgs {
     pub(super) fn once(api: ApiArgs) -> Self {
         let dir = ".".into();
         let command = Vec::new();
-        Self { dir, once: true, strict: false, score_power: None, submission: None, command, api }
+        Self {
+            dir,
+            once: true,
+            strict: false,
+            score_power: None,
+            submission: None,
+            command,
+            api,
+            host: HostArgs::default(),
+        }
     }
 
     fn uses_node(&self) -> bool {
@@ -98,11 +113,16 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
         return Err(Failure::input(Code::USAGE, "a running subnet's score power cannot change")
             .with_hint("Omit --score-power, or use it in a project with a testnet.toml."));
     }
+    if args.uses_node() && args.host.test_data.is_some() {
+        return Err(Failure::input(Code::USAGE, "a node's package is played on its public data")
+            .with_hint("Omit --test-data, or use it in a project with a testnet.toml."));
+    }
 
-    let mut session = Session { global, args, dir, named: Vec::new() };
+    let node = if args.uses_node() { args.api.local_config(global) } else { None };
+    let host = Host::resolve(&args.host, global.home().path(), node.as_ref())?;
+    let session = Session { global, args, dir, host };
     if args.once {
-        let tables = session.play(PLAY_TIME).await;
-        return report(global, args, tables);
+        return report(global, args, session.play(None).await.map(Option::unwrap_or_default));
     }
 
     // No edit would cure a missing node.
@@ -110,21 +130,32 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
         Joined::running(global, &args.api)?;
     }
     loop {
-        let before = session.files();
-        // An edit ends a play that is still running, because its result would be out of date.
-        let dir = session.dir.clone();
-        let named = session.named.clone();
-        let tables = tokio::select! {
-            tables = session.play(EDIT_TIME) => tables,
-            () = edits::wait(&dir, &named, &before) => continue,
-        };
+        let watched = session.watch();
+        let Some(tables) = session.play(Some(&watched)).await.transpose() else { continue };
         if let Err(failure) = report(global, args, tables) {
             output::note(if global.json { failure.json() } else { failure.render() }.trim_end());
         }
 
+        if let Some(warning) = watched.warning() {
+            output::note(&format!("Warning: {warning}."));
+        }
         output::note("\nWatching for edits. Ctrl-C stops.");
-        let known = edits::updated(before, session.files());
-        edits::wait(&session.dir, &session.named, &known).await;
+        watched.changed().await;
+    }
+}
+
+/// The tables of a play, or `None` if an edit ended it.
+type Played = Result<Option<Vec<Standings>>, Failure>;
+
+/// Ends a play at an edit, because its result would be out of date.
+async fn until_edited(
+    watched: Option<&Watched>,
+    play: impl Future<Output = Result<Vec<Standings>, Failure>>,
+) -> Played {
+    let Some(watched) = watched else { return play.await.map(Some) };
+    tokio::select! {
+        tables = play => tables.map(Some),
+        () = watched.changed() => Ok(None),
     }
 }
 
@@ -132,84 +163,108 @@ struct Session<'a> {
     global: &'a Global,
     args: &'a DevArgs,
     dir: PathBuf,
-    /// The files of the last play, which are watched besides all sources.
-    named: Vec<PathBuf>,
+    host: Host,
 }
 
 impl Session<'_> {
-    fn files(&self) -> Files {
-        edits::snapshot(&self.dir, &self.named)
+    fn watch(&self) -> Watched {
+        let file = self.dir.join(tested::FILE_NAME);
+        let tested = Tested::load(&file).ok();
+        let mut named = tested.map(|it| it.inputs(&self.dir)).unwrap_or_default();
+        named.extend(self.args.command.iter().map(PathBuf::from).filter(|path| !path.is_dir()));
+        named.extend(self.args.submission.clone());
+        named.extend([file, self.dir.join(FILE_NAME)]);
+        Watched::of(&self.dir, named)
     }
 
-    async fn play(&mut self, time: Duration) -> Result<Vec<Standings>, Failure> {
+    /// An edit never ends an installation, which the next play would only begin again.
+    async fn play(&self, watched: Option<&Watched>) -> Played {
+        let time = if watched.is_some() { EDIT_TIME } else { PLAY_TIME };
         if self.args.uses_node() {
-            return Box::pin(self.play_joined(time)).await;
+            return Box::pin(self.play_joined(watched, time)).await;
         }
 
         let project = Project::load(&self.dir)?;
         let Some(tested) = &project.tested else {
             return Err(FileError::Missing { path: self.dir.join(tested::FILE_NAME) }.into());
         };
-        self.named =
-            project.packed.selection.files.iter().map(|file| self.dir.join(file)).collect();
-        self.named.extend(tested.submissions());
         let mut manifest = tested.manifest.clone();
         manifest.task.score_power = self.args.score_power.unwrap_or(manifest.task.score_power);
 
-        let (scratch, _lock) = edits::environment(&project)?;
-        Box::pin(project.play(self.global, &manifest, &scratch, time)).await
+        let data = self.host.data_for_play(&project.packed.project, &mut ProgressLine::new())?;
+        let installed = project.install(&self.host).await?;
+        let play = Box::pin(project.play(&installed, data.as_ref(), &manifest, time));
+        until_edited(watched, play).await
     }
 
     /// Plays the user's miner in the subnet of the node, whose revisions are read again each time.
-    async fn play_joined(&mut self, time: Duration) -> Result<Vec<Standings>, Failure> {
-        let mut node = Joined::running(self.global, &self.args.api)?;
+    async fn play_joined(&self, watched: Option<&Watched>, time: Duration) -> Played {
+        let node = Joined::running(self.global, &self.args.api)?;
         let name = ganglion_base::text::line(&node.manifest.name).into_owned();
         output::note(&format!("Using the package and params in force on {name}."));
-        let installed = node.install(self.global, &node.sandbox_settings()).await?;
-        let programs = installed.as_ref().map(|(programs, _)| programs);
+        let package = node.install(self.global, &self.host).await?;
 
-        let temporary = super::package::scratch()?;
-        let scratch = installed.as_ref().map_or(temporary.path(), |(_, dir)| dir);
-        let mut lineup = Lineup::of_package(node.manifest.clone(), programs, scratch);
+        let temporary = scratch()?;
+        let mut empty = Installed::default();
+        empty.dir = temporary.path().into();
+        let mut lineup = node.lineup(node.manifest.clone(), package.as_ref().unwrap_or(&empty))?;
         lineup.validators = node.validators().unwrap_or(1);
         lineup.time = time;
         lineup.keep_track(node.track());
-        lineup.use_builtin_scorer(&node)?;
 
-        if let Some(own) = self.own_entry(programs)? {
-            lineup.add_main(Player::new("yours", own, true));
-        }
-        Box::pin(lineup.play()).await
+        let _own_libraries = self.add_own(&mut lineup, package.as_ref()).await?;
+        until_edited(watched, Box::pin(lineup::play(&lineup))).await
     }
 
-    fn own_entry(&mut self, programs: Option<&Rehearsal>) -> Result<Option<Entry>, Failure> {
+    /// Adds the user's miner. Returns its installation, if it has requirements of its own.
+    async fn add_own(
+        &self,
+        lineup: &mut Lineup<'_>,
+        package: Option<&Installed>,
+    ) -> Result<Option<Installed>, Failure> {
         let DevArgs { submission, command, .. } = self.args;
-        self.named = command.iter().map(PathBuf::from).chain(submission.clone()).collect();
-        if let Some(path) = submission {
-            return Ok(Some(Entry::Submission(path.clone())));
-        }
-        if !command.is_empty() {
-            return Ok(Some(Entry::Worker(command.clone())));
+        let worker = (!command.is_empty()).then(|| Entry::Worker(Program::new(command.clone())));
+        if let Some(entry) = submission.clone().map(Entry::Submission).or(worker) {
+            lineup.add_own(entry);
+            return Ok(None);
         }
 
-        // These files came from the package, so they stay confined as it is.
-        let has_project = self.dir.join(ganglion_config::package::FILE_NAME).exists();
+        let has_project = self.dir.join(FILE_NAME).exists();
         let project = has_project.then(|| ProjectFile::read(&self.dir)).transpose()?;
         if has_project {
             output::note(
                 "Only the miner runs from this directory. Edits to the validator have no effect.",
             );
         }
-
-        let miner = project.map(|project| project.miner).filter(|miner| !miner.is_empty());
-        let command =
-            programs.zip(miner).map(|(it, miner)| it.confined_command_in(&self.dir, &miner));
-        if command.is_none() {
+        let Some((package, project)) = package.zip(project.filter(|it| !it.miner.is_empty()))
+        else {
             output::note(
                 "Name your model with `-- COMMAND` or --submission, or edit the files of `ganglion package download`.",
             );
+            return Ok(None);
+        };
+
+        // These files came from the package, so they stay confined as it is.
+        let mut own = None;
+        if !package.suits(&project, &self.dir) {
+            let host = match package.enforcement() {
+                Enforcement::None(_) => self.host.clone(),
+                _ => self.host.clone().confining_all(),
+            };
+            let edited =
+                Project { dir: self.dir.clone(), packed: Packed::of(&self.dir)?, tested: None };
+            own = Some(edited.install(&host).await?);
         }
-        Ok(command.map(Entry::Worker))
+        let state = lineup.state_of(Role::Miner);
+        let libraries = own.as_ref().unwrap_or(package);
+        lineup.add_own(Entry::Worker(libraries.program_in(
+            &self.dir,
+            &project.miner,
+            &state,
+            None,
+            true,
+        )));
+        Ok(own)
     }
 }
 
@@ -233,7 +288,7 @@ fn report(
         let ok = verdict.is_ok();
         output::print_json_line(&json!({"schema": "ganglion/dev/1", "ok": ok, "tracks": tracks}))?;
     } else {
-        tables.iter().try_for_each(|table| output::print(&format!("\n{}", table.text())))?;
+        tables.iter().try_for_each(|table| output::print(&lineup::text(table)))?;
     }
     verdict
 }

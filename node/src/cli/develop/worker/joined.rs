@@ -1,25 +1,27 @@
 //! The subnet of a local node, for the commands that play its rounds: the parameters in force, and
 //! the package under the node's consent and confinement.
 
-use std::fs::{self, File};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::seats::Seats;
-use ganglion_base::files::{FileError, create_private_dir, shell_word};
+use ganglion_base::files::shell_word;
 use ganglion_base::internal::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
-use ganglion_runtime::internal::{Rehearsal, StoredPackage};
+use ganglion_project::internal::{Host, Installed, Lineup, Plan, Workspace};
+use ganglion_runtime::internal::stored_package;
+use ganglion_runtime::workers::server_options;
 use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest};
-use ganglion_worker::internal::provide_sdk;
+use ganglion_worker::Program;
+use ganglion_worker::internal::Enforcement;
 
-use super::plan::Plan;
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
@@ -38,8 +40,8 @@ pub(crate) struct Joined {
     pub(crate) manifest: Manifest,
     /// Present if the node is running.
     client: Option<Client>,
-    /// Keeps other checks from replacing the package's files.
-    lock: Option<File>,
+    /// Keeps the files of the package that [`Self::complete`] installed.
+    installed: Option<Installed>,
 }
 
 impl Joined {
@@ -76,7 +78,13 @@ impl Joined {
         }
         let subnet = genesis.subnet_id().to_hex();
         let (manifest, client) = running.unzip();
-        Some(Self { config, subnet, manifest: manifest.unwrap_or(genesis), client, lock: None })
+        Some(Self {
+            config,
+            subnet,
+            manifest: manifest.unwrap_or(genesis),
+            client,
+            installed: None,
+        })
     }
 
     /// Returns the track of the node's miner, if the node is running.
@@ -106,21 +114,29 @@ impl Joined {
         settings.runner_paths.extend_from_slice(&own.runner_paths);
         settings.private.extend(self.config.private_paths());
         if let Worker::Command(command) = &self.config.worker {
-            fill(&mut plan.validator, command);
+            fill(&mut plan.validator.command, command);
         }
 
+        if plan.validator.command.is_empty() || settings.runner.is_empty() {
+            let mut host = Host::of(&self.config);
+            host.sandbox.clone_from(settings);
+            self.installed = self.install(global, &host).await?;
+        }
         let mut sandbox = None;
-        let needs_package = plan.validator.is_empty() || settings.runner.is_empty();
-        if needs_package && let Some((programs, dir)) = self.install(global, settings).await? {
-            fill(&mut plan.validator, &programs.validator);
-            plan.dir = Some(dir.join("worker"));
+        if let Some(installed) = &self.installed {
+            let own = plan.validator.command.clone();
+            plan.use_package(installed, &installed.dir.join("state"), None);
+            if !own.is_empty() {
+                plan.validator = Program::new(own);
+                plan.validator.data = installed.stand_in();
+            }
             if settings.runner.is_empty() {
-                sandbox = programs.sandbox;
+                sandbox.clone_from(&installed.sandbox);
             }
         }
 
         if crate::models::builtin(&plan.task.scorer).is_ok() {
-            fill(&mut plan.validator, std::slice::from_ref(&plan.task.scorer));
+            fill(&mut plan.validator.command, std::slice::from_ref(&plan.task.scorer));
         }
         Ok(sandbox)
     }
@@ -131,64 +147,56 @@ impl Joined {
         u32::try_from(seats.seats.iter().filter(|seat| seat.seated).count().max(1)).ok()
     }
 
-    /// Returns the settings of a sandbox that hides this node's files.
-    pub(super) fn sandbox_settings(&self) -> Settings {
-        let mut settings = Settings::default();
-        settings.sandbox_command.clone_from(&self.config.competition().sandbox_command);
-        settings.private = self.config.private_paths();
-        settings
+    /// Lines up a package. If it has no validator, the built-in scorer plays, with the node's model
+    /// server as its reference.
+    pub(super) fn lineup<'a>(
+        &self,
+        manifest: Manifest,
+        installed: &'a Installed,
+    ) -> Result<Lineup<'a>, Failure> {
+        let name = &self.manifest.task.scorer;
+        let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
+        let scorer = match server_options(&self.config.serving) {
+            _ if crate::models::builtin(name).is_err() => Vec::new(),
+            Some(server) => server.command(&ganglion, name),
+            None => vec![name.clone()],
+        };
+
+        Host::default().data_for_play(&installed.project, &mut ProgressLine::new())?;
+        let mut lineup = Lineup::of_package(manifest, installed, None);
+        lineup.default_scorer(|_| Program::new(scorer.clone()));
+        Ok(lineup)
     }
 
-    /// Installs the package in force, if there is one, and returns its programs and directory.
+    /// Installs the package in force, if there is one with programs.
     pub(super) async fn install(
-        &mut self,
+        &self,
         global: &Global,
-        settings: &Settings,
-    ) -> Result<Option<(Rehearsal, PathBuf)>, Failure> {
+        host: &Host,
+    ) -> Result<Option<Installed>, Failure> {
         let Some(id) = self.manifest.task.params.as_ref().and_then(PackageId::of) else {
             return Ok(None);
         };
-        let dir = self.directory(global, &id.digest)?;
-        let stored = StoredPackage::unpack(&self.config, &id.digest, &dir).map_err(unusable)?;
-        let Project { validator, miner, runner, .. } = &stored.project;
+        let packed = stored_package(&self.config, &id.digest).map_err(unusable)?;
+        let Project { validator, miner, runner, confined, .. } = &packed.project;
         if validator.is_empty() && miner.is_empty() && runner.is_empty() {
             return Ok(None);
         }
-        self.obtain_consent(global, &id.digest, &stored)?;
+        let enforcement = host.allowed.enforcement(*confined);
+        self.obtain_consent(global, &id.digest, &packed.project, enforcement)?;
 
-        output::note(&format!(
-            "Preparing the subnet's package, which runs {}.",
-            stored.enforcement
-        ));
-        provide_sdk(&dir);
-        let programs = Box::pin(stored.install(settings)).await.map_err(unusable)?;
-        Ok(Some((programs, dir)))
-    }
-
-    /// Locks and returns the directory that caches the installed package between checks. Removes
-    /// any other package.
-    fn directory(&mut self, global: &Global, digest: &Digest) -> Result<PathBuf, FileError> {
-        let all = global.home().path().join("packages/check");
-        create_private_dir(&all)?;
-        let failed = |source| FileError::Io { verb: "lock", path: all.clone(), source };
-        let lock = self.lock.insert(File::open(&all).map_err(failed)?);
-        if lock.try_lock().is_err() {
-            output::note("Waiting for another check to finish.");
-            lock.lock().map_err(failed)?;
-        }
-        let all = all.canonicalize().map_err(failed)?;
-        let dir = all.join(digest.to_hex());
-        let found = fs::read_dir(&all).into_iter().flatten().flatten().map(|entry| entry.path());
-        // The next check retries a removal that fails.
-        found.filter(|old| *old != dir).for_each(|old| drop(fs::remove_dir_all(old)));
-        Ok(dir)
+        output::note(&format!("Preparing the subnet's package, which runs {enforcement}."));
+        let workspace = Workspace::of_node(&host.home, &self.config.data_dir)?;
+        let installed = Box::pin(workspace.install(&packed, host, &mut ProgressLine::new())).await;
+        installed.map(Some).map_err(unusable)
     }
 
     fn obtain_consent(
         &self,
         global: &Global,
         digest: &Digest,
-        stored: &StoredPackage,
+        project: &Project,
+        enforcement: Enforcement,
     ) -> Result<(), Failure> {
         let dir: &Path = &self.config.data_dir;
         let hex = digest.to_hex();
@@ -200,7 +208,7 @@ impl Joined {
 
         // Consent to all upgrades does not cover one that drops confinement. Only the running node
         // can detect that case.
-        let is_covered = |client| stored.project.confined || is_allowed_by_node(client, &hex);
+        let is_covered = |client| project.confined || is_allowed_by_node(client, &hex);
         let consents = Consents::read(dir)?;
         if consents.names(digest)
             || (consents.allows(digest) && self.client.as_ref().is_none_or(is_covered))
@@ -211,8 +219,8 @@ impl Joined {
         let context = format!(
             "This check installs the subnet's package and starts `{}`.\nThis code runs {}.\nTo read \
              it first, use `ganglion package download`.",
-            line(&stored.project.validator.join(" ")),
-            stored.enforcement
+            line(&project.validator.join(" ")),
+            enforcement
         );
         if !terminal::is_interactive(global) {
             output::note(&context);

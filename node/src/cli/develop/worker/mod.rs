@@ -1,45 +1,34 @@
 //! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
-mod advice;
 mod calibrate;
 pub(crate) mod dev;
-mod edits;
-mod episodes;
 pub(crate) mod joined;
 pub(crate) mod lineup;
 pub(crate) mod package;
 mod plan;
-mod play;
-mod reasons;
-mod report;
-mod sample;
 pub(crate) mod self_test;
-mod standings;
 mod stderr;
 mod submission;
-mod weighing;
 
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
-use ganglion_config::paths;
-use ganglion_types::Hyperparameters;
+use ganglion_project::internal::{
+    DECLARE_LIVE_DATA, Plan, Started, check_weigh, command_of, failed, first_start, play,
+};
 use serde_json::json;
-use tokio::time::interval_at;
 
 use self::dev::DevArgs;
 use self::joined::Joined;
-use self::plan::{Plan, RoundArgs};
-use self::report::{DECLARE_LIVE_DATA, Started};
+use self::plan::RoundArgs;
 use self::submission::SubmissionArgs;
-use self::weighing::Weighing;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
 use crate::diagnostics::Code;
 use crate::models::{self, DEFAULT_PACK};
-use crate::worker::protocol::LIVE_DATA;
-use crate::worker::{Answer, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
+use crate::worker::protocol::{LIVE_DATA, WEIGH};
+use crate::worker::{Answer, Program, Role, WorkerHandle, WorkerInfo};
 use crate::workers::worker_spec;
 
 /// A fixed seed, so that every check uses the same images and results are comparable.
@@ -225,10 +214,10 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     if args.rounds.validator.is_some() {
         let track = node.as_ref().and_then(Joined::track);
         let is_joined = node.is_some();
-        let mut plan = Plan::with_default(&args.rounds, node.map(|node| node.manifest), track)?;
+        let mut plan = args.rounds.plan(node.map(|node| node.manifest), track)?;
         // Only a file or a flag makes the check fail on time.
-        plan.enforced = plan.enforced && (!is_joined || Plan::new(&args.rounds)?.enforced);
-        plan.note_track(&args.rounds);
+        plan.enforced = plan.enforced && (!is_joined || args.rounds.plan(None, None)?.enforced);
+        args.rounds.note_track(&plan);
         return check_rounds(global, &plan, &args.command).await;
     }
     if args.rounds != RoundArgs::default() {
@@ -249,72 +238,13 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
 }
 
 async fn check_rounds(global: &Global, plan: &Plan, miner: &[String]) -> Result<(), Failure> {
-    let outcome = play::play(plan, miner).await?;
+    let outcome = play(plan, &Program::new(miner.to_vec()), &mut ProgressLine::new()).await?;
     if global.json {
         output::print_json(&outcome.json(plan))?;
     } else {
         output::print(&outcome.text(plan))?;
     }
-    let first = outcome.problems(plan).into_iter().next();
-    first.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
-}
-
-/// Expands a built-in worker's name to its command line. Other input is treated as a command line.
-fn command_of(words: &[String]) -> Result<Vec<String>, Failure> {
-    match words {
-        [name] if models::builtin(name).is_ok() => {
-            let binary = std::env::current_exe().map_err(anyhow::Error::new)?;
-            Ok(models::builtin_command(&binary, name)?)
-        }
-        _ => Ok(paths::command::expand_home(words)?),
-    }
-}
-
-/// Waits for all workers to start, showing their loading progress. A failed start is not retried,
-/// and returns the worker's name and the reason.
-async fn first_start<'a>(
-    workers: &[(&'a str, &WorkerHandle)],
-    progress: &mut ProgressLine,
-) -> Result<Vec<Started>, (&'a str, String)> {
-    let began = Instant::now();
-    let starts = workers.iter().map(|(name, handle)| async move {
-        let mut state = handle.state();
-        // The handle itself gives up at the start-up timeout, with a reason.
-        let settled = state.wait_for(|state| *state != WorkerState::Starting).await;
-        match settled.as_deref() {
-            Ok(WorkerState::Ready(info)) => {
-                Ok(Started { info: info.clone(), after: began.elapsed() })
-            }
-            Ok(WorkerState::BackOff { reason, .. }) => Err((*name, reason.clone())),
-            Ok(WorkerState::Starting | WorkerState::Stopped) | Err(_) => {
-                Err((*name, "it is stopped".to_owned()))
-            }
-        }
-    });
-    let mut starts = std::pin::pin!(futures::future::try_join_all(starts));
-    let first_tick = tokio::time::Instant::now() + Duration::from_secs(2);
-    let mut tick = interval_at(first_tick, Duration::from_millis(500));
-    loop {
-        tokio::select! {
-            started = &mut starts => return started,
-            _ = tick.tick() => {
-                let loading = workers.iter().find(|(_, worker)| *worker.state().borrow() == WorkerState::Starting);
-                if let Some((name, handle)) = loading {
-                    progress.show(&loading_line(name, handle, began.elapsed()));
-                }
-            }
-        }
-    }
-}
-
-/// Formats a worker's loading progress. The line is truncated to the terminal's width, because a
-/// wrapped line cannot be redrawn.
-fn loading_line(name: &str, handle: &WorkerHandle, elapsed: Duration) -> String {
-    let last = handle.last_line().map(|line| format!(": {line}")).unwrap_or_default();
-    let line = format!("the {name} is loading, {} s{last}", elapsed.as_secs());
-    let terminal = terminal_size::terminal_size_of(std::io::stderr());
-    let width = terminal.map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1));
-    line.chars().take(width).collect()
+    outcome.check(plan)
 }
 
 async fn wait_for_hello(handle: &WorkerHandle) -> Result<Started, Failure> {
@@ -367,7 +297,7 @@ fn heading(info: &WorkerInfo) -> String {
 
 async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Failure> {
     let Started { info, .. } = wait_for_hello(handle).await?;
-    let mut weighing = Weighing::of(handle);
+    let weighs = handle.has_feature(WEIGH);
     let handle = &handle.in_epoch(1);
     let is_live = handle.has_feature(LIVE_DATA);
 
@@ -384,7 +314,7 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
         let answers = vec![answer(0, Some(task.secret.clone())), answer(1, None)];
         let scores = handle.score(task.input.clone(), task.secret.clone(), answers).await;
         let scores = scores.map_err(|error| failed("score", &error))?;
-        let is_pending = scores[0].is_none() && weighing.is_some();
+        let is_pending = scores[0].is_none() && weighs;
         if scores[0] <= scores[1].or(Some(0)) && !is_pending {
             return Err(Failure::check(
                 Code::WORKER_SCORE,
@@ -395,28 +325,13 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
         }
     }
 
-    if let Some(weighing) = &mut weighing {
-        weighing::weigh(handle, &Hyperparameters::default(), 1, vec![(weighing, None)]).await;
-        if let Some(error) = weighing.errors.first.first() {
-            return Err(Failure::check(Code::WORKER_FAILED, format!("weigh: {error}")));
-        }
-    }
+    check_weigh(handle).await?;
 
     if global.json {
         let schema = "ganglion/scorer-check/1";
         return output::print_json(&json!({"schema": schema, "name": info.name, "ok": true}));
     }
     let seeds = if is_live { "" } else { "equal seeds, " };
-    let weigh = if weighing.is_some() { ", weigh" } else { "" };
+    let weigh = if weighs { ", weigh" } else { "" };
     output::print(&format!("{}checked   {seeds}scores{weigh}\n", heading(&info)))
-}
-
-fn failed(what: &str, error: &WorkerError) -> Failure {
-    Failure::check(Code::WORKER_FAILED, format!("{what}: {}", explain(error)))
-}
-
-/// Formats an error together with its source, which contains the worker's own message.
-fn explain(error: &WorkerError) -> String {
-    let cause = std::error::Error::source(error).map(|cause| format!(": {cause}"));
-    format!("{error}{}", cause.unwrap_or_default())
 }

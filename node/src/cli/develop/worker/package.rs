@@ -1,29 +1,20 @@
 //! `ganglion package check`: installs a packed project as a node would, and tries its programs.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_runtime::internal::{Rehearsal, rehearse};
-use ganglion_runtime::package::Packed;
-use ganglion_runtime::sandbox::limits_of;
-use ganglion_sandbox::Sandbox;
-use ganglion_worker::internal::{kernel_limit, provide_sdk};
+use ganglion_config::internal::HostArgs;
+use ganglion_project::internal::{
+    Host, Packed, Plan, Workspace, check_track, scratch, with_package_hint,
+};
 use serde_json::json;
-use tempfile::TempDir;
 
-use super::plan::{Plan, RoundArgs};
-use super::report::Outcome;
-use super::{play, until_stopped, weighing};
+use super::plan::RoundArgs;
+use super::until_stopped;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::package::pack;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::worker::Role;
-use crate::workers::subnet_of;
-
-const HINT: &str = "Check `requirements` and `include` in ganglion.toml: nodes have only what those name. A \
-                    confined package can write only to its worker's `dir`, HOME and TMPDIR.";
 
 /// Install a project's package as a new node would, and try its programs.
 #[derive(Debug, Args)]
@@ -52,80 +43,58 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000))]
     rounds: u32,
+    #[command(flatten)]
+    host: HostArgs,
 }
 
 pub(crate) fn run(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
-    let packed = pack::shown(&args.dir)?;
+    let packed = pack::shown(global, &args.dir)?;
     let usual = Some(args.dir.join("testnet.toml")).filter(|file| file.exists());
     let mut rounds =
         RoundArgs::of_file(args.manifest.clone(), args.testnet.clone().or(usual), args.rounds);
     rounds.track.clone_from(&args.track);
 
-    let mut plans = vec![Plan::new(&rounds)?];
+    let mut plans = vec![rounds.plan(None, None)?];
     if args.track.is_none() {
         for (_, track) in plans[0].tracks.clone().active().skip(1) {
             rounds.track = Some(track.name.clone());
-            plans.push(Plan::new(&rounds)?);
+            plans.push(rounds.plan(None, None)?);
         }
     }
 
-    let checked = until_stopped(Box::pin(check(global, &packed, plans)));
-    checked.map_err(|failure| {
-        let may_lack_files = [Code::WORKER_SILENT, Code::WORKER_FAILED]
-            .into_iter()
-            .any(|code| failure.has_code(code));
-        if may_lack_files { failure.with_hint(HINT) } else { failure }
-    })
+    until_stopped(Box::pin(check(global, args, &packed, plans))).map_err(with_package_hint)
 }
 
-pub(super) fn scratch() -> Result<TempDir, Failure> {
-    tempfile::tempdir().map_err(|error| {
-        let message = format!("cannot use the temporary directory: {error}");
-        Failure::environment(Code::FILE_UNUSABLE, message)
-    })
-}
-
-/// Installs a package below `scratch` as a new node would.
-pub(super) async fn install(
+async fn check(
     global: &Global,
+    args: &CheckArgs,
     packed: &Packed,
-    scratch: &Path,
-) -> Result<Rehearsal, Failure> {
-    provide_sdk(scratch);
-    let installed = rehearse(packed, global.home().path(), scratch).await.map_err(|why| {
-        let (first, quoted) = why.split_once(":\n").unwrap_or((&why, ""));
-        quoted.lines().for_each(output::note);
-        let hint = if kernel_limit().is_some_and(|limit| first.contains(limit)) {
-            "Upgrade the kernel, or check that `requirements` names only packages with wheels."
-        } else {
-            "Correct `requirements` or `python` in ganglion.toml."
-        };
-        Failure::check(Code::PACKAGE_CONTENT, format!("nodes cannot use the package: {first}"))
-            .with_hint(hint)
-    })?;
-    if let Some(warning) = &installed.warning {
-        output::note(&format!("Warning: {warning}"));
-    }
-    Ok(installed)
-}
+    plans: Vec<Plan>,
+) -> Result<(), Failure> {
+    let mut progress = ProgressLine::new();
+    let host = Host::resolve(&args.host, global.home().path(), None)?;
+    let data = host.data_for_play(&packed.project, &mut progress)?;
 
-async fn check(global: &Global, packed: &Packed, plans: Vec<Plan>) -> Result<(), Failure> {
     let scratch = scratch()?;
     output::note("Installing it into an empty environment.");
-    let Rehearsal { validator, miner, sandbox, enforcement, warning, .. } =
-        install(global, packed, scratch.path()).await?;
+    let workspace = Workspace::for_check(scratch.path());
+    let installed = workspace.install_own(&args.dir, packed, &host, &mut progress).await?;
+    let enforcement = installed.enforcement();
+    progress.clear();
     output::note(&format!("It runs {enforcement}."));
 
     let mut text = String::new();
     let mut reports = Vec::new();
     let mut problem = None;
     for (number, mut plan) in plans.into_iter().enumerate() {
-        plan.validator.clone_from(&validator);
-        plan.dir = Some(scratch.path().join(format!("worker/{number}")));
-        let Some(outcome) = check_track(&plan, &miner, sandbox.as_ref()).await? else { continue };
+        let state = installed.dir.join(format!("state/{number}"));
+        let miner = plan.use_package(&installed, &state, data.as_ref());
+        let played = check_track(&plan, miner.as_ref(), installed.sandbox.as_ref(), &mut progress);
+        let Some(outcome) = played.await? else { continue };
+        progress.clear();
         text += &outcome.text(&plan);
         reports.push(outcome.json(&plan));
-        problem = outcome.problems(&plan).into_iter().next();
+        problem = outcome.check(&plan).err();
         if problem.is_some() {
             break;
         }
@@ -136,7 +105,7 @@ async fn check(global: &Global, packed: &Packed, plans: Vec<Plan>) -> Result<(),
             "schema": "ganglion/package-check/1",
             "digest": packed.id().digest.to_hex(),
             "confinement": enforcement.name(),
-            "warnings": warning.as_slice(),
+            "warnings": installed.warning.as_slice(),
             "rounds": reports.last(),
         });
         if report["rounds"].get("track").is_some() {
@@ -148,50 +117,5 @@ async fn check(global: &Global, packed: &Packed, plans: Vec<Plan>) -> Result<(),
             if problem.is_none() { "The package works in a clean installation.\n" } else { "" };
         output::print(&(text + verdict))?;
     }
-    problem.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
-}
-
-/// Tries the package's programs on one track. Rounds need both a validator and a miner.
-pub(super) async fn check_track(
-    plan: &Plan,
-    miner: &[String],
-    sandbox: Option<&Sandbox>,
-) -> Result<Option<Outcome>, Failure> {
-    if let Some(name) = &plan.track {
-        output::note(&format!("Checking track {name}."));
-    }
-    if let Some(sandbox) = sandbox {
-        let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
-        subnet.track.clone_from(&plan.track);
-        sandbox.check(&limits_of(&plan.competition), &subnet).await?;
-        output::note("The runner starts in the sandbox.");
-    }
-
-    match (plan.validator.is_empty(), miner.is_empty()) {
-        (false, false) => return play::play(plan, miner).await.map(Some),
-        (false, true) => check_single_worker(plan, Role::Validator, &plan.validator).await?,
-        (true, false) => check_single_worker(plan, Role::Miner, miner).await?,
-        (true, true) => {}
-    }
-    Ok(None)
-}
-
-/// Starts the only worker of a package that has just a miner or just a validator. A validator must
-/// also generate one batch.
-async fn check_single_worker(plan: &Plan, role: Role, command: &[String]) -> Result<(), Failure> {
-    let worker = play::spawn(plan, role, command)?;
-    let is_validator = role == Role::Validator;
-    let name = if is_validator { "validator" } else { "miner" };
-    let mut tried = play::start(&[(name, &worker)], &mut ProgressLine::new()).await.map(drop);
-    if is_validator {
-        tried = tried.and_then(|()| weighing::check_features(&worker, &plan.rules));
-    }
-    if is_validator && tried.is_ok() {
-        tried = match play::make_batch(&worker, plan, 1, 0).await {
-            Ok(mut tasks) => super::episodes::check(&worker, tasks.pop()).await,
-            Err(failure) => Err(failure),
-        };
-    }
-    worker.stop().await;
-    tried.inspect(|()| output::note(&format!("The {name} starts.")))
+    problem.map_or(Ok(()), Err)
 }

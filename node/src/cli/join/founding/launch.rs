@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use ganglion_config::package::Consent;
 use ganglion_p2p::internal::has_ipv6;
-use ganglion_runtime::package::Packed;
+use ganglion_project::internal::{Host, Packed, check_data};
 use ganglion_types::internal::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest};
@@ -18,6 +18,7 @@ use crate::cli::common::local_nodes;
 use crate::cli::develop::worker::lineup::Project;
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
+use crate::cli::operate::config::resolve_with;
 use crate::cli::subnet::tested::Tested;
 use crate::cli::subnet::{public, tested};
 use crate::cli::{Global, output};
@@ -31,7 +32,7 @@ use crate::{manifest, models, units};
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Run it in the project, with the line that `ganglion founder` printed for each other founder. It
-creates your keys, plays the project in a clean installation, shows a summary, and asks once. It
+creates your keys, plays the project as nodes will run it, shows a summary, and asks once. It
 then prints the invitation, and runs your validator until Ctrl-C. The subnet starts when founders
 with over 2/3 of the stake run theirs, however late that is.
 
@@ -88,7 +89,7 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
             let name = args.name.unwrap_or_else(|| default_name(&project.dir));
             let time = args.genesis_time.unwrap_or_else(units::now_ms);
             let manifest = public::manifest(global, (project, tested), (&name, time), founders)?;
-            project.check(global, &manifest)?;
+            project.check(&host_of(global, &join, project, &manifest)?, &manifest, true)?;
             let about = project.packed.project.description.as_deref().unwrap_or_default();
             output::note(&format!(
                 "Miners will read README.md, and this description from ganglion.toml: {about}"
@@ -110,10 +111,28 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
     if let Some((project, _)) = &project {
         // The package comes first, because the manifest's file marks the launch as decided.
         project.packed.save(global.home().path())?;
+        project.share_downloads(global.home().path())?;
         files::write_atomic(&file, manifest::render(&manifest).as_bytes(), Access::Shared, false)?;
     }
-    announce(global, &invitation, &manifest)?;
+    let has_data = Host::of(&super::super::resolve(global, &join)?).test_data().is_some();
+    announce(global, &invitation, &manifest, has_data)?;
     super::start(global, join, (&invitation, manifest), is_confirmed)
+}
+
+/// Returns the settings of the node that is about to be made, and not those of another one here.
+fn host_of(
+    global: &Global,
+    join: &JoinArgs,
+    project: &Project,
+    manifest: &Manifest,
+) -> Result<Host, Failure> {
+    let mut flags = join.config.clone();
+    flags.node = nodes::name(global, &flags, &local_nodes::all(global), manifest.subnet_id());
+    let host = Host::of(&resolve_with(global, &flags, &join.extra)?);
+    if host.test_data().is_none() {
+        check_data(&project.packed.project, None)?;
+    }
+    Ok(host)
 }
 
 fn conflict(message: impl Into<String>, hint: &str) -> Failure {
@@ -287,7 +306,12 @@ fn stored_external(global: &Global, join: &JoinArgs) -> Option<String> {
     node.config.external.first().map(ToString::to_string)
 }
 
-fn announce(global: &Global, invitation: &Invitation, manifest: &Manifest) -> Result<(), Failure> {
+fn announce(
+    global: &Global,
+    invitation: &Invitation,
+    manifest: &Manifest,
+    has_data: bool,
+) -> Result<(), Failure> {
     match invitation.scope() {
         Scope::Loopback => output::note("Warning: this invitation works only on this machine."),
         Scope::Private => output::note("Warning: this invitation works only inside this network."),
@@ -305,7 +329,8 @@ fn announce(global: &Global, invitation: &Invitation, manifest: &Manifest) -> Re
     } else {
         "--worker-url URL"
     };
+    let data = if has_data { " --test-data PATH" } else { "" };
     output::print(&format!(
-        "\nThe other founders run:\n  ganglion founder {invitation}\nMiners run:\n  ganglion join {invitation} {role}\n\n"
+        "\nThe other founders run:\n  ganglion founder {invitation}{data}\nMiners run:\n  ganglion join {invitation} {role}\n\n"
     ))
 }

@@ -85,7 +85,11 @@ impl Stage {
     }
 
     fn set_command(&self, name: &str, command: Vec<String>) -> Done {
-        self.configure(name, &WORKERS, Some((COMMAND, &Model::Command(command).name())))
+        let node = self.workers.spec.nodes.iter().find(|node| node.name == name);
+        let role = node.map_or(Role::Miner, |node| node.role);
+        let dir = self.fleet.layout.node(name);
+        let model = self.fleet.programs.on_node(Model::Command(command), role, &dir);
+        self.configure(name, &WORKERS, Some((COMMAND, &model.name())))
     }
 
     /// Restarts nodes with another worker.

@@ -1,9 +1,8 @@
 //! The task on which a miner did worst, for its author to look at.
 
 use ganglion_worker::printable;
+use ganglion_worker::{MadeTask, SCORE_ONE};
 use serde::Serialize;
-
-use crate::worker::{MadeTask, SCORE_ONE};
 
 /// The characters shown of an input, a secret or an answer.
 const SHOWN_CHARS: usize = 200;

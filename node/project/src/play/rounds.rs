@@ -3,29 +3,23 @@
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
+use ganglion_worker::protocol::{ANY_TASK, LIVE_DATA};
+use ganglion_worker::{Answer, MadeTask, Program, Role, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use super::plan::{PLAY_TIME, Plan};
 use super::reasons::reason_of;
 use super::report::{Outcome, Started};
 use super::sample::Sample;
+use super::starting::{explain, failed, miner_hotkey, spawn, spawn_as, start};
 use super::weighing::{self, Weighing, check_features};
-use super::{command_of, explain, failed, first_start};
-use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
-use crate::keys::KeyPair;
-use crate::testnet::trial::start_hint;
-use crate::worker::protocol::{ANY_TASK, LIVE_DATA};
-use crate::worker::{Answer, MadeTask, Role, WorkerError, WorkerHandle};
-use crate::workers::worker_spec;
+use crate::progress::Progress;
 
 /// Without `--rounds`, the maximum number of rounds to play while waiting for `weigh` to return a
 /// weight.
 const WEIGH_ROUNDS: u32 = 16;
-/// Minimum timeout for a validator call, and for a round's answers if no schedule is given. It is
-/// long so that slow workers are measured rather than cut off.
-pub(super) const MIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum total size of one round's inputs and secrets, which are kept in memory.
 const ROUND_BYTES_MAX: usize = 1 << 30;
 
@@ -43,24 +37,31 @@ struct Workers<'a> {
 }
 
 /// Plays the rounds with one miner.
-pub(super) async fn play(plan: &Plan, miner: &[String]) -> Result<Outcome, Failure> {
-    Ok(play_all(plan, &[("miner", miner)]).await?.swap_remove(0))
+///
+/// # Errors
+/// If a worker does not start, or no tasks are made.
+pub async fn play(
+    plan: &Plan,
+    miner: &Program,
+    progress: &mut dyn Progress,
+) -> Result<Outcome, Failure> {
+    Ok(play_all(plan, &[("miner", miner)], progress).await?.swap_remove(0))
 }
 
 /// Plays the rounds, then checks that a second validator process makes the same tasks. Returns an
-/// outcome for each miner, which is given as its name in errors and its command.
+/// outcome for each miner, which is given as its name in errors and its program.
 pub(super) async fn play_all(
     plan: &Plan,
-    miners: &[(&str, &[String])],
+    miners: &[(&str, &Program)],
+    progress: &mut dyn Progress,
 ) -> Result<Vec<Outcome>, Failure> {
-    let mut progress = ProgressLine::new();
     let validator = spawn(plan, Role::Validator, &plan.validator)?;
     let mut workers = Workers { validator, miners: Vec::new() };
-    for (uid, (name, command)) in (0..).zip(miners) {
-        workers.miners.push((name, spawn_as(plan, Role::Miner, miner_hotkey(uid), command)?));
+    for (uid, (name, program)) in (0..).zip(miners) {
+        workers.miners.push((name, spawn_as(plan, Role::Miner, miner_hotkey(uid), program)?));
     }
 
-    let played = workers.play(plan, &mut progress).await;
+    let played = workers.play(plan, progress).await;
     let last_line = workers.validator.last_line();
     let all = workers.miners.iter().map(|(_, miner)| miner).chain([&workers.validator]);
     futures::future::join_all(all.map(WorkerHandle::stop)).await;
@@ -68,7 +69,7 @@ pub(super) async fn play_all(
 
     let second = spawn(plan, Role::Validator, &plan.validator)?;
     let again = async {
-        start(&[("second validator", &second)], &mut progress).await?;
+        start(&[("second validator", &second)], progress).await?;
         make_batch(&second, plan, 1, 0).await
     };
     let again = again.await;
@@ -83,47 +84,6 @@ pub(super) async fn play_all(
     Ok(outcomes)
 }
 
-pub(super) fn hotkey(role: Role) -> String {
-    KeyPair::from_seed(&[if role == Role::Miner { 2 } else { 1 }; 32]).hotkey().to_string()
-}
-
-/// Returns the hotkey of the miner with this uid. The uid after the last miner's never answers.
-pub(super) fn miner_hotkey(uid: u16) -> String {
-    let mut seed = [uid.to_le_bytes()[0].wrapping_add(2); 32];
-    seed[0] ^= u8::from(uid >= 255);
-    KeyPair::from_seed(&seed).hotkey().to_string()
-}
-
-pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Failure> {
-    spawn_as(plan, role, hotkey(role), words)
-}
-
-fn spawn_as(
-    plan: &Plan,
-    role: Role,
-    hotkey: String,
-    words: &[String],
-) -> Result<WorkerHandle, Failure> {
-    let mut spec = worker_spec(command_of(words)?, role, &plan.subnet, &plan.task);
-    spec.dir = plan.dir.as_ref().map(|dir| dir.join(&hotkey));
-    spec.hotkey = Some(hotkey);
-    if let Some(ms) = plan.startup_ms {
-        spec.limits.hello = Duration::from_millis(ms);
-    }
-    Ok(WorkerHandle::spawn_in_track(spec, plan.track.clone()))
-}
-
-/// Waits until all workers have started, or one fails.
-pub(super) async fn start(
-    workers: &[(&str, &WorkerHandle)],
-    progress: &mut ProgressLine,
-) -> Result<Vec<Started>, Failure> {
-    first_start(workers, progress).await.map_err(|(name, reason)| {
-        Failure::check(Code::WORKER_SILENT, format!("the {name} failed to start: {reason}"))
-            .with_hint(start_hint(&reason))
-    })
-}
-
 pub(super) async fn make_batch(
     validator: &WorkerHandle,
     plan: &Plan,
@@ -132,7 +92,7 @@ pub(super) async fn make_batch(
 ) -> Result<Vec<MadeTask>, Failure> {
     // Fixed seeds, so that two miners are compared on the same tasks.
     let seed = blake3::hash(format!("ganglion worker check {round} {index}").as_bytes());
-    let deadline = Instant::now() + MIN_TIMEOUT.max(Duration::from_millis(plan.times.answer_ms));
+    let deadline = Instant::now() + plan.patience.max(Duration::from_millis(plan.times.answer_ms));
     let count = plan.task.batch_size;
     let limits = validator.payloads();
     let step = if validator.makes_task_ranges() {
@@ -141,11 +101,12 @@ pub(super) async fn make_batch(
         usize::MAX
     };
 
-    let validator = validator.in_epoch(round.into());
+    let validator = validator.in_epoch(plan.epoch(round));
     let mut tasks = Vec::new();
     for start in (0..count).step_by(step) {
         let end = count.min(start.saturating_add(u32::try_from(step).unwrap_or(count)));
-        let made = validator.make_tasks_until(*seed.as_bytes(), round.into(), start..end, deadline);
+        let made =
+            validator.make_tasks_until(*seed.as_bytes(), plan.epoch(round), start..end, deadline);
         tasks.extend(
             made.await.map_err(|error| failed("the validator's make_task failed", &error))?,
         );
@@ -162,7 +123,7 @@ impl Workers<'_> {
     async fn start(
         &self,
         plan: &Plan,
-        progress: &mut ProgressLine,
+        progress: &mut dyn Progress,
     ) -> Result<Vec<Outcome>, Failure> {
         let mut workers = vec![("validator", &self.validator)];
         workers.extend(self.miners.iter().map(|(name, miner)| (*name, miner)));
@@ -185,13 +146,15 @@ impl Workers<'_> {
     async fn play(
         &self,
         plan: &Plan,
-        progress: &mut ProgressLine,
+        progress: &mut dyn Progress,
     ) -> Result<(Vec<Outcome>, Vec<[blake3::Hash; 2]>), Failure> {
-        let mut outcomes = self.start(plan, progress).await?;
+        // The second validator shows what a validator reads at its start, apart from the miners.
+        let mut outcomes = plan.exposure.unobserved(self.start(plan, progress)).await?;
         let began = Instant::now();
         let mut first_batch = Vec::new();
         for round in 1..=plan.rounds.unwrap_or(WEIGH_ROUNDS) {
             let (tasks, making) = self.make_round(plan, round, progress).await?;
+            plan.exposure.count(&self.validator, &tasks);
             if round == 1 {
                 first_batch = fingerprints(tasks.get(..batch_size(plan)).unwrap_or(&tasks));
             }
@@ -220,17 +183,19 @@ impl Workers<'_> {
         tasks: &[MadeTask],
         making: Duration,
         outcomes: &mut [Outcome],
-        progress: &mut ProgressLine,
+        progress: &mut dyn Progress,
     ) {
         let limit = if plan.enforced {
             Duration::from_millis(plan.times.answer_ms).saturating_sub(making)
         } else {
-            MIN_TIMEOUT
+            plan.patience
         };
         // Miners take turns, so that none slows another down.
         let mut replies = Vec::new();
         for ((_, miner), outcome) in self.miners.iter().zip(&mut *outcomes) {
-            replies.push(answer(miner, tasks, limit, making, outcome, progress).await);
+            let miner = miner.in_epoch(plan.epoch(outcome.rounds));
+            let answers = answer(&miner, tasks, limit, making, outcome, progress);
+            replies.push(plan.exposure.unobserved(answers).await);
         }
 
         let round = outcomes[0].rounds;
@@ -239,7 +204,7 @@ impl Workers<'_> {
         for first in (0..tasks.len()).step_by(batch_size(plan)) {
             let batch = first..tasks.len().min(first + batch_size(plan));
             let batch = batch.map(|at| (&tasks[at], replies.iter().map(|all| &all[at]).collect()));
-            self.score(plan, batch, outcomes).await;
+            self.score(plan, batch.collect(), outcomes).await;
         }
 
         let mut weighed = Vec::new();
@@ -249,7 +214,7 @@ impl Workers<'_> {
             let mean = (!scores.is_empty()).then_some(mean);
             weighed.extend(outcome.weighing.as_mut().map(|weighing| (weighing, mean)));
         }
-        weighing::weigh(&self.validator, &plan.rules, round, weighed).await;
+        weighing::weigh(&self.validator, plan, round, weighed).await;
     }
 
     /// Generates every validator's batch. Also returns the slowest batch's time, because real
@@ -258,7 +223,7 @@ impl Workers<'_> {
         &self,
         plan: &Plan,
         round: u32,
-        progress: &mut ProgressLine,
+        progress: &mut dyn Progress,
     ) -> Result<(Vec<MadeTask>, Duration), Failure> {
         let mut tasks = Vec::new();
         let mut slowest = Duration::ZERO;
@@ -289,15 +254,16 @@ impl Workers<'_> {
     async fn score<'a>(
         &self,
         plan: &Plan,
-        batch: impl Iterator<Item = (&'a MadeTask, Vec<&'a Reply>)>,
+        batch: Vec<(&'a MadeTask, Vec<&'a Reply>)>,
         outcomes: &mut [Outcome],
     ) {
         let hotkeys: Vec<String> = (0..).take(outcomes.len() + 1).map(miner_hotkey).collect();
-        let validator = &self.validator.in_epoch(outcomes[0].rounds.into());
+        let validator = &self.validator.in_epoch(plan.epoch(outcomes[0].rounds));
         let began = Instant::now();
-        let deadline = began + MIN_TIMEOUT.max(Duration::from_millis(plan.times.scoring_ms));
+        let deadline = began + plan.patience.max(Duration::from_millis(plan.times.scoring_ms));
 
-        let answered = batch.filter(|(_, replies)| replies.iter().any(|reply| reply.is_some()));
+        let answered =
+            batch.into_iter().filter(|(_, replies)| replies.iter().any(|reply| reply.is_some()));
         let calls = answered.map(|(task, replies)| {
             // Real rounds have miners without an answer, and a scorer must survive them.
             let answers = (0..).zip(replies.iter().copied().chain([&None])).map(response);
@@ -305,7 +271,8 @@ impl Workers<'_> {
             async move { (task, replies, validator.assess(task.clone(), responses, deadline).await) }
         });
         let concurrency = usize::try_from(outcomes[0].validator.info.max_concurrency).unwrap_or(1);
-        let mut calls = futures::stream::iter(calls).buffer_unordered(concurrency.max(1));
+        let mut calls =
+            futures::stream::iter(Vec::from_iter(calls)).buffer_unordered(concurrency.max(1));
 
         while let Some((task, replies, assessed)) = calls.next().await {
             for (uid, (outcome, reply)) in outcomes.iter_mut().zip(replies).enumerate() {
@@ -347,10 +314,9 @@ async fn answer(
     limit: Duration,
     making: Duration,
     outcome: &mut Outcome,
-    progress: &mut ProgressLine,
+    progress: &mut dyn Progress,
 ) -> Vec<Reply> {
     let began = Instant::now();
-    let miner = &miner.in_epoch(outcome.rounds.into());
     let ask = |(index, task): (usize, &MadeTask)| {
         let input = task.input.clone();
         async move {
@@ -365,7 +331,7 @@ async fn answer(
     };
     // Stay within the worker's concurrency, so that latency excludes queueing time.
     let concurrency = usize::try_from(outcome.miner.info.max_concurrency).unwrap_or(1);
-    let asked = futures::stream::iter(tasks.iter().enumerate()).map(ask);
+    let asked = futures::stream::iter(Vec::from_iter(tasks.iter().enumerate().map(ask)));
     let mut asked = asked.buffer_unordered(concurrency.max(1));
 
     let mut answers = vec![None; tasks.len()];

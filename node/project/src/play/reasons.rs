@@ -1,9 +1,8 @@
-//! Collects and formats the scorer's reasons for `worker check`, as a miner would receive them.
+//! Collects and formats the scorer's reasons for a play, as a miner would receive them.
 
+use ganglion_worker::Scored;
+use ganglion_worker::reasons::Reasons;
 use serde_json::{Value, json};
-
-use crate::worker::Scored;
-use crate::worker::reasons::Reasons;
 
 /// Returns the scorer's reason for an answer, whose position in the call is its uid.
 pub(super) fn reason_of(scored: &Scored, reasons: &[Option<String>], uid: usize) -> Option<String> {

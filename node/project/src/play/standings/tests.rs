@@ -1,10 +1,9 @@
 use ganglion_types::PayoutRules;
 
-use super::super::plan::RoundArgs;
 use super::*;
 
 fn plan() -> Plan {
-    Plan::new(&RoundArgs::default()).unwrap()
+    Plan::of_task("")
 }
 
 fn table(plan: &Plan, scores: &[(&str, f64)]) -> Standings {
@@ -33,6 +32,16 @@ fn shares_follow_the_power_of_scores_unless_only_the_leader_is_paid() {
     plan.rules.extensions.payout = Some(PayoutRules::LEADER);
     assert_eq!(percents(&table(&plan, &scores)), [100.0, 0.0, 0.0]);
     assert_eq!(percents(&table(&plan, &[("a", 0.0), ("b", 0.0)])), [0.0, 0.0]);
+}
+
+#[test]
+fn what_the_leader_leaves_is_split_by_incentive_after_the_burn() {
+    let mut plan = plan();
+    let rules = PayoutRules { shares: [400_000, 100_000, 0, 0], ..PayoutRules::LEADER };
+    plan.rules.extensions.payout = Some(rules);
+    assert_eq!(percents(&table(&plan, &[("a", 0.8), ("b", 0.4)])), [90.0, 10.0]);
+    plan.rules.extensions.payout = Some(PayoutRules { burn: 500_000, ..rules });
+    assert_eq!(percents(&table(&plan, &[("a", 0.8), ("b", 0.4)])), [45.0, 5.0]);
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use ganglion_api::package::PackageStatus;
-use ganglion_base::files::{self, Access};
+use ganglion_api::package::{PackageLink, PackageStatus};
+use ganglion_base::files::{self, Access, shell_word};
 use ganglion_config::package::{FILE_NAME, PackageError, Project, Selection, saved_archive};
 use ganglion_sandbox::archive;
 use ganglion_types::package::{BYTES_MAX, PackageId};
@@ -18,7 +18,7 @@ pub struct Packed {
     pub selection: Selection,
     /// The archive's index: its size and the hash of each part.
     pub index: SubmissionIndex,
-    pub(super) bytes: Vec<u8>,
+    pub(crate) bytes: Vec<u8>,
 }
 
 impl Packed {
@@ -43,6 +43,15 @@ impl Packed {
         Ok(Self { project, selection, index, bytes })
     }
 
+    /// Reads a fetched archive, without running any of its code. The selection stays empty.
+    #[doc(hidden)]
+    pub fn of_archive(bytes: Vec<u8>) -> Result<Self, String> {
+        let index = index_of(&bytes).ok_or("it is empty")?;
+        let dir = tempfile::tempdir().map_err(|error| error.to_string())?;
+        let project = crate::install::unpack(&bytes[..], index.size(), dir.path())?;
+        Ok(Self { project, selection: Selection::default(), index, bytes })
+    }
+
     /// Returns the package's digest and size, as the ledger stores them.
     #[must_use]
     pub fn id(&self) -> PackageId {
@@ -53,7 +62,7 @@ impl Packed {
     #[must_use]
     pub fn status(&self) -> PackageStatus {
         let mut status = PackageStatus::new(self.id(), false);
-        super::api::describe(&mut status, &self.project);
+        describe(&mut status, &self.project);
         status
     }
 
@@ -80,12 +89,35 @@ impl std::fmt::Debug for Packed {
     }
 }
 
-pub(super) fn parts(archive: &[u8]) -> impl Iterator<Item = (u32, &[u8])> {
+/// Returns an archive's parts with their numbers.
+pub fn parts(archive: &[u8]) -> impl Iterator<Item = (u32, &[u8])> {
     (0..).zip(archive.chunks(PART_BYTES as usize))
 }
 
 /// Computes an archive's index. Returns `None` if the archive is empty.
-pub(super) fn index_of(archive: &[u8]) -> Option<SubmissionIndex> {
+#[must_use]
+pub fn index_of(archive: &[u8]) -> Option<SubmissionIndex> {
     let hashes = parts(archive).map(|(_, part)| SubmissionIndex::hash_part(part)).collect();
     SubmissionIndex::new(archive.len() as u64, hashes).ok()
+}
+
+/// Copies the fields of `ganglion.toml` into `status`.
+pub fn describe(status: &mut PackageStatus, project: &Project) {
+    status.description.clone_from(&project.description);
+    status.links = project
+        .links
+        .iter()
+        .map(|(name, url)| PackageLink::new(name.clone(), url.clone()))
+        .collect();
+    status.validator = command_line(&project.validator);
+    status.miner = command_line(&project.miner);
+    status.runner = command_line(&project.runner);
+    status.requirements.clone_from(&project.requirements);
+    status.python = project.python.map(|version| version.to_string());
+}
+
+/// Quotes and joins `words` for a shell. Returns `None` for an empty command.
+fn command_line(words: &[String]) -> Option<String> {
+    let words: Vec<_> = words.iter().map(|word| shell_word(word)).collect();
+    Some(words.join(" ")).filter(|line| !line.is_empty())
 }

@@ -1,6 +1,6 @@
 //! Decides which paths and environment variables a confined package may use on this machine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
@@ -10,8 +10,8 @@ use ganglion_config::internal::{PackageSettings, package_settings};
 use ganglion_config::settings::Config;
 use ganglion_worker::internal::{Confinement, Enforcement, enforcement};
 
-use super::install::path_entries;
-use super::interpreter::Interpreter;
+use crate::interpreter::Interpreter;
+use crate::programs::path_entries;
 
 /// The private home directory of confined packages, relative to the data directory.
 const HOME: &str = "packages/home";
@@ -31,6 +31,8 @@ const SYSTEM: [&str; 12] = [
     "/run/NetworkManager",
     "/run/resolvconf",
 ];
+/// The index of the libraries that `ldconfig` has registered.
+const LOADER_CACHE: &str = "/etc/ld.so.cache";
 /// Environment variables with paths to libraries, certificates or wheels, which a package may read.
 const READ_VARIABLES: [&str; 9] = [
     "LD_LIBRARY_PATH",
@@ -50,19 +52,22 @@ const INSTALLER_SETTINGS: [(&str, &str); 3] = [
     ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
     ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
 ];
-/// Subdirectories of a Ganglion home directory that contain keys or node data.
-const SECRET_DIRS: [&str; 3] = ["keys", "nodes", "wallets"];
+/// Subdirectories of a Ganglion home directory that contain keys, node data or the author's caches.
+const SECRET_DIRS: [&str; 4] = ["keys", "nodes", "wallets", crate::workspace::PROJECTS];
 
 /// The part of a node's settings that confinement depends on.
 #[derive(Clone, Debug, Default)]
 pub struct AllowList {
-    settings: PackageSettings,
+    pub(crate) settings: PackageSettings,
     /// The canonical paths of keys, passwords and node data, which a package must never access.
     secrets: Vec<PathBuf>,
-    data_dir: PathBuf,
+    /// The canonical paths of private test sets, which only a scorer may be given.
+    test_sets: Vec<PathBuf>,
+    /// The directory that has `packages/`.
+    pub(crate) data_dir: PathBuf,
 }
 
-fn canonical(paths: impl IntoIterator<Item = PathBuf>) -> Vec<PathBuf> {
+pub(crate) fn canonical(paths: impl IntoIterator<Item = PathBuf>) -> Vec<PathBuf> {
     paths.into_iter().filter_map(|path| path.canonicalize().ok()).collect()
 }
 
@@ -83,6 +88,7 @@ fn warn_of_resolver(read: &[PathBuf]) {
     let is_listed = |path: &str| read.iter().any(|allowed| allowed == Path::new(path));
     if is_listed("/etc/resolv.conf") && !is_listed("/etc") {
         tracing::warn!(
+            target: "ganglion_runtime::package::allow_list",
             "this user can read a directory of secrets in /etc, so if /etc/resolv.conf is \
              replaced, a confined worker has no DNS until it restarts"
         );
@@ -103,18 +109,70 @@ fn paths_in(text: &str) -> Vec<PathBuf> {
         .collect()
 }
 
+/// Returns the directories of the libraries in the loader's cache, such as those of a GPU's driver.
+/// All formats of that file have the paths as C strings.
+fn library_dirs(cache: &[u8]) -> BTreeSet<PathBuf> {
+    let texts = cache.split(|byte| *byte == 0).filter_map(|text| str::from_utf8(text).ok());
+    let libraries = texts.filter(|text| text.starts_with('/') && text.contains(".so"));
+
+    let mut paths = BTreeSet::new();
+    for library in libraries.map(Path::new) {
+        // A library that lies directly in `/` or in the user's home must not open all of that.
+        let dir = library.parent().filter(|dir| !user_home().starts_with(dir));
+        paths.insert(dir.unwrap_or(library).to_owned());
+        paths.extend(library.canonicalize().ok().filter(|real| !real.starts_with("/usr")));
+    }
+    paths
+}
+
+/// Creates the directories of [`with_home`].
+pub(crate) fn create_home(base: &Path) -> Result<PathBuf, String> {
+    for name in ["home", "tmp"] {
+        files::create_private_dir(&base.join(name)).map_err(|error| error.to_string())?;
+    }
+    base.canonicalize().map_err(|error| error.to_string())
+}
+
+/// Gives a program `HOME` and `TMPDIR` below `base`.
+pub(crate) fn with_home(mut rules: Confinement, base: &Path) -> Confinement {
+    for (variable, name) in [("HOME", "home"), ("TMPDIR", "tmp")] {
+        rules.env.insert(variable.into(), Some(base.join(name).to_string_lossy().into_owned()));
+        rules.write.push(base.join(name));
+    }
+    rules
+}
+
 impl AllowList {
     /// Creates the allow list from a node's settings.
     #[must_use]
     pub fn of(config: &Config) -> Self {
-        let named = config.private_paths().into_iter().filter(|path| path != config.home());
+        let settings = package_settings(config).clone();
+        let mut named = config.private_paths();
+        named.retain(|path| path != config.home() && Some(path) != settings.test_data.as_ref());
+
         let mut list = Self::without_node(config.home(), &config.data_dir);
         list.secrets.extend(canonical(named));
-        Self { settings: package_settings(config).clone(), ..list }
+        list.set(settings);
+        list
+    }
+
+    /// Replaces the settings. An earlier test set stays hidden.
+    pub(crate) fn set(&mut self, settings: PackageSettings) {
+        self.test_sets.extend(canonical(settings.test_data.clone()));
+        self.settings = settings;
+    }
+
+    /// Keeps confined programs away from `path` too.
+    pub(crate) fn hide(&mut self, path: &Path) {
+        self.secrets.extend(path.canonicalize());
+    }
+
+    fn hidden(&self) -> impl Iterator<Item = &PathBuf> {
+        self.secrets.iter().chain(&self.test_sets)
     }
 
     /// Creates an allow list with default settings for the given home and data directories.
-    pub(super) fn without_node(home: &Path, data_dir: &Path) -> Self {
+    pub(crate) fn without_node(home: &Path, data_dir: &Path) -> Self {
         let homes = [home.to_owned(), user_home().join(".ganglion")];
         let mut secrets: Vec<_> =
             homes.iter().flat_map(|home| SECRET_DIRS.map(|dir| home.join(dir))).collect();
@@ -124,19 +182,9 @@ impl AllowList {
         Self {
             settings: PackageSettings::default(),
             secrets: canonical(secrets),
+            test_sets: Vec::new(),
             data_dir: data_dir.into(),
         }
-    }
-
-    /// Returns this list with the package's files under `dir` instead of the node's data directory.
-    pub(super) fn moved_to(self, dir: &Path) -> Self {
-        Self { data_dir: dir.into(), ..self }
-    }
-
-    /// Returns this list with `confine_packages` set.
-    pub(super) const fn confining_all(mut self) -> Self {
-        self.settings.confines_all = true;
-        self
     }
 
     /// Returns whether the operator requires every package to be confined (`confine_packages`).
@@ -145,7 +193,9 @@ impl AllowList {
         self.settings.confines_all
     }
 
-    pub(super) const fn skips_trials(&self) -> bool {
+    /// Returns whether the setting `trial_rounds` is off.
+    #[must_use]
+    pub const fn skips_trials(&self) -> bool {
         self.settings.skips_trials
     }
 
@@ -153,15 +203,18 @@ impl AllowList {
     /// whether the package declares `confined`.
     #[must_use]
     pub fn enforcement(&self, is_declared: bool) -> Enforcement {
-        if is_declared || self.confines_all() {
+        if is_declared || self.confines_all() || self.settings.test_data.is_some() {
             return enforcement();
         }
         Enforcement::None("the package does not declare `confined`, and `confine_packages` is off")
     }
 
-    /// Returns whether a package runs confined. Fails if this node confined packages before but no
-    /// longer can, since the operator consented only to confined code.
-    pub(super) fn confines(&self, is_declared: bool) -> Result<bool, String> {
+    /// Returns whether a package runs confined.
+    ///
+    /// # Errors
+    /// If this node confined packages before but no longer can, since the operator consented only
+    /// to confined code.
+    pub fn confines(&self, is_declared: bool) -> Result<bool, String> {
         let Enforcement::None(why) = self.enforcement(is_declared) else { return Ok(true) };
         let home = self.data_dir.join(HOME);
         if is_declared && home.exists() {
@@ -211,10 +264,8 @@ impl AllowList {
             let path = given
                 .canonicalize()
                 .map_err(|error| format!("{name} of `package_paths` is unusable: {error}"))?;
-            let exposed = self
-                .secrets
-                .iter()
-                .find(|secret| secret.starts_with(&path) || path.starts_with(secret));
+            let exposed =
+                self.hidden().find(|secret| secret.starts_with(&path) || path.starts_with(secret));
             if let Some(secret) = exposed {
                 return Err(format!("{name} of `package_paths` would expose {}", secret.display()));
             }
@@ -222,21 +273,24 @@ impl AllowList {
         Ok(())
     }
 
+    /// Returns a secret that a scorer could read if it may read `data`.
+    pub(crate) fn secret_in(&self, data: &Path) -> Option<&PathBuf> {
+        self.secrets.iter().find(|secret| secret.starts_with(data))
+    }
+
     /// Builds the confinement rules for a package. `own` lists the directories with its files and
-    /// virtual environment. Blocks on disk I/O.
-    pub(super) fn confinement(
+    /// virtual environment. Each program adds its own home directory. Blocks on disk I/O.
+    pub(crate) fn confinement(
         &self,
         own: &[PathBuf],
         python: Option<&Interpreter>,
     ) -> Result<Confinement, String> {
         self.check_programs(python)?;
-        let private = [HOME, "packages/tmp", "worker"].map(|dir| self.data_dir.join(dir));
-        for dir in private.iter().chain(own) {
-            files::create_private_dir(dir).map_err(|error| error.to_string())?;
-        }
 
         let mut wanted = path_entries();
         wanted.extend(SYSTEM.into_iter().chain(["/etc/resolv.conf"]).map(PathBuf::from));
+        let libraries = files::read_bytes(LOADER_CACHE.as_ref(), 16 << 20).unwrap_or_default();
+        wanted.extend(library_dirs(&libraries));
         wanted.extend(READ_VARIABLES.iter().flat_map(env::var).flat_map(|text| paths_in(&text)));
         wanted.extend(
             python.iter().flat_map(|python| python.paths.iter().chain(&python.sdk)).cloned(),
@@ -245,23 +299,19 @@ impl AllowList {
         warn_of_resolver(&read);
         read.extend(canonical(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
 
-        let mut write = canonical(private.iter().chain(&self.settings.paths).cloned());
+        let mut write = canonical(self.settings.paths.clone());
         write.extend(self.without_secrets(vec!["/dev/shm".into()]));
 
         let mut env = outside_caches(&write);
-        env.extend([
-            ("HOME".into(), canonical_text(&private[0])),
-            ("TMPDIR".into(), canonical_text(&private[1])),
-        ]);
         env.extend(
             python.map(|python| ("PYTHONUSERBASE".into(), canonical_text(&python.user_base))),
         );
-        Ok(Confinement { read, write, env, dir: "/".into() })
+        Ok(Confinement { read, write, list: Vec::new(), env, dir: "/".into() })
     }
 
     /// Adds read access to the installer's executable, its configuration files, and the local paths
     /// that those files mention.
-    pub(super) fn add_installer(&self, rules: &mut Confinement, program: Option<&Path>) {
+    pub(crate) fn add_installer(&self, rules: &mut Confinement, program: Option<&Path>) {
         let mut settings = vec!["/etc/pip.conf".into(), "/etc/uv/uv.toml".into()];
         for (name, usual) in INSTALLER_SETTINGS {
             let file = env::var_os(name).map_or_else(|| user_home().join(usual), PathBuf::from);
@@ -283,18 +333,14 @@ impl AllowList {
     /// only grant access, so a directory that contains a secret is replaced by its other entries.
     /// Such a rule ends when its entry is replaced, so this is done only for a secret that the user
     /// could open.
-    pub(super) fn without_secrets(&self, wanted: Vec<PathBuf>) -> Vec<PathBuf> {
+    pub(crate) fn without_secrets(&self, wanted: Vec<PathBuf>) -> Vec<PathBuf> {
         let mut open = canonical(wanted.into_iter().filter(|path| path.is_absolute()));
         let mut allowed = Vec::new();
         while let Some(path) = open.pop() {
-            if self.secrets.iter().chain(&allowed).any(|above| path.starts_with(above)) {
+            if self.hidden().chain(&allowed).any(|above| path.starts_with(above)) {
                 continue;
             }
-            if self
-                .secrets
-                .iter()
-                .any(|secret| secret.starts_with(&path) && !is_out_of_reach(secret))
-            {
+            if self.hidden().any(|secret| secret.starts_with(&path) && !is_out_of_reach(secret)) {
                 let entries = fs::read_dir(&path).into_iter().flatten().flatten();
                 open.extend(entries.map(|entry| entry.path()).filter(|path| !path.is_symlink()));
             } else if path.to_str().is_some() {
@@ -335,6 +381,13 @@ fn is_outside(path: &Path, write: &[PathBuf]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn registered_libraries_bring_their_directories_but_never_the_root() {
+        let cache =
+            b"glibc-ld.so.cache1.1\0/\x01\0libdrm.so.2\0/opt/gpu/lib/libdrm.so.2\0/libx.so\0";
+        assert_eq!(library_dirs(cache), ["/opt/gpu/lib", "/libx.so"].map(PathBuf::from).into());
+    }
 
     #[test]
     fn no_allowed_path_covers_a_key() {

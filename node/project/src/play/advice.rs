@@ -1,10 +1,11 @@
 //! The warnings of `ganglion dev`. Each names what to change.
 
+use ganglion_base::diagnostics::Code;
+use ganglion_packs::{Pack, pack_of};
+
 use super::plan::Plan;
 use super::report::time;
 use super::standings::{Standing, USELESS};
-use crate::diagnostics::Code;
-use crate::models::{Pack, pack_of};
 
 /// A useless miner may earn this much of what the best one earns.
 const USELESS_MAX: f64 = 0.02;
@@ -18,7 +19,7 @@ const POWER_MAX: i32 = 8;
 /// How the Python SDK's reason begins if an answer lacks the scorer's type. Reasons are only text.
 const INVALID_ANSWER: &str = "invalid answer";
 
-pub(super) fn score(score: f64) -> String {
+pub(super) fn show_score(score: f64) -> String {
     if score > 0.0 && score < SCORE_MIN { format!("{score:.6}") } else { format!("{score:.3}") }
 }
 
@@ -67,7 +68,14 @@ pub(super) fn of_pay(plan: &Plan, rows: &[Standing]) -> Vec<String> {
         warnings.push(format!(
             "scores are too small: the best is {}, and nodes keep six decimals. Scale score() so \
              that a good model gets about 0.5.",
-            score(best.score)
+            show_score(best.score)
+        ));
+    }
+    if let Some(track) = plan.track_rules().filter(|track| track.least_score == 0) {
+        warnings.push(format!(
+            "track {} has no least_score, so a poor miner that is alone there takes its whole \
+             share. Set one above the score of useless answers.",
+            track.name
         ));
     }
     if !has_one_model(plan) {
@@ -152,9 +160,9 @@ fn close(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
             "scores are close: {} has {} and {} has {}, so a better model gains little. Make the \
              tasks harder, or {cure}.",
             best.name,
-            score(best.score),
+            show_score(best.score),
             second.name,
-            score(second.score)
+            show_score(second.score)
         )
     })
 }

@@ -1,19 +1,19 @@
-//! The part of `worker check` for a validator that sets its own weights.
+//! The part of a play for a validator that sets its own weights.
 
 use std::time::Duration;
 
+use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::Hyperparameters;
+use ganglion_worker::protocol::{WEIGH, Weigh, WeighedMiner};
+use ganglion_worker::{Role, WorkerHandle};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::explain;
-use super::play::{MIN_TIMEOUT, hotkey, miner_hotkey};
+use super::plan::Plan;
 use super::report::{Errors, ms, time};
-use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
-use crate::jobs::feature_conflict;
-use crate::worker::protocol::{WEIGH, Weigh, WeighedMiner};
-use crate::worker::{Role, WorkerHandle};
+use super::starting::{explain, hotkey, miner_hotkey};
+use crate::conditions::feature_conflict;
 
 /// Fails if the worker's features conflict with `rules`, so that a node would reject it. The worker
 /// must have started.
@@ -35,13 +35,14 @@ pub(super) fn check_features(
 /// its mean score. One more miner did not answer.
 pub(super) async fn weigh(
     validator: &WorkerHandle,
-    rules: &Hyperparameters,
+    plan: &Plan,
     round: u32,
     miners: Vec<(&mut Weighing, Option<f64>)>,
 ) {
     if miners.is_empty() {
         return;
     }
+    let rules = &plan.rules;
     let scores = (0..).zip(miners.iter().map(|(_, score)| *score).chain([None]));
     let weighed = scores.map(|(uid, score)| WeighedMiner::new(uid, miner_hotkey(uid), 0, score));
     let burn_uid = rules.extensions.payout.and_then(|payout| payout.burn_uid);
@@ -49,7 +50,7 @@ pub(super) async fn weigh(
     let call = Weigh::new(weighed.collect(), burn, rules.min_allowed_weights.into());
 
     let began = Instant::now();
-    let result = validator.in_epoch(round.into()).weigh(call, began + MIN_TIMEOUT).await;
+    let result = validator.in_epoch(plan.epoch(round)).weigh(call, began + plan.patience).await;
     let result = result.map(Option::unwrap_or_default);
     let time = began.elapsed();
 
@@ -70,6 +71,17 @@ pub(super) async fn weigh(
             weighing.first_round.get_or_insert(round);
         }
     }
+}
+
+/// Calls `weigh` once, if the validator offers it.
+///
+/// # Errors
+/// If that call fails.
+pub async fn check_weigh(validator: &WorkerHandle) -> Result<(), Failure> {
+    let Some(mut weighing) = Weighing::of(validator) else { return Ok(()) };
+    weigh(validator, &Plan::of_task(""), 1, vec![(&mut weighing, None)]).await;
+    let Some(error) = weighing.errors.first.first() else { return Ok(()) };
+    Err(Failure::check(Code::WORKER_FAILED, format!("weigh: {error}")))
 }
 
 /// Results of the `weigh` calls.

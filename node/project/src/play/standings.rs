@@ -1,8 +1,11 @@
 //! The table of `ganglion dev`: each miner's score, time and share of pay.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use comfy_table::Cell;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
+use ganglion_consensus::internal::{relative_weights, steady_pay, weights_in_track};
 use ganglion_types::average;
 use serde_json::{Value, json};
 
@@ -10,9 +13,6 @@ use super::advice;
 use super::plan::Plan;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
-use crate::cli::common::api::Rows;
-use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
 
 /// The name, or its beginning, of a miner that answers without a model.
 pub(super) const USELESS: &str = "useless";
@@ -68,22 +68,22 @@ impl Standing {
 
 /// The miners of one track, the best paid first.
 #[derive(Debug)]
-pub(crate) struct Standings {
+pub struct Standings {
     track: Option<String>,
     /// The track's share of the miners' pay; `None` if the table shows no pay.
     pay: Option<f64>,
     rows: Vec<Standing>,
-    pub(super) warnings: Vec<String>,
+    /// What the author should change.
+    pub warnings: Vec<String>,
 }
 
 impl Standings {
     /// Divides the pay as validators would. Without `is_whole`, the rows are only some of the
     /// subnet's miners, so their shares would mean nothing.
     pub(super) fn new(plan: &Plan, mut rows: Vec<Standing>, is_whole: bool) -> Self {
-        let track = plan.track.as_ref().and_then(|name| plan.tracks.get(plan.tracks.id_of(name)?));
-        let least = track.map_or(0.0, |track| f64::from(track.least_score) / 1e6);
+        let track = plan.track_rules();
         rows.sort_by(|one, other| other.score.total_cmp(&one.score));
-        divide_pay(plan, &mut rows, least);
+        divide_pay(plan, &mut rows);
         rows.sort_by(|one, other| other.share.total_cmp(&one.share));
 
         let mut warnings = advice::of_each(&rows, is_whole);
@@ -102,7 +102,11 @@ impl Standings {
         vital.find_map(|row| Some((row, row.problems.first()?)))
     }
 
-    pub(crate) fn check(&self) -> Result<(), Failure> {
+    /// Gives the verdict.
+    ///
+    /// # Errors
+    /// If the subnet would not work.
+    pub fn check(&self) -> Result<(), Failure> {
         let Some((row, problem)) = self.problem() else { return Ok(()) };
         let failure = Failure::check(problem.code, format!("{}: {}", row.name, problem.message));
         Err(match problem.code {
@@ -119,20 +123,26 @@ impl Standings {
         failed.or_else(|| self.rows.iter().find(|row| row.is_main)).or(self.rows.first())
     }
 
-    pub(crate) fn text(&self) -> String {
+    /// Formats the report. `render` draws a table, whose headers begin with `>` to align right.
+    pub fn text(&self, render: impl Fn(&[&str], Vec<Vec<String>>) -> String) -> String {
         let headers = ["MINER", ">SCORE", ">TIME", ">SHARE OF PAY"];
-        let mut table = Rows::new(&headers[..if self.pay.is_some() { 4 } else { 3 }]);
+        let mut lines = Vec::new();
         for row in &self.rows {
             let each = if row.copies > 1 { " each" } else { "" };
-            let cells =
-                [row.name.clone(), advice::score(row.score), row.time.map_or("-".into(), time)];
-            let share = self.pay.map(|pay| format!("{:.0} %{each}", row.share * pay * 100.0));
-            table.add(cells.into_iter().chain(share).map(Cell::new));
+            let score = advice::show_score(row.score);
+            let mut cells = vec![row.name.clone(), score, row.time.map_or("-".into(), time)];
+            cells.extend(self.pay.map(|pay| format!("{:.0} %{each}", row.share * pay * 100.0)));
+            lines.push(cells);
         }
 
         let mut text =
             self.track.as_ref().map(|name| format!("Track {name}\n")).unwrap_or_default();
-        text += &table.render();
+        text += &render(&headers[..if self.pay.is_some() { 4 } else { 3 }], lines);
+        let paid: f64 = self.rows.iter().map(|row| row.share * f64::from(row.copies)).sum();
+        let burned = self.pay.unwrap_or(0.0) * (1.0 - paid) * 100.0;
+        if burned >= 0.5 {
+            text += &format!("{burned:.0} % of the miners' pay goes to none of them.\n");
+        }
         if let Some((name, sample)) =
             self.shown().and_then(|row| Some((&row.name, row.sample.as_ref()?)))
         {
@@ -144,7 +154,9 @@ impl Standings {
         text
     }
 
-    pub(crate) fn json(&self) -> Value {
+    /// Returns the report as JSON.
+    #[must_use]
+    pub fn json(&self) -> Value {
         let problem = |it: &Problem| json!({"code": it.code.name(), "message": it.message});
         let row = |row: &Standing| {
             json!({
@@ -168,28 +180,25 @@ impl Standing {
     }
 }
 
-/// Sets the shares of `rows`, which are in descending order of score. Miners below `least` get none.
-fn divide_pay(plan: &Plan, rows: &mut [Standing], least: f64) {
-    let best = rows.first().map_or(0.0, |row| row.score).max(f64::MIN_POSITIVE);
-    let paid = rows.iter().map(|row| if row.score < least { 0.0 } else { row.score / best });
-    let averages = (0..).zip(paid.map(|relative| (relative * average::ONE as f64) as u64));
-    let weights = average::weights(averages, plan.task.score_power, plan.rules.max_weights_limit);
-    for (uid, row) in (0..).zip(rows.iter_mut()) {
-        let weight = weights.iter().find(|(of, _)| *of == uid).map_or(0, |(_, weight)| *weight);
-        row.share = row.weighed.unwrap_or(weight.into());
-    }
+/// Sets the shares of `rows`, as the ledger would pay them once their scores have settled.
+fn divide_pay(plan: &Plan, rows: &mut [Standing]) {
+    let fixed = |value: f64| (value * average::ONE as f64).round() as u64;
+    let miners = rows.iter().flat_map(|row| std::iter::repeat_n(row, row.copies as usize));
+    let averages = (0..).zip(miners.clone().map(|row| fixed(row.score)));
+    let power = plan.task.score_power;
+    let weights = BTreeMap::from_iter(match plan.track_rules() {
+        Some(track) => weights_in_track(averages, track.least_score, power),
+        None => relative_weights(averages, power, plan.rules.max_weights_limit),
+    });
+    let weights = (0..).zip(miners).map(|(uid, row)| {
+        row.weighed.map_or_else(|| weights.get(&uid).copied().unwrap_or(0).into(), fixed)
+    });
 
-    if plan.rules.extensions.leader_rule().is_some() {
-        let top = rows.iter().map(|row| row.share).fold(0.0, f64::max);
-        let leader = rows.iter().position(|row| top > 0.0 && row.share >= top);
-        for (at, row) in rows.iter_mut().enumerate() {
-            row.share = if Some(at) == leader { 1.0 } else { 0.0 };
-        }
-    }
-
-    let total: f64 = rows.iter().map(|row| row.share * f64::from(row.copies)).sum();
+    let payout = plan.rules.extensions.active_payout();
+    let mut pay = steady_pay(payout, &Vec::from_iter(weights)).into_iter();
     for row in rows {
-        row.share /= total.max(f64::MIN_POSITIVE);
+        let millionths: u64 = pay.by_ref().take(row.copies as usize).sum();
+        row.share = millionths as f64 / 1e6 / f64::from(row.copies);
     }
 }
 

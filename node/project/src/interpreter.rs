@@ -15,21 +15,21 @@ const LATER_VERSIONS: u8 = 12;
 
 /// An installed Python 3.
 #[derive(Clone, Debug, Deserialize)]
-pub(super) struct Interpreter {
-    minor: u8,
+pub(crate) struct Interpreter {
+    pub(crate) minor: u8,
     /// The interpreter's actual executable, with shims such as pyenv's resolved.
-    pub(super) executable: PathBuf,
+    pub(crate) executable: PathBuf,
     /// The interpreter's installation directories and module search path.
-    pub(super) paths: Vec<PathBuf>,
+    pub(crate) paths: Vec<PathBuf>,
     /// The location from which the interpreter imports `ganglion_sdk`, if that is installed.
-    pub(super) sdk: Option<PathBuf>,
-    pub(super) user_base: PathBuf,
+    pub(crate) sdk: Option<PathBuf>,
+    pub(crate) user_base: PathBuf,
 }
 
 impl Interpreter {
     /// Returns the `python3` on the workers' `PATH` if it has the required version, and otherwise
     /// the first suitable `python3.N`.
-    pub(super) async fn find(required: Option<PythonVersion>) -> Result<Self, String> {
+    pub(crate) async fn find(required: Option<PythonVersion>) -> Result<Self, String> {
         let default = Self::ask("python3").await;
         let Some(required) = required else { return default };
         let has = match default {

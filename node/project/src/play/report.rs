@@ -1,31 +1,34 @@
-//! The figures and the verdict of `worker check --validator`.
+//! The figures and the verdict of one miner's rounds.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
+use ganglion_base::units;
+use ganglion_worker::reasons::Reasons;
+use ganglion_worker::{MadeTask, WorkerInfo};
 use serde_json::{Value, json};
 
 use super::plan::Plan;
 use super::reasons;
 use super::sample::Sample;
 use super::weighing::Weighing;
-use crate::diagnostics::Code;
-use crate::units;
-use crate::worker::reasons::Reasons;
-use crate::worker::{MadeTask, WorkerInfo};
 
 /// Maximum number of distinct error messages kept per worker.
 const ERRORS_MAX: usize = 3;
 /// Advice appended to the error about a nondeterministic `make_task`.
-pub(super) const DECLARE_LIVE_DATA: &str = "If tasks are built on live data, declare the feature \
+pub const DECLARE_LIVE_DATA: &str = "If tasks are built on live data, declare the feature \
     `live_data`; in Python, @make_task(live_data=True)";
 
 /// A worker that has answered `hello`.
 #[derive(Clone, Debug)]
-pub(super) struct Started {
-    pub(super) info: Arc<WorkerInfo>,
-    pub(super) after: Duration,
+pub struct Started {
+    /// Its reply.
+    pub info: Arc<WorkerInfo>,
+    /// The time that it took.
+    pub after: Duration,
 }
 
 /// Failed calls of one worker.
@@ -47,7 +50,7 @@ impl Errors {
 
 /// Measurements collected over all rounds.
 #[derive(Debug)]
-pub(super) struct Outcome {
+pub struct Outcome {
     /// The task type, if the plan or a worker named one.
     task: Option<String>,
     pub(super) validator: Started,
@@ -200,7 +203,7 @@ impl Outcome {
     fn miner_schedule(&self, plan: &Plan) -> String {
         let limit = units::show_seconds(plan.times.answer_ms);
         let Some(needed) = self.needed else {
-            let waited = if plan.enforced { limit } else { "a minute".into() };
+            let waited = if plan.enforced { limit } else { time(plan.patience) };
             return format!("the miner finished no task within {waited}");
         };
         let tasks = self.tasks / self.rounds.max(1);
@@ -230,6 +233,15 @@ impl Outcome {
         } else {
             format!("the scorer fits: {took} of {limit_text}")
         }
+    }
+
+    /// Gives the verdict.
+    ///
+    /// # Errors
+    /// The first reason why the play failed.
+    pub fn check(&self, plan: &Plan) -> Result<(), Failure> {
+        let first = self.problems(plan).into_iter().next();
+        first.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
     }
 
     /// Returns every reason why the check fails.
@@ -290,13 +302,15 @@ impl Outcome {
     }
 
     fn below_least_score(&self, plan: &Plan) -> Option<String> {
-        let track = plan.tracks.get(plan.tracks.id_of(plan.track.as_ref()?)?)?;
+        let track = plan.track_rules()?;
         let least = f64::from(track.least_score) / 1e6;
         let warning = format!("below the track's least_score of {least}, a miner earns nothing");
         (self.mean_score(plan)? < least).then_some(warning)
     }
 
-    pub(super) fn text(&self, plan: &Plan) -> String {
+    /// Formats the report.
+    #[must_use]
+    pub fn text(&self, plan: &Plan) -> String {
         let mut text = String::new();
         let mut line = |name: &str, value: String| {
             let _ = writeln!(text, "{name:12} {value}");
@@ -372,7 +386,9 @@ impl Outcome {
         text
     }
 
-    pub(super) fn json(&self, plan: &Plan) -> Value {
+    /// Returns the report as JSON.
+    #[must_use]
+    pub fn json(&self, plan: &Plan) -> Value {
         let worker = |Started { info, after }: &Started, errors: &Errors| {
             json!({
                 "name": info.name,

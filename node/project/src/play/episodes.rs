@@ -1,17 +1,17 @@
-//! Support for episodes (multi-step tasks) in `worker check --submission`.
+//! Support for episodes (multi-step tasks) in a play.
 
 use std::io;
 use std::time::Duration;
 
+use ganglion_base::exit::Failure;
 use ganglion_sandbox::internal::{Episodes, Tasks};
 use ganglion_worker::internal::{EPISODES, Environment};
+use ganglion_worker::{MadeTask, WorkerHandle};
 use tokio::time::Instant;
 
 use super::plan::Plan;
-use super::{failed, play};
-use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
-use crate::worker::{MadeTask, WorkerHandle};
+use super::starting::failed;
+use crate::progress::Progress;
 
 /// Gives an environment generous limits if no subnet sets any.
 pub(super) fn default_limits(plan: &mut Plan, validator: &WorkerHandle) {
@@ -22,12 +22,16 @@ pub(super) fn default_limits(plan: &mut Plan, validator: &WorkerHandle) {
 }
 
 /// Checks the validator's environment without a submission, if it has one.
-pub(super) async fn check(validator: &WorkerHandle, task: Option<MadeTask>) -> Result<(), Failure> {
+pub(super) async fn check(
+    plan: &Plan,
+    validator: &WorkerHandle,
+    task: Option<MadeTask>,
+) -> Result<(), Failure> {
     if !validator.has_feature(EPISODES) {
         return Ok(());
     }
-    let environment = Environment(validator.in_epoch(1));
-    let checked = environment.check(task, Instant::now() + play::MIN_TIMEOUT).await;
+    let environment = Environment(validator.in_epoch(plan.epoch(1)));
+    let checked = environment.check(task, Instant::now() + plan.patience).await;
     checked.map_err(|error| failed("the environment fails without any submission", &error))
 }
 
@@ -35,12 +39,12 @@ pub(super) async fn check(validator: &WorkerHandle, task: Option<MadeTask>) -> R
 pub(super) struct RoundTasks<'a> {
     pub(super) number: u32,
     pub(super) tasks: &'a [MadeTask],
-    pub(super) progress: &'a mut ProgressLine,
+    pub(super) progress: &'a mut dyn Progress,
 }
 
 impl RoundTasks<'_> {
     pub(super) fn episodes(self, plan: &Plan, validator: &WorkerHandle) -> Episodes<Self> {
-        let environment = Environment(validator.in_epoch(self.number.into()));
+        let environment = Environment(validator.in_epoch(plan.epoch(self.number)));
         let budget = Duration::from_millis(plan.competition.environment_time_ms);
         Episodes::new(environment, self, plan.competition.max_steps, budget)
     }

@@ -2,21 +2,26 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::Mutex;
 use std::time::Duration;
 use std::{fs, io};
 
 use ganglion_base::files::{self, Access};
+use ganglion_base::internal::lock;
 use ganglion_base::text;
 use ganglion_config::package::Project;
 use ganglion_worker::internal::{Confinement, kernel_limit, sync_installation};
 use ganglion_worker::{Group, child_command, printable};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::process::Command;
+use tokio::time::{Instant, interval_at};
 
-use super::allow_list::AllowList;
-use super::install::{BUILD, FILES, VENV, path_entries, remove_dir};
-use super::interpreter::Interpreter;
-use crate::submissions::blocking;
+use crate::allow_list::{AllowList, create_home, with_home};
+use crate::disk::{blocking, remove_dir};
+use crate::install::{BUILD, FILES, Site, VENV};
+use crate::interpreter::Interpreter;
+use crate::programs::{Environment, path_entries};
+use crate::progress::Progress;
 
 /// Marker file that is created in the virtual environment once the requirements are installed.
 const COMPLETE: &str = "ganglion-complete";
@@ -27,6 +32,7 @@ const COMMAND_TIME: Duration = Duration::from_secs(60 * 60);
 const OUTPUT_BYTES: usize = 16 * 1024;
 const QUOTED_LINES: usize = 8;
 const LINE_CHARS: usize = 240;
+const PROGRESS_EVERY: Duration = Duration::from_secs(1);
 /// Python script that makes the SDK installed with the node importable in a virtual environment,
 /// unless the environment has its own copy.
 const LINK_SDK: &str = include_str!("link_sdk.py");
@@ -35,31 +41,43 @@ const LINK_SDK: &str = include_str!("link_sdk.py");
 pub const PIP_INSTALL: &str = include_str!("pip_install.py");
 
 /// Creates one package's virtual environment.
-pub(super) struct Installer<'a> {
-    dir: &'a Path,
+pub(crate) struct Installer<'a> {
+    site: &'a Site,
     base: &'a Interpreter,
     uv: Option<PathBuf>,
     confinement: Option<Confinement>,
+    /// The last line that the running command wrote.
+    last_line: Mutex<String>,
 }
 
 impl<'a> Installer<'a> {
-    pub(super) fn new(
-        dir: &'a Path,
+    pub(crate) fn new(
+        site: &'a Site,
         base: &'a Interpreter,
         allowed: &AllowList,
-        mut confinement: Option<Confinement>,
-    ) -> Self {
+        environment: &Environment,
+    ) -> Result<Self, String> {
         let uv = path_entries().into_iter().map(|dir| dir.join("uv")).find(|uv| uv.is_file());
-        if let Some(rules) = &mut confinement {
-            allowed.add_installer(rules, uv.as_deref());
-            rules.write.extend([dir.join(VENV), dir.join(BUILD)]);
-            rules.dir = dir.join(BUILD);
+        let mut confinement = None;
+        if let Some(rules) = environment.confinement.clone() {
+            // In the workers' home, they could leave settings that make it fill the cache for them.
+            let own_home = site.cache.as_deref().map(create_home).transpose()?;
+            let mut rules = with_home(rules, own_home.as_ref().unwrap_or(&environment.homes));
+            allowed.add_installer(&mut rules, uv.as_deref());
+            rules.write.extend([VENV, BUILD].map(|name| site.environment.join(name)));
+            rules.dir = site.environment.join(BUILD);
+            confinement = Some(rules);
         }
-        Self { dir, base, uv, confinement }
+        Ok(Self { site, base, uv, confinement, last_line: Mutex::default() })
+    }
+
+    /// Returns whether it builds in a copy of the files, which are read-only or do not last.
+    fn needs_copy(&self) -> bool {
+        self.confinement.is_some() || self.site.environment != self.site.dir
     }
 
     fn python(&self) -> PathBuf {
-        self.dir.join(VENV).join("bin/python3")
+        self.site.environment.join(VENV).join("bin/python3")
     }
 
     /// Builds a command that runs under the package's confinement, if any. Even starting the
@@ -73,7 +91,12 @@ impl<'a> Installer<'a> {
             }
             None => {
                 let mut command = child_command(program);
-                command.current_dir(self.dir.join(FILES));
+                let Site { dir, environment, .. } = self.site;
+                command.current_dir(if self.needs_copy() {
+                    environment.join(BUILD)
+                } else {
+                    dir.join(FILES)
+                });
                 command
             }
         };
@@ -87,46 +110,61 @@ impl<'a> Installer<'a> {
     }
 
     /// Installs the project's requirements and links the SDK. Skips the installation if an earlier
-    /// run completed it. Returns a warning if only one of uv and pip succeeded. With `tries_both`,
-    /// pip is tried even if uv succeeds.
-    pub(super) async fn install(
+    /// run completed it. Returns a warning if only one of uv and pip succeeded.
+    pub(crate) async fn install(
         &self,
         project: &Project,
-        tries_both: bool,
+        progress: &mut dyn Progress,
     ) -> Result<Option<String>, String> {
-        let venv = self.dir.join(VENV);
+        let began = Instant::now();
+        let mut tick = interval_at(began + 2 * PROGRESS_EVERY, PROGRESS_EVERY);
+        let mut work = Box::pin(self.complete(project));
+        loop {
+            tokio::select! {
+                done = &mut work => return done,
+                _ = tick.tick() => {
+                    let seconds = began.elapsed().as_secs();
+                    progress.show(&format!("installing, {seconds} s  {}", lock(&self.last_line)));
+                }
+            }
+        }
+    }
+
+    async fn complete(&self, project: &Project) -> Result<Option<String>, String> {
+        let built = built_sources(&self.site.environment);
         // An update of the system's Python can break a virtual environment. Linking then fails, and
         // the environment is recreated.
-        if venv.join(COMPLETE).exists() && self.link_sdk().await.is_ok() {
+        let is_usable = built.is_some() && self.link_sdk().await.is_ok();
+        if is_usable && built.as_ref() == Some(&self.site.sources) {
             return Ok(None);
         }
 
-        let warning = self.create_with_either(project, tries_both).await?;
+        let is_updated = is_usable && self.add(project, self.uv.as_deref()).await.is_ok();
+        let warning = if is_updated { None } else { self.create_with_either(project).await? };
         self.link_sdk().await?;
-        blocking(move || mark_complete(&venv)).await.map_err(|error| self.unwritable(&error))?;
+
+        let site = self.site.clone();
+        blocking(move || mark_complete(&site)).await.map_err(|error| self.unwritable(&error))?;
         Ok(warning)
     }
 
     async fn link_sdk(&self) -> Result<(), String> {
         let mut link = self.command(&self.python());
         link.args(["-I", "-c", LINK_SDK]).args(&self.base.sdk);
-        run("cannot add the SDK to its environment", link).await
+        run("cannot add the SDK to its environment", link, &self.last_line).await
     }
 
     /// Tries uv, and then pip. uv rejects some of pip's syntax, and cannot run confined through a
     /// version manager's shim or under Landlock ABI 1.
-    async fn create_with_either(
-        &self,
-        project: &Project,
-        tries_both: bool,
-    ) -> Result<Option<String>, String> {
+    async fn create_with_either(&self, project: &Project) -> Result<Option<String>, String> {
         let uv = if project.requirements.is_some() { self.uv.as_deref() } else { None };
         let Some(uv) = uv else {
             return self.create(project, None).await.map(|()| None);
         };
 
         // Each attempt replaces the environment. The test of pip comes first, so that uv's stays.
-        let mut pip_error = if tries_both { self.create(project, None).await.err() } else { None };
+        let mut pip_error =
+            if self.site.tries_both { self.create(project, None).await.err() } else { None };
         let Err(uv_error) = self.create(project, Some(uv)).await else {
             return Ok(pip_error.map(|why| format!("nodes that have only pip {why}")));
         };
@@ -147,31 +185,38 @@ impl<'a> Installer<'a> {
     }
 
     fn unwritable(&self, error: &io::Error) -> String {
-        format!("cannot write to {}: {error}", self.dir.display())
+        format!("cannot write to {}: {error}", self.site.environment.display())
     }
 
     /// Creates a fresh virtual environment and installs the requirements, using `uv` if given and
     /// pip otherwise.
     async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<(), String> {
-        let dir = self.dir.to_owned();
-        let is_confined = self.confinement.is_some();
-        blocking(move || reset(&dir, is_confined))
-            .await
-            .map_err(|error| self.unwritable(&error))?;
+        let venv = self.site.environment.join(VENV);
+        blocking(move || remove_dir(&venv)).await.map_err(|error| self.unwritable(&error))?;
 
         let mut create = child_command(&self.base.executable);
-        create.args(["-I", "-m", "venv"]).arg(self.dir.join(VENV));
+        create.args(["-I", "-m", "venv"]).arg(self.site.environment.join(VENV));
         if uv.is_some() || project.requirements.is_none() {
             create.arg("--without-pip");
         }
-        run("cannot create a virtual environment; Debian needs python3-venv for that", create)
-            .await?;
+        let what = "cannot create a virtual environment; Debian needs python3-venv for that";
+        run(what, create, &self.last_line).await?;
+        self.add(project, uv).await
+    }
+
+    /// Installs the requirements that the environment lacks, and builds the local ones again.
+    async fn add(&self, project: &Project, uv: Option<&Path>) -> Result<(), String> {
+        let site = self.site.clone();
+        let needs_copy = self.needs_copy();
+        blocking(move || reset(&site, needs_copy))
+            .await
+            .map_err(|error| self.unwritable(&error))?;
 
         let Some(requirements) = &project.requirements else { return Ok(()) };
-        let limit = if is_confined { kernel_limit() } else { None };
+        let limit = if self.confinement.is_some() { kernel_limit() } else { None };
         let note = limit.map(|limit| format!(" ({limit})")).unwrap_or_default();
         let install = self.install_command(requirements, uv);
-        run(&format!("cannot install {requirements}{note}"), install).await
+        run(&format!("cannot install {requirements}{note}"), install, &self.last_line).await
     }
 
     fn install_command(&self, requirements: &str, uv: Option<&Path>) -> Command {
@@ -185,20 +230,36 @@ impl<'a> Installer<'a> {
         }
         install.arg(Path::new(".").join(requirements));
 
-        // Disable the installer's cache. It would be in the private home directory, where a worker
-        // could tamper with it and so affect later packages.
-        if self.confinement.is_some() {
-            install.arg(if uv.is_some() { "--no-cache" } else { "--no-cache-dir" });
+        let Some(rules) = &self.confinement else { return install };
+        match rules.env.get("HOME").cloned().flatten() {
+            Some(home) if self.site.cache.is_some() => {
+                let name = if uv.is_some() { "uv" } else { "pip" };
+                install.arg("--cache-dir").arg(Path::new(&home).join(name));
+                // Through a hard link, a change to the environment would reach the cache.
+                install.args(uv.map(|_| "--link-mode=copy"));
+            }
+            // The cache would be in the workers' home, where one could affect later packages.
+            _ => {
+                install.arg(if uv.is_some() { "--no-cache" } else { "--no-cache-dir" });
+            }
         }
         install
     }
 }
 
-/// Removes an unfinished installation. A confined installer gets a copy of the files to build in.
-fn reset(dir: &Path, is_confined: bool) -> io::Result<()> {
-    remove_dir(&dir.join(VENV))?;
-    remove_dir(&dir.join(BUILD))?;
-    if is_confined { copy_dir(&dir.join(FILES), &dir.join(BUILD)) } else { Ok(()) }
+/// Returns the [`Site::sources`] of a complete environment.
+pub(crate) fn built_sources(environment: &Path) -> Option<String> {
+    files::read_text(&environment.join(VENV).join(COMPLETE), 1_024).ok()
+}
+
+/// Marks an environment as unfinished, and renews the copy of the files that it is built in.
+fn reset(site: &Site, needs_copy: bool) -> io::Result<()> {
+    if built_sources(&site.environment).is_some() {
+        fs::remove_file(site.environment.join(VENV).join(COMPLETE))?;
+    }
+    let build = site.environment.join(BUILD);
+    remove_dir(&build)?;
+    if needs_copy { copy_dir(&site.dir.join(FILES), &build) } else { Ok(()) }
 }
 
 /// Copies a directory tree. The archive's depth limit bounds the recursion.
@@ -218,22 +279,24 @@ fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
 
 /// Writes the `COMPLETE` marker after syncing the installed libraries. The write is an atomic
 /// rename, so it does not follow a symlink that the package may have created.
-fn mark_complete(venv: &Path) -> io::Result<()> {
-    sync_installation(venv)?;
-    files::write_atomic(&venv.join(COMPLETE), b"", Access::Shared, true).map_err(io::Error::other)
+fn mark_complete(site: &Site) -> io::Result<()> {
+    let venv = site.environment.join(VENV);
+    sync_installation(&venv)?;
+    files::write_atomic(&venv.join(COMPLETE), site.sources.as_bytes(), Access::Shared, true)
+        .map_err(io::Error::other)
 }
 
 /// Runs a command to completion. The error text is `what`, followed by the last lines of the
 /// command's output.
-pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> {
+async fn run(what: &str, mut command: Command, last_line: &Mutex<String>) -> Result<(), String> {
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let name = command.as_std().get_program().to_string_lossy().into_owned();
     let (_group, mut child) = Group::spawn(&mut command)
         .map_err(|error| format!("{what}: {name} does not start: {error}"))?;
 
     // Read both pipes while waiting: a command blocks once a pipe is full.
-    let stdout = tail(child.stdout.take());
-    let stderr = tail(child.stderr.take());
+    let stdout = tail(child.stdout.take(), last_line);
+    let stderr = tail(child.stderr.take(), last_line);
     let ended = async { tokio::join!(child.wait(), stdout, stderr) };
     let (status, stdout, stderr) = tokio::time::timeout(COMMAND_TIME, ended)
         .await
@@ -254,13 +317,18 @@ pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> 
 }
 
 /// Reads a pipe to its end, and returns the last `OUTPUT_BYTES` of it.
-async fn tail(pipe: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
+async fn tail(pipe: Option<impl AsyncRead + Unpin>, last_line: &Mutex<String>) -> Vec<u8> {
     let mut kept = Vec::new();
     let mut buffer = vec![0; 4_096];
     let Some(mut pipe) = pipe else { return kept };
     while let Ok(read @ 1..) = pipe.read(&mut buffer).await {
         kept.extend_from_slice(&buffer[..read]);
         kept.drain(..kept.len().saturating_sub(OUTPUT_BYTES));
+
+        // A line that is cut off could show a password, which only a whole URL marks as one.
+        if let Some(line) = kept.rsplit(|byte| *byte == b'\n').nth(1) {
+            *lock(last_line) = printable(line.trim_ascii(), LINE_CHARS);
+        }
     }
     kept
 }
@@ -273,4 +341,21 @@ fn uv_may_have_own_index() -> bool {
     variables.iter().any(|name| std::env::var_os(name).is_some())
         || user_file.is_some_and(|file| file.exists())
         || Path::new("/etc/uv/uv.toml").exists()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_installer_error_quotes_its_last_output_lines_sanitised() {
+        let mut command = Command::new("sh");
+        command
+            .args(["-c", r"seq 20000; printf '\033[2Jno https://u:secret@x.test/a\n' >&2; exit 1"]);
+        let error = run("cannot install r.txt", command, &Mutex::default()).await.unwrap_err();
+        let lines: Vec<_> = error.lines().collect();
+        assert_eq!((lines[0], lines[7], lines.len()), ("cannot install r.txt:", "  20000", 9));
+        assert!(lines[8].contains("no https://") && !error.contains('\x1b'), "{error}");
+        assert!(!error.contains("secret"), "{error}");
+    }
 }

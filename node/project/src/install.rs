@@ -1,0 +1,152 @@
+//! Unpacks a package, and makes its programs ready to run.
+//!
+//! Unpacking runs no code. Everything else here does, and is called only with the operator's consent.
+
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use ganglion_api::internal::PackageReadme;
+use ganglion_base::files::{create_private_dir, read_text};
+use ganglion_base::internal::is_json;
+use ganglion_base::text;
+use ganglion_config::internal::SAMPLE_FILE;
+use ganglion_config::package::{FILE_NAME, PackageError, Project};
+use ganglion_sandbox::archive;
+
+use crate::allow_list::{canonical, create_home};
+use crate::disk::{remove_dir, require_space};
+use crate::host::Host;
+use crate::installer::Installer;
+use crate::interpreter::Interpreter;
+use crate::programs::{Environment, Installed, SCORER};
+use crate::progress::Progress;
+
+pub(crate) const FILES: &str = "files";
+pub(crate) const BUILD: &str = "build";
+pub(crate) const VENV: &str = "venv";
+const SAMPLE_BYTES_MAX: u64 = 2 << 20;
+
+/// Why a package cannot be installed. The lines after the first quote the installer.
+pub type InstallError = String;
+
+/// Where and how a package is installed.
+#[derive(Clone, Debug, Default)]
+pub struct Site {
+    /// The directory below which it was unpacked.
+    pub dir: PathBuf,
+    /// The directory of its virtual environment.
+    pub environment: PathBuf,
+    /// Identifies the local sources among its requirements. If they change, they are built again.
+    pub sources: String,
+    /// The directory of downloads, if the package is this user's own.
+    pub cache: Option<PathBuf>,
+    /// Whether the machine's libraries are hidden even from a package without requirements.
+    pub is_isolated: bool,
+    /// Whether pip is tried even if uv succeeds.
+    pub tries_both: bool,
+}
+
+impl Site {
+    /// Keeps the environment beside the files in `dir`, and shares nothing.
+    #[must_use]
+    pub fn at(dir: &Path) -> Self {
+        Self { dir: dir.into(), environment: dir.into(), ..Self::default() }
+    }
+}
+
+/// Extracts a complete archive below `dir`, replacing any files from an earlier run. Blocks on disk
+/// I/O.
+///
+/// # Errors
+/// If the archive or its `ganglion.toml` is invalid, or the disk is full.
+pub fn unpack(archive: impl io::Read, size: u64, dir: &Path) -> Result<Project, String> {
+    let files = dir.join(FILES);
+    let prepared = remove_dir(&files)
+        .and_then(|()| fs::create_dir_all(dir))
+        .and_then(|()| require_space(dir, size));
+    prepared.map_err(|error| format!("cannot unpack it into {}: {error}", dir.display()))?;
+    archive::unpack(archive, &files, size).map_err(|error| error.about("its archive"))?;
+    Project::read(&files).map_err(|error| match error {
+        PackageError::NoProject(_) => format!("it has no {FILE_NAME}"),
+        error => text::lines(&format!("its {FILE_NAME} is invalid:\n{error}")).into_owned(),
+    })
+}
+
+/// Reads the README of the package that was just unpacked below `dir`. Later, the package's own code
+/// could have replaced the file with a link.
+#[must_use]
+pub fn readme(dir: &Path) -> PackageReadme {
+    const BYTES_MAX: u64 = 64 << 10;
+    let names = ["README.md", "readme.md", "Readme.md", "README.rst", "README.txt", "README"];
+    let found = names.into_iter().find_map(|name| {
+        let file = fs::File::open(dir.join(FILES).join(name)).ok()?;
+        let truncated = file.metadata().ok()?.len() > BYTES_MAX;
+        let mut bytes = Vec::new();
+        file.take(BYTES_MAX).read_to_end(&mut bytes).ok()?;
+        let raw = String::from_utf8_lossy(&bytes).replace("\r\n", "\n").replace('\t', "    ");
+        let text = text::lines(raw.trim_start_matches('\u{feff}')).into_owned();
+        Some(PackageReadme { text: Some(text), truncated })
+    });
+    found.unwrap_or_default()
+}
+
+/// Like [`readme`], for the input that is shown in place of private ones.
+#[must_use]
+pub fn sample(dir: &Path) -> Option<Vec<u8>> {
+    let text = read_text(&dir.join(FILES).join(SAMPLE_FILE), SAMPLE_BYTES_MAX).ok()?;
+    is_json(&text).then(|| text.trim().into())
+}
+
+/// Installs an unpacked package, unless that was done before. Dropping the future kills the
+/// installer.
+///
+/// # Errors
+/// If the host's settings, its Python or a requirement do not work.
+pub async fn prepare(
+    project: &Project,
+    host: &Host,
+    site: &Site,
+    progress: &mut dyn Progress,
+) -> Result<Installed, InstallError> {
+    let allowed = &host.allowed;
+    allowed.check()?;
+    let is_confined = allowed.confines(project.confined)?;
+    let needs_venv = project.requirements.is_some() || project.python.is_some();
+    let mut environment = Environment { is_isolated: site.is_isolated, ..Environment::default() };
+    if !(needs_venv || is_confined || site.is_isolated) {
+        return Installed::new(project, host, site, environment);
+    }
+
+    let python = Interpreter::find(project.python).await;
+    let python = if needs_venv { Some(python?) } else { python.ok() };
+    environment.bin =
+        python.as_ref().and_then(|python| Some(python.executable.parent()?.to_owned()));
+
+    let venv = site.environment.join(VENV);
+    if is_confined {
+        let own = [site.dir.join(FILES), venv.clone(), site.environment.join(BUILD)];
+        own.iter()
+            .try_for_each(|dir| create_private_dir(dir))
+            .map_err(|error| error.to_string())?;
+        let mut rules = allowed.confinement(&own, python.as_ref())?;
+        rules.read.extend(allowed.without_secrets(canonical(host.sandbox.runner_paths.clone())));
+
+        environment.confinement = Some(rules);
+        environment.homes = create_home(&allowed.data_dir.join("packages"))?;
+        if project.public_data.is_some() || host.test_data().is_some() {
+            create_home(&environment.homes.join(SCORER))?;
+        }
+    }
+
+    let mut warning = None;
+    if (needs_venv || site.is_isolated)
+        && let Some(python) = python
+    {
+        let installer = Installer::new(site, &python, allowed, &environment)?;
+        warning = installer.install(project, progress).await?;
+        environment.bin = Some(venv.join("bin"));
+        environment.venv = Some(venv);
+    }
+    Ok(Installed { warning, ..Installed::new(project, host, site, environment)? })
+}

@@ -1,0 +1,26 @@
+//! Unsupported: these items serve Ganglion's own crates and may change in any release.
+
+pub use crate::allow_list::AllowList;
+pub use crate::conditions::{
+    STARTUP_TIMEOUT, feature_conflict, limits_of, pack_of, subnet_of, worker_spec,
+};
+pub use crate::data::{DataError, check_data, check_marking, read_test_data};
+pub use crate::disk::{RESERVE_BYTES, blocking, remove_dir, require_space, scratch};
+pub use crate::edits::Watched;
+pub use crate::host::Host;
+pub use crate::install::{InstallError, Site, prepare, readme, sample, unpack};
+pub use crate::installer::PIP_INSTALL;
+pub use crate::pack::{Packed, describe, index_of, parts};
+pub use crate::play::lineup::{Entry, Lineup, Player, check_track};
+pub use crate::play::plan::{PLAY_TIME, Plan};
+pub use crate::play::report::{DECLARE_LIVE_DATA, Started};
+pub use crate::play::rounds::play;
+pub use crate::play::standings::Standings;
+pub use crate::play::starting::{
+    command_of, failed, first_start, start_hint, started, with_package_hint,
+};
+pub use crate::play::submission::{Contestant, evaluate};
+pub use crate::play::weighing::check_weigh;
+pub use crate::programs::{Installed, command_line};
+pub use crate::progress::Progress;
+pub use crate::workspace::{Workspace, shared_cache};

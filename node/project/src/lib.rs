@@ -1,0 +1,27 @@
+//! The one way to start a project, for the node, testnets and the commands that play rounds.
+//!
+//! ```text
+//! directory ──► Packed ──► unpack ──► Installed ──► Program ──► a node's worker, or a play
+//!                                      ▲     ▲
+//!                                   Host    Workspace
+//! ```
+//!
+//! `Host` has this machine's settings, which never come from a project's files. A `Workspace` keeps
+//! an author's environments between commands. Only a validator's `Program` ever names test data.
+
+mod allow_list;
+mod conditions;
+mod data;
+mod disk;
+mod edits;
+mod host;
+mod install;
+mod installer;
+#[doc(hidden)]
+pub mod internal;
+mod interpreter;
+mod pack;
+mod play;
+mod programs;
+mod progress;
+mod workspace;

@@ -1,0 +1,156 @@
+//! Notices what miners could look up instead of solving: packaged data that the validator reads,
+//! and tasks that repeat. Seeing neither does not show that a task is safe.
+
+#[cfg_attr(not(target_os = "linux"), path = "exposure/unsupported.rs")]
+mod opens;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Mutex;
+
+use ganglion_base::internal::{counted, lock};
+use ganglion_config::internal::local_paths;
+use ganglion_worker::internal::{EPISODES, Enforcement};
+use ganglion_worker::protocol::LIVE_DATA;
+use ganglion_worker::{MadeTask, WorkerHandle};
+
+use self::opens::Opens;
+use super::plan::Plan;
+use crate::conditions::pack_of;
+use crate::install::FILES;
+use crate::programs::Installed;
+
+/// The extensions of programs, their settings and their manuals.
+const NOT_DATA: [&str; 10] = ["py", "pyc", "so", "sh", "js", "mjs", "ts", "wasm", "toml", "md"];
+/// Shorter secrets are labels, which always repeat.
+const SECRET_BYTES_MIN: usize = 65;
+const CURE: &str = "Miners can look answers up: see docs/guides/data.md.";
+
+/// The observations of one play.
+#[derive(Debug, Default)]
+pub struct Exposure {
+    /// The packaged data files.
+    files: Vec<String>,
+    /// `None` if this machine does not report which of them are opened.
+    opens: Option<Opens>,
+    seen: Mutex<Seen>,
+}
+
+#[derive(Debug, Default)]
+struct Seen {
+    /// Positions in `files`.
+    read: BTreeSet<usize>,
+    inputs: Repeats,
+    secrets: Repeats,
+}
+
+#[derive(Debug, Default)]
+struct Repeats {
+    all: usize,
+    distinct: BTreeSet<[u8; 32]>,
+}
+
+impl Repeats {
+    fn add(&mut self, value: &[u8]) {
+        self.all += 1;
+        self.distinct.insert(blake3::hash(value).into());
+    }
+
+    fn warning(&self, kind: &str) -> Option<String> {
+        let repeated = self.all - self.distinct.len();
+        (repeated > 0).then(|| format!("{repeated} of {} {kind} repeated. {CURE}", self.all))
+    }
+}
+
+impl Exposure {
+    /// Starts to observe the data files of a package.
+    pub(super) fn of(installed: &Installed) -> Self {
+        let project = &installed.project;
+        let dir = installed.dir.join(FILES);
+        let needed = project.requirements.iter().flat_map(|name| local_paths(&dir, name));
+        let needed: Vec<String> = needed.flatten().collect();
+        let commands = [&project.validator, &project.miner, &project.runner];
+
+        let mut files = project.select(&dir).map(|selection| selection.files).unwrap_or_default();
+        files.retain(|name| {
+            let path = Path::new(name);
+            let mut programs = commands.iter().filter_map(|words| words.first());
+            !(path.extension().is_some_and(|kind| NOT_DATA.iter().any(|code| kind == *code))
+                || needed.contains(name)
+                || programs.any(|word| word.trim_start_matches("./") == name)
+                || project.public_data.iter().any(|public| path.starts_with(public)))
+        });
+        let opens = if files.is_empty() { None } else { Opens::watch(&dir, &files) };
+        Self { files, opens, seen: Mutex::default() }
+    }
+
+    fn opened(&self) -> Vec<usize> {
+        self.opens.as_ref().map(Opens::take).unwrap_or_default()
+    }
+
+    /// Awaits the work of miners, whose reads are harmless.
+    pub(super) async fn unobserved<T>(&self, work: impl Future<Output = T>) -> T {
+        lock(&self.seen).read.extend(self.opened());
+        let done = work.await;
+        self.opened();
+        done
+    }
+
+    /// Counts tasks, each of which came from another seed or position.
+    pub(super) fn count(&self, validator: &WorkerHandle, tasks: &[MadeTask]) {
+        // An episode only begins with its input, and live data changes more slowly than a play.
+        if validator.has_feature(EPISODES) || validator.has_feature(LIVE_DATA) {
+            return;
+        }
+        let mut seen = lock(&self.seen);
+        for task in tasks {
+            seen.inputs.add(&task.input);
+            // Noise hides a repeated item in the input, but not in the secret.
+            if task.secret.len() >= SECRET_BYTES_MIN {
+                seen.secrets.add(&task.secret);
+            }
+        }
+    }
+
+    pub(super) fn warnings(&self, plan: &Plan, installed: &Installed) -> Vec<String> {
+        let mut seen = lock(&self.seen);
+        seen.read.extend(self.opened());
+        let (verb, read) = match self.opens {
+            Some(_) => ("read", Vec::from_iter(seen.read.iter().map(|at| &self.files[*at]))),
+            None => ("can read", Vec::from_iter(&self.files)),
+        };
+        let mut warnings = Vec::from_iter(read.first().map(|first| {
+            let count = counted(read.len(), "packaged data file");
+            format!("the validator {verb} {count}, such as {first}, which every miner has. {CURE}")
+        }));
+
+        let is_private = installed.project.public_data.is_some();
+        let is_hidden = is_private && plan.rules.extensions.competition.is_some();
+        if !is_hidden && pack_of(&plan.task).is_none() {
+            warnings.extend(seen.inputs.warning("inputs").or(seen.secrets.warning("secrets")));
+        }
+        if is_private {
+            warnings.extend(leaks(plan, installed));
+        }
+        warnings
+    }
+}
+
+/// Names the ways in which this subnet or machine would give a private test set away.
+fn leaks(plan: &Plan, installed: &Installed) -> Vec<String> {
+    let mut leaks = Vec::new();
+    if plan.rules.extensions.competition.is_none() {
+        let text = "miners get every input, so a fixed test set does not stay private. Use data \
+                    that keeps arriving, or a competition.";
+        leaks.push(text.into());
+    }
+    if plan.competition.keep_loaded {
+        let text = "with keep_loaded, an entry can collect the private inputs of many rounds, and \
+                    tell which ones repeat. Remove it, unless loading takes too long.";
+        leaks.push(text.into());
+    }
+    if let Enforcement::None(why) = installed.enforcement() {
+        leaks.push(format!("all programs on this machine can read the test data: {why}."));
+    }
+    leaks
+}

@@ -1,0 +1,18 @@
+//! Plays rounds without a network, for the author's commands, reviews and a node's trial rounds.
+//!
+//! A `Plan` is the subnet that is imitated. `rounds` plays workers in it, and `submission` a
+//! competition's entries. A `Lineup` plays either on every track, and gives `Standings`.
+
+pub(crate) mod advice;
+mod episodes;
+mod exposure;
+pub(crate) mod lineup;
+pub(crate) mod plan;
+mod reasons;
+pub(crate) mod report;
+pub(crate) mod rounds;
+mod sample;
+pub(crate) mod standings;
+pub(crate) mod starting;
+pub(crate) mod submission;
+pub(crate) mod weighing;

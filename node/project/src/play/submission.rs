@@ -1,0 +1,490 @@
+//! Evaluates a competition's submissions as validators do.
+
+use std::fmt::Write as _;
+use std::io::{self, Seek as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use ganglion_api::internal::show_metric;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
+use ganglion_base::units::show_bytes;
+use ganglion_sandbox::archive::{self, ArchiveError};
+use ganglion_sandbox::internal::{Played, Resident};
+use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox};
+use ganglion_worker::internal::{Means, Measure};
+use ganglion_worker::reasons::Reasons;
+use ganglion_worker::{self as worker, MadeTask, Role, SCORE_ONE, WorkerHandle};
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::episodes::{self, RoundTasks};
+use super::plan::Plan;
+use super::report::Problem;
+use super::rounds::make_batch;
+use super::sample::Sample;
+use super::standings::Standing;
+use super::starting::{failed, hotkey, spawn, start};
+use super::{reasons, weighing};
+use crate::conditions::{limits_of, subnet_of};
+use crate::progress::Progress;
+
+/// A busy validator can be this many times slower than an idle machine.
+const TIME_HEADROOM: u64 = 10;
+
+/// A submission, with its results over all rounds.
+#[derive(Debug, Default)]
+pub struct Contestant {
+    /// Where it is unpacked.
+    dir: PathBuf,
+    /// Size of the archive, if it could be made.
+    bytes: Option<u64>,
+    /// The stable code and the message, if the submission scores 0.
+    failure: Option<(&'static str, String)>,
+    rounds: Vec<Evaluation>,
+    tasks: u32,
+    /// Sum of all scores, in millionths.
+    points: i64,
+    reasons: Reasons,
+    sample: Option<Sample>,
+    metrics: Means,
+    /// The episodes of each round, if the subnet has them.
+    episodes: Vec<Played>,
+    resident: Resident,
+}
+
+/// Evaluates submissions on the same tasks.
+///
+/// # Errors
+/// If the validator or this machine fails. A submission's own failure is in its results.
+pub async fn evaluate(
+    plan: &mut Plan,
+    sandbox: &Sandbox,
+    all: &mut [Contestant],
+    progress: &mut dyn Progress,
+) -> Result<(), Failure> {
+    let validator = spawn(plan, Role::Validator, &plan.validator)?;
+    let played = Box::pin(play_rounds(all, plan, &validator, sandbox, progress)).await;
+    validator.stop().await;
+    played
+}
+
+fn unusable_temporary(error: io::Error) -> Failure {
+    let message = format!("cannot use the temporary directory: {error}");
+    Failure::environment(Code::EVALUATION_FILES, message)
+}
+
+/// Packs the submission and unpacks it into `dir`. The inner error means that the submission is
+/// invalid; the outer one is a local failure.
+fn repack(path: &Path, dir: &Path, max_bytes: u64) -> Result<Result<u64, ArchiveError>, Failure> {
+    if let Err(error) = path.metadata() {
+        let message = format!("cannot read the submission {}: {error}", path.display());
+        return Err(Failure::input(Code::EVALUATION_FILES, message));
+    }
+    let mut file = tempfile::tempfile().map_err(unusable_temporary)?;
+    let packed = archive::pack(path, &file, max_bytes);
+    file.rewind().map_err(unusable_temporary)?;
+    match packed.and_then(|bytes| archive::unpack(&file, dir, max_bytes).map(|()| bytes)) {
+        Err(error) if error.is_machine_fault() => {
+            Err(Failure::environment(Code::EVALUATION_FILES, error.to_string()))
+        }
+        repacked => Ok(repacked),
+    }
+}
+
+/// One round's tasks and the answers so far.
+struct Round<'a> {
+    number: u32,
+    tasks: Vec<MadeTask>,
+    answers: Vec<Answer>,
+    progress: &'a mut dyn Progress,
+}
+
+impl Batch for Round<'_> {
+    async fn next_input(&mut self) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.tasks.get(self.answers.len()).map(|task| task.input.clone()))
+    }
+
+    async fn answered(&mut self, answer: Answer) -> io::Result<()> {
+        self.answers.push(answer);
+        let number = self.number;
+        let done = self.answers.len();
+        let all = self.tasks.len();
+        self.progress.show(&format!("round {number}: {done} of {all} tasks"));
+        Ok(())
+    }
+}
+
+impl Round<'_> {
+    /// Scores the answers and returns their sum, in millionths.
+    async fn score(
+        self,
+        plan: &Plan,
+        validator: &WorkerHandle,
+        outcome: &mut Contestant,
+    ) -> Result<i64, Failure> {
+        self.progress.show(&format!("round {}: scoring", self.number));
+        let time = plan.patience.max(Duration::from_millis(plan.times.scoring_ms));
+        let deadline = Instant::now() + time;
+        let hotkey = hotkey(Role::Miner);
+        let validator = validator.in_epoch(plan.epoch(self.number));
+        let mut points = 0;
+        for (task, answer) in self.tasks.into_iter().zip(self.answers) {
+            let Ok(output) = answer.output else { continue };
+            let latency_ms = ms(answer.latency);
+            let answer =
+                worker::Answer { uid: 0, output: Some(output.clone()), latency_ms, error: None };
+            let scored = validator.assess(task.clone(), vec![(hotkey.clone(), answer)], deadline);
+            let (scored, given, metrics) =
+                scored.await.map_err(|error| failed("the validator's score failed", &error))?;
+
+            let reason = reasons::reason_of(&scored, &given, 0);
+            if let Some(reason) = &reason {
+                outcome.reasons.add(reason);
+            }
+            let score = scored.scores.first().copied().flatten();
+            Sample::keep_worst(&mut outcome.sample, &task, Some(&output), score, reason);
+            metrics.iter().for_each(|sample| outcome.metrics.add(sample));
+            points += scored.scores.into_iter().flatten().sum::<i64>();
+        }
+        Ok(points)
+    }
+}
+
+fn seconds(ms: u64) -> String {
+    format!("{:.2} s", ms as f64 / 1e3)
+}
+
+fn ms(time: Duration) -> u64 {
+    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Evaluates the submission in each directory on the same tasks.
+async fn play_rounds(
+    all: &mut [Contestant],
+    plan: &mut Plan,
+    validator: &WorkerHandle,
+    sandbox: &Sandbox,
+    progress: &mut dyn Progress,
+) -> Result<(), Failure> {
+    let started = start(&[("validator", validator)], progress).await?;
+    episodes::default_limits(plan, validator);
+    let mut rules = plan.rules;
+    rules.extensions.competition = Some(plan.competition);
+    weighing::check_features(validator, &rules)?;
+
+    let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
+    subnet.track.clone_from(&plan.track);
+    if subnet.task.is_empty() {
+        let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
+        let named = named.find(|task| *task != worker::protocol::ANY_TASK);
+        subnet.task = named.cloned().unwrap_or_default();
+    }
+    let limits = limits_of(&plan.competition);
+    for outcome in all.iter_mut() {
+        outcome.resident = Resident::staying();
+    }
+
+    for number in 1..=plan.rounds.unwrap_or(1) {
+        let tasks = make_batch(validator, plan, number, 0).await?;
+        plan.exposure.count(validator, &tasks);
+        episodes::check(plan, validator, None).await?;
+        for outcome in all.iter_mut().filter(|outcome| outcome.failure.is_none()) {
+            outcome.tasks += plan.task.batch_size;
+            progress.show(&format!("round {number}: loading the submission"));
+            if plan.competition.max_steps > 0 {
+                let mut round =
+                    RoundTasks { number, tasks: &tasks, progress }.episodes(plan, validator);
+                let run =
+                    outcome.resident.evaluate(sandbox, &outcome.dir, &limits, &subnet, &mut round);
+                let mut evaluation = Box::pin(run).await?;
+                let played = round.finish(&mut evaluation);
+                if let Some((task, _)) = played.environment_error {
+                    validator.clone().unblock().await;
+                    episodes::check(plan, validator, tasks.get(task).cloned()).await?;
+                }
+                outcome.add_episodes(played);
+                outcome.add_round(evaluation);
+                continue;
+            }
+            let mut round = Round { number, tasks: tasks.clone(), answers: Vec::new(), progress };
+            let run =
+                outcome.resident.evaluate(sandbox, &outcome.dir, &limits, &subnet, &mut round);
+            let run = Box::pin(plan.exposure.unobserved(run)).await?;
+            outcome.add_round(run);
+            if outcome.failure.is_none() {
+                outcome.points += round.score(plan, validator, outcome).await?;
+            }
+        }
+        if all[0].failure.is_some() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+impl Contestant {
+    /// Takes a submission that is unpacked in `dir`.
+    #[must_use]
+    pub fn unpacked(dir: PathBuf) -> Self {
+        Self { dir, ..Self::default() }
+    }
+
+    /// Packs the submission at `path`, and unpacks it into `dir`.
+    ///
+    /// # Errors
+    /// If its files cannot be read or written.
+    pub fn packed(path: &Path, dir: PathBuf, plan: &Plan) -> Result<Self, Failure> {
+        let repacked = repack(path, &dir, plan.competition.max_bytes)?;
+        let failure = repacked.as_ref().err().map(|why| (why.code(), why.to_string()));
+        Ok(Self { bytes: repacked.ok(), failure, ..Self::unpacked(dir) })
+    }
+
+    /// Returns whether it scores 0, whatever it answers.
+    #[must_use]
+    pub const fn has_failed(&self) -> bool {
+        self.failure.is_some()
+    }
+
+    fn add_round(&mut self, evaluation: Evaluation) {
+        if let Some(failure) = evaluation.failure.clone() {
+            self.failure = Some((failure.reason.code(), failure.message));
+            self.points = 0;
+        }
+        self.rounds.push(evaluation);
+    }
+
+    pub(super) fn standing(self, plan: &Plan) -> Standing {
+        let has_answered = self.failure.is_none() && self.answered() == self.tasks;
+        let code = if has_answered { Code::WORKER_ZERO } else { Code::SUBMISSION_FAILED };
+        let timed = self.resources(plan).into_iter().filter(|(key, ..)| key.ends_with("_ms"));
+        let times = timed.filter_map(|(key, _, used, limit, _)| {
+            let setting = match key {
+                "time_ms" => "time_limit",
+                "load_ms" => "load_time",
+                _ => "environment_time",
+            };
+            Some((setting, Duration::from_millis(used?), Duration::from_millis(limit)))
+        });
+        Standing {
+            score: self.score(),
+            time: self.peak(|round| Some(ms(round.time))).map(Duration::from_millis),
+            times: times.collect(),
+            problems: Vec::from_iter(self.problem().map(|message| Problem { code, message })),
+            reason: self.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
+            sample: self.sample,
+            ..Standing::default()
+        }
+    }
+
+    fn add_episodes(&mut self, played: Played) {
+        self.points += played.scores.iter().flatten().sum::<i64>();
+        self.metrics.add(&played.metrics.get());
+        for (text, count) in played.reasons.most_frequent() {
+            self.reasons.add_important(&text, count as usize);
+        }
+        self.episodes.push(played);
+    }
+
+    /// Returns the runner's output before its most recent problem, such as a traceback.
+    pub fn log(&self) -> &[String] {
+        self.rounds
+            .iter()
+            .map(|round| &round.log[..])
+            .rfind(|log| !log.is_empty())
+            .unwrap_or_default()
+    }
+
+    /// Compares its score with the leader's.
+    pub fn comparison(&self, leader: &Self) -> String {
+        let own = self.score();
+        let other = leader.score();
+        let detail = match leader.problem() {
+            Some(problem) if leader.points == 0 => problem,
+            _ => format!("yours differs by {:+.2} %", (own / other - 1.0) * 100.0),
+        };
+        format!("leader     {other:.4} on the same tasks; {detail}\n") + &leader.metric_lines()
+    }
+
+    fn metric_lines(&self) -> String {
+        let line = |metric: &Measure| {
+            format!(
+                "metric     {} {}, {} is better\n",
+                metric.name,
+                show_metric(metric.value, &metric.unit),
+                metric.better.name()
+            )
+        };
+        self.metrics.get().iter().map(line).collect()
+    }
+
+    fn score(&self) -> f64 {
+        self.points as f64 / SCORE_ONE as f64 / f64::from(self.tasks.max(1))
+    }
+
+    /// Counts the runner's outputs. In episodes, each action is one output.
+    fn outputs(&self) -> u32 {
+        self.rounds.iter().map(|round| round.answered).sum()
+    }
+
+    /// Counts the answered tasks, or the finished episodes.
+    fn answered(&self) -> u32 {
+        if self.episodes.is_empty() {
+            return self.outputs();
+        }
+        self.episodes
+            .iter()
+            .flat_map(|round| &round.scores)
+            .map(|score| u32::from(score.is_some()))
+            .sum()
+    }
+
+    fn first_error(&self) -> Option<&str> {
+        self.rounds.iter().find_map(|round| round.first_error.as_deref())
+    }
+
+    /// Returns the maximum of `figure` over all rounds.
+    fn peak(&self, figure: impl Fn(&Evaluation) -> Option<u64>) -> Option<u64> {
+        self.rounds.iter().filter_map(figure).max()
+    }
+
+    /// Returns why it lost some or all of its score.
+    pub fn problem(&self) -> Option<String> {
+        if let Some((code, message)) = &self.failure {
+            return Some(format!("the evaluation failed ({code}): {message}"));
+        }
+        let missing = self.tasks - self.answered();
+        let tasks = self.tasks;
+        if let Some(round) = self.episodes.iter().find(|round| round.problem.is_some()) {
+            let (code, text) = round.problem.as_ref()?;
+            let detail = match &round.environment_error {
+                Some((_, error)) if *code == "environment_failed" => {
+                    format!(": {}", error.detail())
+                }
+                _ => String::new(),
+            };
+            return Some(format!(
+                "{missing} of {tasks} episodes were lost ({code}): {text}{detail}"
+            ));
+        }
+        match self.first_error() {
+            Some(error) => Some(format!("{missing} of {tasks} tasks got no answer: {error}")),
+            None => (self.points == 0)
+                .then(|| format!("every answer scored 0{}", reasons::reason_suffix(&self.reasons))),
+        }
+    }
+
+    /// Returns each resource's JSON key, label, peak usage, limit and formatter.
+    fn resources(&self, plan: &Plan) -> Vec<Resource> {
+        let limits = &plan.competition;
+        let time = self.peak(|round| Some(ms(round.time)));
+        let memory = self.peak(|round| Some(round.usage?.memory_bytes));
+        let processes = self.peak(|round| Some(round.usage?.processes.into()));
+        let scratch = self.peak(|round| Some(round.usage?.scratch_bytes));
+        let mut all: Vec<Resource> = vec![
+            ("bytes", "size", self.bytes, limits.max_bytes, show_bytes),
+            ("time_ms", "time", time, limits.time_limit_ms, seconds),
+            ("memory_bytes", "memory", memory, limits.memory_bytes, show_bytes),
+            ("processes", "processes", processes, limits.processes.into(), |n| n.to_string()),
+            ("scratch_bytes", "scratch", scratch, limits.scratch_bytes, show_bytes),
+        ];
+        if limits.max_steps > 0 {
+            let used = self.episodes.iter().map(|round| ms(round.environment_time)).max();
+            all.insert(
+                2,
+                ("environment_ms", "env. time", used, limits.environment_time_ms, seconds),
+            );
+        }
+        if limits.load_time_ms > 0 {
+            let used = self.peak(|round| Some(ms(round.load_time)));
+            all.insert(1, ("load_ms", "loading", used, limits.load_time_ms, seconds));
+        }
+        all
+    }
+
+    /// Names the limits that the submission could exceed on a validator.
+    pub fn warnings(&self, plan: &Plan) -> Vec<String> {
+        let warning = |(key, name, used, limit, show): Resource| {
+            let used = used?;
+            let (advised, reason) = match key {
+                "time_ms" | "load_ms" | "environment_ms" => {
+                    (limit / TIME_HEADROOM, "a busy validator can be ten times slower")
+                }
+                "memory_bytes" | "scratch_bytes" => (limit / 5 * 4, "other tasks may need more"),
+                _ => return None,
+            };
+            let [amount, most, aim] = [used, limit, advised].map(show);
+            (used > advised && self.failure.is_none()).then(|| {
+                format!(
+                    "little headroom: {name} is {amount} of {most}, and {reason}. Aim for {aim}."
+                )
+            })
+        };
+        self.resources(plan).into_iter().filter_map(warning).collect()
+    }
+
+    fn loads(&self) -> usize {
+        self.rounds.iter().filter(|round| !round.load_time.is_zero()).count()
+    }
+
+    /// Returns the report as JSON.
+    pub fn json(&self, plan: &Plan) -> Value {
+        let resources = self.resources(plan);
+        let used: Value = resources.iter().map(|(key, _, used, ..)| (*key, *used)).collect();
+        let limits: Value = resources.iter().map(|(key, _, _, limit, _)| (*key, *limit)).collect();
+        let failure = self.failure.as_ref();
+        json!({
+            "schema": "ganglion/submission-check/1",
+            "ok": self.problem().is_none(),
+            "score": self.score(),
+            "metrics": self.metrics.get(),
+            "reasons": reasons::json(&self.reasons),
+            "failure": failure.map(|(code, message)| json!({"code": code, "message": message})),
+            "rounds": self.rounds.len(),
+            "tasks": self.tasks,
+            "answered": self.answered(),
+            "steps": (!self.episodes.is_empty()).then(|| self.outputs()),
+            "first_error": self.first_error(),
+            "log": self.log(),
+            "load_ms": self.peak(|round| Some(ms(round.load_time))),
+            "loads": self.loads(),
+            "unloaded": self.resident.unloaded,
+            "used": used,
+            "limits": limits,
+            "warnings": self.warnings(plan),
+        })
+    }
+
+    /// Formats the report.
+    pub fn text(&self, plan: &Plan) -> String {
+        let mut text = format!("score      {:.4}\n", self.score()) + &self.metric_lines();
+        for (name, reason) in reasons::lines(&self.reasons) {
+            let _ = writeln!(text, "{name:<10} {reason}");
+        }
+        if let Some(load) = self.peak(|round| Some(ms(round.load_time))) {
+            let done = self.answered();
+            let all = self.tasks;
+            let steps = self.outputs();
+            let _ = if self.episodes.is_empty() {
+                writeln!(text, "answered   {done} of {all} tasks")
+            } else {
+                writeln!(text, "finished   {done} of {all} episodes in {steps} steps")
+            };
+            if plan.competition.load_time_ms == 0 {
+                let _ = writeln!(text, "loading    {}", seconds(load));
+            } else if plan.competition.keep_loaded {
+                let why =
+                    self.resident.unloaded.map(|why| format!("; it cannot stay loaded: {why}"));
+                let _ = writeln!(text, "loads      {}{}", self.loads(), why.unwrap_or_default());
+            }
+        }
+        for (_, name, used, limit, show) in self.resources(plan) {
+            if let Some(used) = used {
+                let _ = writeln!(text, "{name:<10} {} of {}", show(used), show(limit));
+            }
+        }
+        text
+    }
+}
+
+type Resource = (&'static str, &'static str, Option<u64>, u64, fn(u64) -> String);

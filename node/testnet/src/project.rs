@@ -1,0 +1,257 @@
+//! Starts the commands of a testnet file as programs of its project, on nodes and in plays.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
+use ganglion_config::home::Home;
+use ganglion_config::internal::HostArgs;
+use ganglion_config::package::Project;
+use ganglion_config::paths::absolute_text;
+use ganglion_config::paths::command::make_absolute;
+use ganglion_config::settings::split_words;
+use ganglion_project::internal::{
+    Entry, Host, Installed, Lineup, Packed, Player, Progress, Workspace, command_line,
+};
+use ganglion_worker::internal::{Enforcement, TestData};
+use ganglion_worker::{Program, Role as WorkerRole};
+
+use crate::behaviour::Behaviour;
+use crate::events::Event;
+use crate::internal::submission_of;
+use crate::layout::Layout;
+use crate::screen::Screen;
+use crate::spec::competition::RUNNER_SETTING;
+use crate::spec::{Entrants, Model, Role, Spec};
+use crate::trial::Launcher;
+
+/// Returns the stand-in for test data in the file's project, if it has one.
+#[must_use]
+pub fn stand_in_of(parts: &Entrants) -> Option<TestData> {
+    let dir = &parts.package.as_ref()?.dir;
+    let path = dir.join(Project::read(dir).ok()?.public_data?);
+    Some(TestData { path, key: None, withholds_texts: false })
+}
+
+/// Returns the project that the testnet installs. One with test data must be, to confine its miners.
+fn installed_dir(parts: &Entrants) -> Option<&Path> {
+    let source = parts.package.as_ref()?;
+    (source.install || stand_in_of(parts).is_some()).then_some(&source.dir)
+}
+
+/// Gives a testnet this machine's settings.
+///
+/// # Errors
+/// If one is invalid, or would have no effect.
+pub fn set_host(parts: &mut Entrants, args: &HostArgs, home: &Path) -> Result<(), Failure> {
+    let needs_install = args.test_data.is_some() || !args.package_paths.is_empty();
+    if needs_install && installed_dir(parts).is_none() {
+        let message = "--test-data and --package-path need a testnet that installs its package";
+        return Err(Failure::input(Code::USAGE, message)
+            .with_hint("Set package = \".\" and install = true above the file's first table."));
+    }
+    // Other files ignore the variables.
+    if installed_dir(parts).is_some() || args.sandbox_command.is_some() {
+        parts.host = Some(Host::resolve(args, home, None)?);
+    }
+    Ok(())
+}
+
+/// Returns the file's `runner`, with absolute paths.
+#[must_use]
+pub fn runner_of(spec: &Spec) -> Vec<String> {
+    let runner = spec.node_settings().into_iter().find(|(key, _)| *key == RUNNER_SETTING);
+    runner.and_then(|(_, line)| split_words(&line)).unwrap_or_default()
+}
+
+impl Progress for Screen {
+    fn show(&mut self, text: &str) {
+        self.progress(&format!("{text}\n"));
+    }
+
+    fn note(&mut self, text: &str) {
+        Self::note(self, text);
+    }
+}
+
+/// The installations of a testnet. Without any, commands start as they are written.
+#[derive(Debug, Default)]
+pub(crate) struct Programs {
+    /// The package and then its upgrades, each with its directory.
+    projects: Vec<(PathBuf, Installed)>,
+    data: Option<TestData>,
+    /// The sandbox that the nodes' settings describe.
+    pub(crate) sandbox: ganglion_sandbox::Settings,
+}
+
+impl Programs {
+    /// Installs what the file asks for, and adds the nodes' settings for it to `spec`.
+    pub(crate) async fn prepare(
+        spec: &mut Spec,
+        parts: &Entrants,
+        layout: &Layout,
+        screen: &mut Screen,
+    ) -> Result<Self, Failure> {
+        let mut host =
+            parts.host.clone().unwrap_or_else(|| Host::without_node(Home::new(None).path()));
+        let mut programs = Self::default();
+        programs.sandbox.runner = runner_of(spec);
+        programs.sandbox.sandbox_command =
+            make_absolute(&host.sandbox.sandbox_command, ".".as_ref())?;
+        if !host.sandbox.sandbox_command.is_empty() {
+            let line = Model::Command(programs.sandbox.sandbox_command.clone()).name();
+            spec.settings.push(("sandbox_command", line));
+        }
+        let Some(first) = installed_dir(parts) else { return Ok(programs) };
+
+        programs.data = host.data_for_play(&Project::read(first)?, screen)?;
+        if programs.data.is_some() {
+            host.hide(layout.dir());
+        }
+        let workspace = Workspace::of_author(&host.home, first)?;
+        let upgrades = parts.events.iter().filter_map(Event::package).map(PathBuf::as_path);
+        for dir in [first].into_iter().chain(upgrades) {
+            let packed = Packed::of(dir)?;
+            let installed = workspace.install_own(dir, &packed, &host, screen).await?;
+            // Nodes that follow an upgrade install for themselves.
+            workspace.share_cache(layout.dir(), &packed);
+            if let (Some(_), Enforcement::None(why)) = (host.test_data(), installed.enforcement()) {
+                screen.warn(&format!("the miners can read the test data: {why}"));
+            }
+            programs.data = programs.data.or_else(|| installed.stand_in());
+            programs.projects.push((std::path::absolute(dir).unwrap_or(dir.into()), installed));
+        }
+        programs.add_settings(spec, &host)?;
+        Ok(programs)
+    }
+
+    pub(crate) const fn is_installed(&self) -> bool {
+        !self.projects.is_empty()
+    }
+
+    fn add_settings(&mut self, spec: &mut Spec, host: &Host) -> Result<(), Failure> {
+        let Some((dir, installed)) = self.projects.first() else { return Ok(()) };
+        let runner_paths = installed.project.runner_paths.iter().map(|path| dir.join(path));
+        self.sandbox.runner_paths = runner_paths.collect();
+        self.sandbox.runner = installed.runner_in(dir, &self.sandbox.runner);
+        for (_, line) in spec.settings.iter_mut().filter(|(key, _)| *key == RUNNER_SETTING) {
+            *line = Model::Command(self.sandbox.runner.clone()).name();
+        }
+
+        let data = self.data.as_ref().map(|data| data.path.clone());
+        for (key, paths) in [
+            ("runner_paths", &self.sandbox.runner_paths[..]),
+            ("package_paths", host.package_paths()),
+            // A node that does not validate only hides it.
+            ("test_data", data.as_slice()),
+        ] {
+            let texts = paths.iter().map(|path| absolute_text(path));
+            let text = texts.collect::<Result<Vec<_>, _>>()?.join(",");
+            spec.settings.extend((!text.is_empty()).then_some((key, text)));
+        }
+        Ok(())
+    }
+
+    /// Returns the program that runs `words`. It uses the project's directory and not the packed
+    /// copy, so that `testnet restart` loads edits.
+    pub(crate) fn program(&self, words: &[String], is_validator: bool, state: &Path) -> Program {
+        // An upgrade's directory may lie within the first project.
+        let named = self.projects.iter();
+        let named = named.filter(|(dir, _)| words.iter().any(|it| Path::new(it).starts_with(dir)));
+        let named = named.max_by_key(|(dir, _)| dir.components().count());
+        let Some((dir, installed)) = named.or(self.projects.first()) else {
+            return Program::new(words.to_vec());
+        };
+
+        let data = if is_validator { self.data.as_ref() } else { None };
+        installed.program_in(dir, words, state, data, installed.confines(words, dir))
+    }
+
+    /// Returns a model as the node in `dir` must start it.
+    pub(crate) fn on_node(&self, model: Model, role: Role, dir: &Path) -> Model {
+        let Model::Command(words) = &model else { return model };
+        let program = self.program(words, role == Role::Validator, &dir.join("worker"));
+        Model::Command(command_line(program))
+    }
+}
+
+/// Adds a file's honest miners to a play of the project in `dir`. `ganglion` is this executable.
+pub fn line_up(
+    lineup: &mut Lineup<'_>,
+    spec: &Spec,
+    parts: &Entrants,
+    dir: &Path,
+    ganglion: &Path,
+) {
+    let installed = lineup.installed;
+    let program = |model: &Model, track: Option<&str>, state: &Path| {
+        let words = worker_command(spec, model, track, ganglion.into());
+        match model {
+            Model::Command(_) => {
+                installed.program_in(dir, &words, state, None, installed.confines(&words, dir))
+            }
+            Model::Builtin(_) | Model::Url { .. } => Program::new(words),
+        }
+    };
+
+    let validators = || spec.nodes.iter().filter(|node| node.role == Role::Validator);
+    let scorer = lineup.manifest.task.scorer.clone();
+    let builtin = ganglion_packs::builtin(&scorer).is_ok().then_some(Model::Builtin(scorer));
+    if let Some(model) = validators().find_map(|node| node.model.as_ref()).or(builtin.as_ref()) {
+        let state = lineup.state_of(WorkerRole::Validator);
+        lineup.default_scorer(|track| program(model, track, &state));
+    }
+    lineup.validators = u32::try_from(validators().count()).unwrap_or(1).max(1);
+    lineup.startup_ms = spec.worker_startup_ms;
+    lineup.is_whole = true;
+
+    let packaged = lineup.players.pop();
+    let state = lineup.state_of(WorkerRole::Miner);
+    let miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
+    for node in miners.filter(|node| node.behaviour == Behaviour::Honest) {
+        let entry = match (submission_of(parts, &node.name), &node.model, &packaged) {
+            (Some(path), ..) => Entry::Submission(path),
+            (_, Some(Model::Command(own)), Some(it)) if *own == installed.project.miner => {
+                it.entry.clone()
+            }
+            (_, Some(model), _) => Entry::Worker(program(model, None, &state)),
+            _ => continue,
+        };
+
+        let track = parts.tracks.of(&node.name).map(|track| track.name.clone());
+        let is_main = packaged.iter().any(|player| player.entry == entry);
+        match lineup.players.iter_mut().find(|it| it.entry == entry && it.track == track) {
+            Some(same) => same.copies += 1,
+            None => {
+                lineup.players.push(Player { track, ..Player::new(&node.name, entry, is_main) })
+            }
+        }
+    }
+    // Strangers mine with the package's miner, so it is tried even if the file lacks it.
+    if !lineup.players.iter().any(|player| player.is_main) {
+        lineup.players.extend(packaged);
+    }
+}
+
+/// Returns the command that starts a model's worker. `reference_of` is a validator's track, and
+/// `ganglion` this executable.
+fn worker_command(
+    spec: &Spec,
+    model: &Model,
+    reference_of: Option<&str>,
+    ganglion: PathBuf,
+) -> Vec<String> {
+    let url = match spec.resolve(model) {
+        Model::Builtin(name) => return vec![name],
+        Model::Command(words) => return words,
+        Model::Url { url, .. } => url,
+    };
+    let settings = spec.node_settings();
+    let references = settings.iter().filter(|(key, _)| *key == "worker_references");
+    let mut references = references.filter_map(|(_, text)| text.split_once('='));
+    let own = references.find(|(track, _)| Some(*track) == reference_of);
+
+    let mut launcher = Launcher::before_genesis(ganglion, spec.task.clone(), spec);
+    launcher.server.url = own.map_or(url, |(_, url)| url.into());
+    launcher.server.command(&launcher.ganglion, &spec.task.scorer)
+}

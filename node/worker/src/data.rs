@@ -1,0 +1,53 @@
+//! The test set that a validator's program reads (`docs/spec/packages.md`, "Private test data").
+
+use std::path::PathBuf;
+
+use crate::WorkerHandle;
+
+/// Replaces a scorer's reason, which could quote a label, or an input that the answer repeats.
+const WITHHELD: &str = "the reason is withheld, because the test set is private: try `ganglion dev` on the public data";
+
+/// A test set, or its public stand-in.
+#[derive(Clone, PartialEq, Eq)]
+pub struct TestData {
+    /// The canonical path that `hello` names.
+    pub path: PathBuf,
+    /// A secret hash of the files; `None` for the stand-in.
+    pub key: Option<[u8; 32]>,
+    /// Whether texts about answers reach others, and must therefore be withheld.
+    pub withholds_texts: bool,
+}
+
+impl TestData {
+    /// Returns the public name of a private set.
+    #[must_use]
+    pub fn id(&self) -> Option<String> {
+        Some(hex::encode(&blake3::derive_key("ganglion/test-data-id", &self.key?)[..8]))
+    }
+
+    /// Returns the seed that the scorer gets. The round's seed is revealed, and would tell anyone
+    /// which items and which noise were drawn.
+    pub(crate) fn secret_seed(&self, public: &str) -> Option<String> {
+        Some(blake3::keyed_hash(&self.key?, public.as_bytes()).to_string())
+    }
+}
+
+impl std::fmt::Debug for TestData {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "TestData({})", self.path.display())
+    }
+}
+
+impl WorkerHandle {
+    /// Returns whether the latest process got a private test set, which no text may quote.
+    #[doc(hidden)]
+    pub fn withholds_texts(&self) -> bool {
+        self.link().status().withholds_texts
+    }
+
+    pub(crate) fn withhold<'a>(&self, reasons: impl Iterator<Item = &'a mut String>) {
+        if self.withholds_texts() {
+            reasons.for_each(|reason| WITHHELD.clone_into(reason));
+        }
+    }
+}
