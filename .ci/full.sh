@@ -395,8 +395,19 @@ step_competition() {
     competition routing
 }
 
-step_text_competition() {
-    competition text-competition
+# Ordinary users take a competition with libraries and a private test set from `dev` to an upgrade.
+step_fashion() {
+    need ip iproute2
+    need bwrap bubblewrap
+    /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+    need_binary
+    new_scratch
+    # The wheels must fit the users' Python.
+    run /usr/bin/python3 -m venv "$scratch/venv"
+    run "$scratch/venv/bin/pip" download --quiet --dest "$scratch/downloads" -r examples/fashion/requirements.txt onnx
+    [[ -n $apt_updated ]] || run apt-get update
+    run env --chdir "$scratch/downloads" apt-get download dataset-fashion-mnist
+    limited 5400 python3 tests/projects/fashion.py "$binary" "$scratch/downloads"
 }
 
 # The agent example runs with its scripted model.

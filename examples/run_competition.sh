@@ -65,7 +65,6 @@ if [ "$(cat "$venv/installed" 2>/dev/null)" != "$wanted $venv" ]; then
     echo "$wanted $venv" >"$venv/installed"
 fi
 export PATH="$venv/bin:$PATH"
-[ ! -f "$example/prepare.py" ] || python3 "$example/prepare.py"
 
 if [ "${1:-}" = --check ]; then
     shift

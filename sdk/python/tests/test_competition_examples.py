@@ -1,9 +1,12 @@
-"""The competition template and the routing example, without a node."""
+"""The competition template and examples, without a node."""
 
+import base64
 import statistics
 from collections.abc import Callable
 from pathlib import Path
 from pipes import REPOSITORY, WorkerProcess
+
+import numpy as np
 
 TEMPLATE = REPOSITORY / "node/template"
 ROUTING = REPOSITORY / "examples/routing"
@@ -45,3 +48,21 @@ def test_routing_scores_only_tours_that_visit_each_city_once(launch: Launch) -> 
     invalid = [[], [0, 1, 2], [0, 1, 1, 2], [0, 1, 2, -1], [0, 1, 2, 4], [0, 1, 2, 3, 0], "0123"]
     reply = validator.score([[0, 1, 2, 3], [0, 2, 1, 3], *invalid], secret=30, input=square)
     assert reply["result"]["scores"] == [30 / 40, 30 / 48] + [0] * len(invalid)
+
+
+def test_fashion_draws_pictures_of_its_test_set_with_their_labels(
+    launch: Launch, tmp_path: Path
+) -> None:
+    labels = np.arange(3, dtype=np.uint8)
+    np.save(tmp_path / "labels.npy", labels)
+    np.save(tmp_path / "images.npy", labels.repeat(28 * 28).reshape(-1, 28, 28))
+    validator = launch(REPOSITORY / "examples/fashion/validator.py")
+    validator.hello(role="validator", task="fashion", data=str(tmp_path))
+
+    tasks = validator.tasks(32)["result"]["tasks"]
+    assert {task["secret"] for task in tasks} == {0, 1, 2}
+    for task in tasks:
+        label = task["secret"]
+        assert base64.b64decode(task["input"]["$array"]) == bytes([label]) * 28 * 28
+        reply = validator.score([label, label + 1, [label], str(label)], **task)
+        assert reply["result"]["scores"] == [1, 0, 0, 0]
