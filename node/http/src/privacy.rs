@@ -1,4 +1,5 @@
-//! Hides private submissions, and messages that may quote them, from callers without the API token.
+//! Hides private submissions, and messages that may quote them or private inputs, from callers
+//! without the API token.
 
 use axum::http::HeaderMap;
 use ganglion_api::internal::{Privacy, private_epochs};
@@ -9,7 +10,8 @@ use ganglion_consensus::ledger::Submission;
 
 use crate::{ApiError, App, token};
 
-const WITHHELD: &str = "submissions are private, so details need the token: run `ganglion rounds`";
+const WITHHELD: &str =
+    "inputs or submissions are private, so details need the token: run `ganglion rounds`";
 
 /// Denies access to a private submission, unless this node may read it and the caller has the API
 /// token.
@@ -25,10 +27,15 @@ pub(crate) fn check(app: &App, headers: &HeaderMap, row: &Submission) -> Result<
 
 /// Returns whether the caller must not see texts from the scorer or the sandbox.
 pub(crate) fn hides_worker_texts(app: &App, headers: &HeaderMap) -> bool {
-    let view = &app.context.view;
-    private_epochs(&view.state()) > 0
-        && view.worker().is_some()
-        && token::allowed(app, headers).is_err()
+    has_private_texts(app) && token::allowed(app, headers).is_err()
+}
+
+/// Returns whether texts from the scorer or the sandbox may quote a private submission or input.
+pub(crate) fn has_private_texts(app: &App) -> bool {
+    let state = app.context.view.state();
+    let is_competition = state.hyperparameters().extensions.competition.is_some();
+    let worker = app.context.view.worker();
+    worker.is_some_and(|it| private_epochs(&state) > 0 || it.has_private_errors(is_competition))
 }
 
 pub(crate) fn redact_reports(reports: &mut SubmissionReports) {

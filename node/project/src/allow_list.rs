@@ -8,10 +8,11 @@ use std::{env, fs, io};
 use ganglion_base::files;
 use ganglion_config::internal::{PackageSettings, package_settings};
 use ganglion_config::settings::Config;
-use ganglion_worker::internal::{Confinement, Enforcement, enforcement};
+use ganglion_worker::internal::{Confinement, Enforcement, enforcement, sdk_dir};
 
 use crate::interpreter::Interpreter;
 use crate::programs::path_entries;
+use crate::workspace::workspaces;
 
 /// The private home directory of confined packages, relative to the data directory.
 const HOME: &str = "packages/home";
@@ -52,8 +53,8 @@ const INSTALLER_SETTINGS: [(&str, &str); 3] = [
     ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
     ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
 ];
-/// Subdirectories of a Ganglion home directory that contain keys, node data or the author's caches.
-const SECRET_DIRS: [&str; 4] = ["keys", "nodes", "wallets", crate::workspace::PROJECTS];
+/// Subdirectories of a Ganglion home directory that contain keys or node data.
+const SECRET_DIRS: [&str; 3] = ["keys", "nodes", "wallets"];
 
 /// The part of a node's settings that confinement depends on.
 #[derive(Clone, Debug, Default)]
@@ -176,6 +177,7 @@ impl AllowList {
         let homes = [home.to_owned(), user_home().join(".ganglion")];
         let mut secrets: Vec<_> =
             homes.iter().flat_map(|home| SECRET_DIRS.map(|dir| home.join(dir))).collect();
+        secrets.extend(homes.iter().flat_map(|home| workspaces(home)));
         secrets.extend([".bittensor", ".ssh"].map(|dir| user_home().join(dir)));
         secrets.extend(["/etc/ganglion".into(), "/etc/credstore".into(), data_dir.into()]);
         secrets.extend(env::var_os("CREDENTIALS_DIRECTORY").map(PathBuf::from));
@@ -297,7 +299,7 @@ impl AllowList {
         );
         let mut read = self.without_secrets(wanted);
         warn_of_resolver(&read);
-        read.extend(canonical(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
+        read.extend(canonical(own.iter().cloned().chain(sdk_dir())));
 
         let mut write = canonical(self.settings.paths.clone());
         write.extend(self.without_secrets(vec!["/dev/shm".into()]));

@@ -48,6 +48,20 @@ impl Diagnose for DataError {
     fn fault(&self) -> Fault {
         Fault::Input
     }
+
+    fn hint(&self) -> String {
+        match self {
+            Self::Unreadable(..) => "Correct the path in --test-data or `test_data`, or its files.",
+            Self::Exposed(..) => "Move the test data to a directory of its own.",
+            Self::Copied(..) => "Remove one of the two files.",
+            Self::Missing | Self::Other { .. } => {
+                "Name the subnet's test set with --test-data PATH. Its validators exchange it themselves."
+            }
+            Self::Unpinned => "`ganglion dev --test-data PATH` prints the id.",
+            Self::Undeclared => "Add that field, or omit --test-data and GANGLION_TEST_DATA.",
+        }
+        .into()
+    }
 }
 
 fn unreadable(path: &Path) -> impl Fn(io::Error) -> DataError {
@@ -138,6 +152,13 @@ pub fn check_marking(project: &Project, rules: &Hyperparameters) -> Result<(), D
     if may_differ && rules.active_marking().is_some() { Err(DataError::Unpinned) } else { Ok(()) }
 }
 
+/// Says that a play's scores come from the stand-in, if the project has one.
+pub fn note_stand_in(project: &Project, progress: &mut dyn Progress) {
+    if let Some(path) = &project.public_data {
+        progress.note(&format!("Test data: the public stand-in, {path}."));
+    }
+}
+
 impl Host {
     /// Returns the test set for a play of the user's own project, and says which one that is.
     ///
@@ -148,15 +169,15 @@ impl Host {
         project: &Project,
         progress: &mut dyn Progress,
     ) -> Result<Option<TestData>, DataError> {
-        let Some(stand_in) = &project.public_data else {
-            return if self.test_data().is_some() { Err(DataError::Undeclared) } else { Ok(None) };
-        };
+        if project.public_data.is_none() && self.test_data().is_some() {
+            return Err(DataError::Undeclared);
+        }
         let read = self.data.get_or_init(|| {
             self.test_data().inspect(|_| progress.show("reading the test data"));
             read_test_data(self)
         });
         let Some(data) = read.clone()? else {
-            progress.note(&format!("Test data: the public stand-in, {stand_in}."));
+            note_stand_in(project, progress);
             return Ok(None);
         };
 

@@ -70,7 +70,8 @@ impl Host {
     pub fn without_node(home: &Path) -> Self {
         let mut sandbox = Settings::default();
         sandbox.private = vec![home.into()];
-        let allowed = AllowList::without_node(home, &home.join(PROJECTS));
+        // A directory without a `node.toml`, until a workspace takes its place.
+        let allowed = AllowList::without_node(home, &home.join(PROJECTS).join(".none"));
         Self { allowed, sandbox, home: home.into(), data: OnceLock::new() }
     }
 

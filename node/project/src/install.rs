@@ -30,6 +30,13 @@ const SAMPLE_BYTES_MAX: u64 = 2 << 20;
 /// Why a package cannot be installed. The lines after the first quote the installer.
 pub type InstallError = String;
 
+/// Shows the lines that an [`InstallError`] quotes, and returns its first one.
+pub fn note_quoted<'a>(error: &'a str, progress: &mut dyn Progress) -> &'a str {
+    let (first, quoted) = error.split_once(":\n").unwrap_or((error, ""));
+    quoted.lines().for_each(|line| progress.note(line));
+    first
+}
+
 /// Where and how a package is installed.
 #[derive(Clone, Debug, Default)]
 pub struct Site {

@@ -39,6 +39,7 @@ const LINK_SDK: &str = include_str!("link_sdk.py");
 /// Python script that installs the requirements file in its first argument with pip, even if only
 /// some requirements have hashes. Further arguments are options for pip.
 pub const PIP_INSTALL: &str = include_str!("pip_install.py");
+const PIP_REUSE: &str = include_str!("pip_reuse.py");
 
 /// Creates one package's virtual environment.
 pub(crate) struct Installer<'a> {
@@ -124,7 +125,8 @@ impl<'a> Installer<'a> {
                 done = &mut work => return done,
                 _ = tick.tick() => {
                     let seconds = began.elapsed().as_secs();
-                    progress.show(&format!("installing, {seconds} s  {}", lock(&self.last_line)));
+                    let line = format!("installing, {seconds} s  {}", lock(&self.last_line));
+                    progress.show(line.trim_end());
                 }
             }
         }
@@ -213,6 +215,14 @@ impl<'a> Installer<'a> {
             .map_err(|error| self.unwritable(&error))?;
 
         let Some(requirements) = &project.requirements else { return Ok(()) };
+        if let (Some(cache), None) = (&self.site.cache, uv) {
+            let mut reuse = self.command(&self.python());
+            reuse.args(["-I", "-c", PIP_REUSE]).arg(Path::new(".").join(requirements));
+            reuse.arg(cache.join("home/wheels"));
+            // The installation below reports what is wrong.
+            let _ = run("", reuse, &self.last_line).await;
+        }
+
         let limit = if self.confinement.is_some() { kernel_limit() } else { None };
         let note = limit.map(|limit| format!(" ({limit})")).unwrap_or_default();
         let install = self.install_command(requirements, uv);

@@ -4,11 +4,11 @@ pub use crate::allow_list::AllowList;
 pub use crate::conditions::{
     STARTUP_TIMEOUT, feature_conflict, limits_of, pack_of, subnet_of, worker_spec,
 };
-pub use crate::data::{DataError, check_data, check_marking, read_test_data};
+pub use crate::data::{DataError, check_data, check_marking, note_stand_in, read_test_data};
 pub use crate::disk::{RESERVE_BYTES, blocking, remove_dir, require_space, scratch};
 pub use crate::edits::Watched;
 pub use crate::host::Host;
-pub use crate::install::{InstallError, Site, prepare, readme, sample, unpack};
+pub use crate::install::{InstallError, Site, note_quoted, prepare, readme, sample, unpack};
 pub use crate::installer::PIP_INSTALL;
 pub use crate::pack::{Packed, describe, index_of, parts};
 pub use crate::play::lineup::{Entry, Lineup, Player, check_track};

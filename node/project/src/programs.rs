@@ -90,7 +90,7 @@ impl Installed {
     #[must_use]
     pub fn stand_in(&self) -> Option<TestData> {
         let path = self.dir.join(FILES).join(self.project.public_data.as_ref()?);
-        Some(TestData { path, key: None, withholds_texts: false })
+        Some(TestData::without_key(path))
     }
 
     /// Returns the package's program for a role. It may write to `state`. A validator gets `data`.
@@ -154,6 +154,10 @@ impl Installed {
         let home = if private.is_some() { &homes.join(SCORER) } else { homes };
 
         let mut rules = self.environment.rules(dir, home)?;
+        if private.is_some() {
+            // However long its path is, because all confined programs share /dev/shm.
+            rules = with_home(rules, home);
+        }
         rules.write.push(state.into());
         rules.read.extend(private.map(|data| data.path.clone()));
         Some(rules)

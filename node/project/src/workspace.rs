@@ -7,7 +7,7 @@
 //! ├── cache/                 the installer's home
 //! ├── environments/KEY-N/
 //! ├── runs/NAME/             one command's files and state
-//! └── packages/              the workers' homes, and the SDK
+//! └── packages/              the workers' homes
 //! ```
 //!
 //! A lock on the workspace lets one command install at a time. A shared lock on an environment or a
@@ -30,7 +30,7 @@ use tempfile::TempDir;
 
 use crate::disk::{hash_file, remove_dir};
 use crate::host::Host;
-use crate::install::{FILES, InstallError, Site, prepare, unpack};
+use crate::install::{FILES, InstallError, Site, note_quoted, prepare, unpack};
 use crate::installer::built_sources;
 use crate::interpreter::Interpreter;
 use crate::pack::Packed;
@@ -43,6 +43,7 @@ const SOURCE: &str = "source";
 const CACHE: &str = "cache";
 const ENVIRONMENTS: &str = "environments";
 const RUNS: &str = "runs";
+const NAME_CHARS: usize = 16;
 const LOCK_POLL: Duration = Duration::from_millis(100);
 
 /// Keeps an installation from being changed or removed.
@@ -66,6 +67,8 @@ enum Purpose {
 #[derive(Clone, Debug)]
 pub struct Workspace {
     dir: PathBuf,
+    /// Has the SDK, of which one process can provide only one copy.
+    home: PathBuf,
     purpose: Purpose,
 }
 
@@ -93,19 +96,19 @@ impl Workspace {
     /// Uses an empty directory, in which both installers are tried.
     #[must_use]
     pub fn for_check(empty: &Path) -> Self {
-        Self { dir: empty.into(), purpose: Purpose::Check }
+        Self { dir: empty.into(), home: empty.into(), purpose: Purpose::Check }
     }
 
     /// Uses an empty directory for code that is not trusted yet.
     #[must_use]
     pub fn for_review(empty: &Path) -> Self {
-        Self { dir: empty.into(), purpose: Purpose::Foreign }
+        Self { dir: empty.into(), home: empty.into(), purpose: Purpose::Foreign }
     }
 
     fn open(home: &Path, source: &Path, purpose: Purpose) -> Result<Self, FileError> {
         let all = home.join(PROJECTS);
         create_private_dir(&all)?;
-        entries(&all).filter(|dir| is_orphaned(dir)).for_each(|dir| remove_if_unused(&dir));
+        workspaces(home).filter(|dir| is_orphaned(dir)).for_each(|dir| remove_if_unused(&dir));
 
         let failed = |source| FileError::Io { verb: "use", path: all.clone(), source };
         let source = source.canonicalize().map_err(failed)?;
@@ -113,7 +116,7 @@ impl Workspace {
         create_private_dir(&dir)?;
         match symlink(source, dir.join(SOURCE)) {
             Err(error) if error.kind() != io::ErrorKind::AlreadyExists => Err(failed(error)),
-            _ => Ok(Self { dir, purpose }),
+            _ => Ok(Self { dir, home: home.into(), purpose }),
         }
     }
 
@@ -142,7 +145,7 @@ impl Workspace {
         let mut host = host.clone();
         host.allowed.data_dir.clone_from(&self.dir);
         host.hide(&self.dir);
-        provide_sdk(&self.dir);
+        provide_sdk(&self.home);
 
         let (run, run_lock) = self.new_run().map_err(failed)?;
         let project = unpack(&packed.bytes[..], packed.index.size(), run.path())?;
@@ -193,8 +196,7 @@ impl Workspace {
         host.check_published(dir, &packed.selection.files)?;
 
         let installed = Box::pin(self.install(packed, host, progress)).await.map_err(|why| {
-            let (first, quoted) = why.split_once(":\n").unwrap_or((&why, ""));
-            quoted.lines().for_each(|line| progress.note(line));
+            let first = note_quoted(&why, progress);
             let hint = if kernel_limit().is_some_and(|limit| first.contains(limit)) {
                 "Upgrade the kernel, or check that `requirements` names only packages with wheels."
             } else {
@@ -277,11 +279,19 @@ impl Installed {
 
 /// Returns a short hash. If a later compiler formats the value differently, that costs a download.
 fn name_of(value: &impl std::fmt::Debug) -> String {
-    blake3::hash(format!("{value:?}").as_bytes()).to_hex()[..16].into()
+    blake3::hash(format!("{value:?}").as_bytes()).to_hex()[..NAME_CHARS].into()
 }
 
 fn entries(dir: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     dir.read_dir().into_iter().flatten().flatten().map(|entry| entry.path())
+}
+
+/// Lists the workspaces, and not a user's own directories beside them.
+pub(crate) fn workspaces(home: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    entries(&home.join(PROJECTS)).filter(|dir| {
+        let name = dir.file_name().unwrap_or_default().as_encoded_bytes();
+        name.len() == NAME_CHARS && name.iter().all(u8::is_ascii_hexdigit)
+    })
 }
 
 fn hold(dir: &Path) -> io::Result<File> {
@@ -290,9 +300,8 @@ fn hold(dir: &Path) -> io::Result<File> {
 }
 
 fn is_used(dir: &Path) -> bool {
-    File::open(dir).is_ok_and(|lock| {
-        lock.try_lock().and_then(|()| lock.unlock().map_err(TryLockError::Error)).is_err()
-    })
+    // Closing would not unlock it while a child that is being started still has the descriptor.
+    File::open(dir).is_ok_and(|lock| lock.try_lock().is_err() || lock.unlock().is_err())
 }
 
 fn is_orphaned(workspace: &Path) -> bool {
@@ -306,5 +315,28 @@ fn remove_if_unused(dir: &Path) {
     if !is_used(dir) {
         // The next command tries again.
         let _ = remove_dir(dir);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_unused_workspace_of_a_deleted_project_is_removed() {
+        let [home, project] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let workspace = Workspace::of_author(home.path(), project.path()).unwrap();
+        let own = home.path().join("projects/thesis");
+        fs::create_dir(&own).unwrap();
+        symlink(project.path(), own.join(SOURCE)).unwrap();
+        let stays =
+            || Workspace::of_node(home.path(), home.path()).is_ok() && workspace.dir.exists();
+
+        assert!(stays());
+        let run = workspace.new_run().unwrap();
+        drop(project);
+        assert!(stays());
+        drop(run);
+        assert!(!stays() && own.exists());
     }
 }

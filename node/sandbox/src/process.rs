@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use ganglion_worker::Group;
+use ganglion_worker::internal::sdk_dir;
 use tokio::process::{Child, Command};
 
 use crate::bubblewrap::Watcher;
@@ -115,6 +116,7 @@ impl Process {
             .env_clear()
             .envs(INHERITED.iter().filter_map(|name| Some((name, std::env::var_os(name)?))))
             .envs(environment(limits, cores))
+            .envs(sdk_dir().map(|dir| ("PYTHONPATH", dir)))
             .env("GANGLION_LIMIT_CORES", cores.to_string())
             .env("GANGLION_SUBMISSION", path.unwrap_or_default())
             .env("GANGLION_SUBMISSION_DIR", dir.unwrap_or_default())

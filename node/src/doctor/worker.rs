@@ -86,7 +86,7 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
 fn launch(target: &Target, command: &[String]) -> Launch {
     let mut program = Program::new(command.to_vec());
     let data = Host::of(&target.config).test_data().and_then(|path| path.canonicalize().ok());
-    program.data = data.map(|path| TestData { path, key: None, withholds_texts: false });
+    program.data = data.map(TestData::without_key);
     Launch::Run(program.into())
 }
 

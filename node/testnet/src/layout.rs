@@ -169,7 +169,9 @@ impl Layout {
     /// # Errors
     /// If a file cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
-        for name in ["nodes", "keys", "logs", "wallets", "operations", "packages", "subtensor"] {
+        for name in
+            ["nodes", "keys", "logs", "wallets", "operations", "packages", "projects", "subtensor"]
+        {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
         }
         for path in [self.manifest(), self.chain_state(), self.socket(), self.state(), self.lock()]

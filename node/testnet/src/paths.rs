@@ -25,6 +25,11 @@ pub fn resolve(command: &[String], dir: &Path) -> Vec<String> {
     command.iter().enumerate().map(word).collect()
 }
 
+/// Returns the part of `path` below `dir`, unless it leaves `dir` again.
+pub(crate) fn within<'a>(path: &'a str, dir: &Path) -> Option<&'a Path> {
+    Path::new(path).strip_prefix(dir).ok().filter(|rest| !rest.starts_with(".."))
+}
+
 fn looks_like_path(word: &str) -> bool {
     word.contains(['.', '/']) && word.contains(|c| c != '.')
 }

@@ -30,7 +30,7 @@ use crate::trial::Launcher;
 pub fn stand_in_of(parts: &Entrants) -> Option<TestData> {
     let dir = &parts.package.as_ref()?.dir;
     let path = dir.join(Project::read(dir).ok()?.public_data?);
-    Some(TestData { path, key: None, withholds_texts: false })
+    Some(TestData::without_key(path))
 }
 
 /// Returns the project that the testnet installs. One with test data must be, to confine its miners.
@@ -157,7 +157,8 @@ impl Programs {
     pub(crate) fn program(&self, words: &[String], is_validator: bool, state: &Path) -> Program {
         // An upgrade's directory may lie within the first project.
         let named = self.projects.iter();
-        let named = named.filter(|(dir, _)| words.iter().any(|it| Path::new(it).starts_with(dir)));
+        let named =
+            named.filter(|(dir, _)| words.iter().any(|it| crate::paths::within(it, dir).is_some()));
         let named = named.max_by_key(|(dir, _)| dir.components().count());
         let Some((dir, installed)) = named.or(self.projects.first()) else {
             return Program::new(words.to_vec());

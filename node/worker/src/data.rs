@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use crate::WorkerHandle;
+use crate::internal::ERROR_CODES;
 
 /// Replaces a scorer's reason, which could quote a label, or an input that the answer repeats.
 const WITHHELD: &str = "the reason is withheld, because the test set is private: try `ganglion dev` on the public data";
@@ -19,6 +20,12 @@ pub struct TestData {
 }
 
 impl TestData {
+    /// Creates a set that changes neither seeds nor texts, such as a stand-in.
+    #[must_use]
+    pub const fn without_key(path: PathBuf) -> Self {
+        Self { path, key: None, withholds_texts: false }
+    }
+
     /// Returns the public name of a private set.
     #[must_use]
     pub fn id(&self) -> Option<String> {
@@ -43,6 +50,16 @@ impl WorkerHandle {
     #[doc(hidden)]
     pub fn withholds_texts(&self) -> bool {
         self.link().status().withholds_texts
+    }
+
+    /// Returns whether a process of any track has been given a private test set, or asks for error
+    /// codes in a competition. Its errors, and those of submissions, may then quote private inputs.
+    #[doc(hidden)]
+    pub fn has_private_errors(&self, is_competition: bool) -> bool {
+        let is_private = self.link().status().had_private_data;
+        is_private
+            || (is_competition && self.has_feature(ERROR_CODES))
+            || self.other_tracks().iter().any(|other| other.has_private_errors(is_competition))
     }
 
     pub(crate) fn withhold<'a>(&self, reasons: impl Iterator<Item = &'a mut String>) {

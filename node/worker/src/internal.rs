@@ -8,7 +8,7 @@ pub use crate::environment::{EPISODES, Environment, Transition};
 pub use crate::handle::tracks::{TrackHello, TrackSetup, track_input};
 pub use crate::measures::{Better, METRICS_MAX, Means, Measure};
 pub use crate::python::{
-    bundled_sdk, provide_sdk, recall_interpreter, remember_interpreter, sync_installation,
+    bundled_sdk, provide_sdk, recall_interpreter, remember_interpreter, sdk_dir, sync_installation,
 };
 
 /// The feature with which a scorer asks for fixed codes in place of a submission's own error text.

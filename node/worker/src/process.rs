@@ -49,6 +49,8 @@ pub(crate) struct ProcessStatus {
     pub(crate) last_line: Option<String>,
     pub(crate) features: Features,
     pub(crate) withholds_texts: bool,
+    /// Also covers earlier processes, and one that has not answered `hello`.
+    pub(crate) had_private_data: bool,
     /// Number of calls in flight.
     pub(crate) in_flight: usize,
     /// The earliest deadline of a round's calls among those.
@@ -112,6 +114,7 @@ pub(crate) async fn supervise(
             link.status().start_failure = None;
             link.health().reset();
         }
+        link.status().had_private_data |= program.data.iter().any(|data| data.withholds_texts);
         let down = match Session::start(&link, &program, assignment.clone()) {
             Ok(session) => session.run(&state, &mut stop, &mut launch).await,
             Err(source) => {

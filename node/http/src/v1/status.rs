@@ -3,7 +3,6 @@
 use axum::extract::State;
 use axum::{Extension, Json};
 use ganglion_api::condition::StatusReport;
-use ganglion_api::internal::private_epochs;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::internal::{connectivity, own_track};
@@ -57,9 +56,10 @@ fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Stat
         (false, "not in the committee")
     };
 
-    // The last line of a scorer that crashed can quote a private submission.
-    let shows_log =
-        worker == WorkerHealth::Starting && !access.is_public() && private_epochs(&now.state) == 0;
+    // The last line of a scorer that crashed can quote a private submission or input.
+    let shows_log = worker == WorkerHealth::Starting
+        && !access.is_public()
+        && !crate::privacy::has_private_texts(app);
     let loading = if shows_log { app.context.view.worker() } else { None };
 
     Status {

@@ -261,7 +261,8 @@ pub(crate) async fn sample(
     let none = |reason: &str| ApiError::busy(format!("no validator gave a sample: {reason}"));
     let sample = app.context.tasks.sample(number).await.map_err(|reason| none(&reason))?;
     let input = track_input(sample.input, track.name());
-    let input = input.ok_or_else(|| none("its last round skipped this track"))?;
+    let input = input
+        .ok_or_else(|| none("its last round, or the package's sample.json, skipped this track"))?;
     let input = serde_json::from_slice(&input).map_err(|_| none("its task is not JSON"))?;
     Ok(Json(TaskSample { number: number % sample.count.max(1), count: sample.count, input }))
 }

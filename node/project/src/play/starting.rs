@@ -198,8 +198,9 @@ pub fn start_hint(reason: &str) -> &'static str {
              the virtual environment that has it."
         }
         StartFailure::MissingModule => {
-            "Install the missing package for the Python that the command runs, or activate the \
-             virtual environment that has it."
+            "In a project, add it to `requirements`, and set install = true in testnet.toml. \
+             Otherwise, install the missing package for the Python that the command runs, or \
+             activate the virtual environment that has it."
         }
         StartFailure::ModelServer => {
             "Check the node's url: start that server first, or let the testnet run it as a \

@@ -328,7 +328,7 @@ impl JobContext {
 
     fn report_problem(&self, entry: &Entry) {
         if let Some(Problem { code, text }) = entry.problem.clone() {
-            // Anyone who reaches the API can read the round's report.
+            // A round's report also goes into logs and a testnet's report, which people pass on.
             let scorer = self.scorer_of(TrackState::of_miner(&self.state, entry.uid()).id);
             let text = if scorer.is_some_and(|it| it.withholds_texts()) { code } else { text };
             self.report(|round| round.miner_problem(&entry.response.hotkey, text));

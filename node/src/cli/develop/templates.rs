@@ -41,19 +41,18 @@ const INSTALLED: &str = "
 package = \".\"
 install = true  # commands get the package's requirements and confinement, as in `ganglion dev`
 ";
-const ROOMY_INPUT: &str = "max_input_bytes = 2097152  # per task, as JSON: room for a photograph;";
 const PACKED: &str = ".serve(packed_arrays=True)  # numpy arrays travel as bytes, not as digits";
 
 /// What `create` replaces in the released files.
 const EDITS: [(&str, &str, &str); 10] = [
     ("testnet.toml", "\npackage = \".\"\n", INSTALLED),
-    // Size limits cannot change after the launch.
-    ("testnet.toml", "max_input_bytes = 65536  # per task, as JSON;", ROOMY_INPUT),
+    // Room for a photograph, because size limits cannot change after the launch.
+    ("testnet.toml", "max_input_bytes = 65536", "max_input_bytes = 2097152"),
     ("testnet.toml", "max_output_bytes = 65536", "max_output_bytes = 2097152"),
     ("validator.py", ".serve()", PACKED),
-    ("miner.py", ".serve()", PACKED),
+    ("miner.py", ".serve(", ".serve(packed_arrays=True, "),
     ("runner.py", ".serve()", PACKED),
-    ("useless.py", ".serve()", PACKED),
+    ("useless.py", ".serve(", ".serve(packed_arrays=True, "),
     // The useless miner is for the author's tests alone.
     ("ganglion.toml", r#"# exclude = ["tests"]"#, r#"exclude = ["useless.py"]"#),
     // The scenario submits better.py itself.
@@ -169,5 +168,23 @@ fn additions(kind: Kind) -> Vec<File> {
             "create/neurons/" "README.md" "the subnet's public page"
             "create/neurons/" "NOTES.md" "for you: how to run, inspect and test it"
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_create_installs_and_packs_arrays_and_it_does_so_in_every_worker() {
+        let count = |all: &Template, part| all.0.iter().filter(|it| it.text.contains(part)).count();
+        for kind in [Kind::Task, Kind::Competition, Kind::Episodes] {
+            let created = Template::recommended(kind);
+            assert_eq!(count(&created, "packed_arrays=True"), count(&created, ".serve("));
+            for part in ["install = true", "input_bytes = 2097152", "packed_arrays"] {
+                assert!(count(&created, part) > 0, "{kind:?} lacks {part}");
+                assert_eq!(count(&Template::released(kind), part), 0);
+            }
+        }
     }
 }

@@ -92,6 +92,11 @@ fn summary(packed: &Packed, listed_max: usize) -> String {
 pub(crate) fn shown(global: &Global, dir: &Path) -> Result<Packed, Failure> {
     let packed = checked(global, dir)?;
     output::note(summary(&packed, LISTED_MAX).trim_end());
+    if packed.project.public_data.is_some() && packed.project.test_data_id.is_none() {
+        output::note(
+            "Note: without test_data_id, no validator of a subnet with [marking] runs it.",
+        );
+    }
     Ok(packed)
 }
 

@@ -43,7 +43,7 @@ pub(crate) fn moved(command: &[String], from: &Path, to: &Path) -> Option<Vec<St
     let counterpart = |word: &String| {
         // The path may follow `NAME=`.
         let (prefix, path) = word.split_at(word.find('/')?);
-        let path: PathBuf = to.join(Path::new(path).strip_prefix(&from).ok()?);
+        let path: PathBuf = to.join(paths::within(path, &from)?);
         path.exists().then(|| format!("{prefix}{}", path.display()))
     };
 

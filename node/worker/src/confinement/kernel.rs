@@ -30,11 +30,13 @@ pub(super) fn forbids_moves() -> bool {
 pub(super) fn enforcement() -> Enforcement {
     if !supports(ABI::V1) {
         Enforcement::None("Landlock is missing from this kernel, or blocked for this process")
-    } else if geteuid().is_root() {
+    } else if geteuid().is_root() && Path::new("/dev/nvidiactl").exists() {
         Enforcement::Partial(
             "it runs as root, which has other ways to them. CUDA then fails in its child processes \
              (error 304), so use another user",
         )
+    } else if geteuid().is_root() {
+        Enforcement::Partial("it runs as root, which has other ways to them")
     } else if !supports(ABI::V3) {
         Enforcement::Partial("this kernel lets it empty them, send signals and use Unix sockets")
     } else if !supports(COMPLETE) {

@@ -57,7 +57,9 @@ pub(crate) fn python_path() -> Option<OsString> {
     env::join_paths(given.iter().flat_map(env::split_paths).chain([sdk_dir()?])).ok()
 }
 
-fn sdk_dir() -> Option<PathBuf> {
+/// Returns the directory that makes the SDK importable, if this process provides it.
+#[must_use]
+pub fn sdk_dir() -> Option<PathBuf> {
     let locked = SDK_DIR.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = locked.clone()?;
     if let Err(error) = write_sdk(&dir) {

@@ -37,10 +37,12 @@ fn shares_follow_the_power_of_scores_unless_only_the_leader_is_paid() {
 #[test]
 fn what_the_leader_leaves_is_split_by_incentive_after_the_burn() {
     let mut plan = plan();
-    let rules = PayoutRules { shares: [400_000, 100_000, 0, 0], ..PayoutRules::LEADER };
+    let mut rules = PayoutRules::LEADER;
+    rules.shares = [400_000, 100_000, 0, 0];
     plan.rules.extensions.payout = Some(rules);
     assert_eq!(percents(&table(&plan, &[("a", 0.8), ("b", 0.4)])), [90.0, 10.0]);
-    plan.rules.extensions.payout = Some(PayoutRules { burn: 500_000, ..rules });
+    rules.burn = 500_000;
+    plan.rules.extensions.payout = Some(rules);
     assert_eq!(percents(&table(&plan, &[("a", 0.8), ("b", 0.4)])), [45.0, 5.0]);
 }
 

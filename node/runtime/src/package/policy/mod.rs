@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_ms;
 use ganglion_config::package::{Consents, Project};
 use ganglion_project::internal::{DataError, Installed, check_data, check_marking};
@@ -173,12 +174,8 @@ impl PolicyInputs<'_> {
             Data::Ready(_) if self.is_testnet => Ok(()),
             Data::Ready(data) => check_data(project?, Some(data)),
         };
-        match checked {
-            Err(error) => Some(format!(
-                "{error}. Get the set from the other validators, and start the node with --test-data PATH"
-            )),
-            Ok(()) => Some(check_marking(project?, &self.rules).err()?.to_string()),
-        }
+        let error = checked.err().or_else(|| check_marking(project?, &self.rules).err())?;
+        Some(format!("{error}. {}", error.hint().trim_end_matches('.')))
     }
 
     /// Returns the test set for the scorer of the package `id`, which must be in force.
@@ -188,6 +185,18 @@ impl PolicyInputs<'_> {
             (_, Data::Loading) => Err(Launch::Wait("the test data is being read".into())),
             (_, Data::Ready(data)) => Ok(Some(data)),
             (_, Data::None | Data::Failed(_)) => Ok(None),
+        }
+    }
+
+    /// The operator's own scorer must draw tasks as the package's does, if that has one.
+    fn own_test_data(&self, current: Option<PackageId>) -> Result<Option<&TestData>, Launch> {
+        let Some(id) = current else { return self.test_data(None) };
+        match self.progress(id).and_then(|progress| progress.project.as_ref()) {
+            None if self.has_data() => Err(Launch::Wait(BEING_FETCHED.into())),
+            Some(project) if project.validator.is_empty() || self.asks_for_data(id) => {
+                self.test_data(current)
+            }
+            _ => Ok(None),
         }
     }
 
@@ -276,7 +285,7 @@ impl PolicyInputs<'_> {
                     Some(id) if is_validator => id.digest.to_hex(),
                     _ => String::new(),
                 };
-                match if is_validator { self.test_data(current) } else { Ok(None) } {
+                match if is_validator { self.own_test_data(current) } else { Ok(None) } {
                     Ok(data) => program.data = data.cloned(),
                     Err(instead) => return instead,
                 }
@@ -291,7 +300,7 @@ impl PolicyInputs<'_> {
         let upgrade = self.schedule.upcoming()?;
         let is_near = upgrade.from_epoch <= self.schedule.epoch.saturating_add(PRELOAD_EPOCHS);
         // It could read the test set or the scorer's state, although it may still be cancelled.
-        if !is_near || self.has_data() {
+        if !is_near || (self.has_data() && role == Role::Validator) {
             return None;
         }
         self.program(upgrade.package, role).ok()

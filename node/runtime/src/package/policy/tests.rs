@@ -1,7 +1,6 @@
 use std::path::Path;
 
 use ganglion_config::package::{Consent, allow};
-use ganglion_sandbox::Settings;
 use ganglion_types::submission::SubmissionIndex;
 
 use super::*;
@@ -213,6 +212,11 @@ fn only_a_scorer_in_force_that_asks_for_the_test_set_gets_it() {
 
     assert!(gets_it(10, Role::Validator));
     assert!(!gets_it(9, Role::Validator) && !gets_it(10, Role::Miner));
+    let command = vec!["own".to_owned()];
+    let worker = Worker::Own { command: &command, is_validator: true };
+    let own = PolicyInputs { worker, ..with(9, Role::Validator) };
+    assert!(matches!(own.launch(), Launch::Run(program) if program.data.is_none()));
+
     // Nothing is confined in this process, so a trial could read it too.
     let early = with(9, Role::Validator);
     assert!(early.preload().is_none() && early.due_trial().is_none());

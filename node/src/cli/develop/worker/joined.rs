@@ -10,7 +10,9 @@ use ganglion_base::files::shell_word;
 use ganglion_base::internal::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
-use ganglion_project::internal::{Host, Installed, Lineup, Plan, Workspace};
+use ganglion_project::internal::{
+    Host, Installed, Lineup, Plan, Workspace, note_quoted, note_stand_in,
+};
 use ganglion_runtime::internal::stored_package;
 use ganglion_runtime::workers::server_options;
 use ganglion_sandbox::{Sandbox, Settings};
@@ -162,7 +164,7 @@ impl Joined {
             None => vec![name.clone()],
         };
 
-        Host::default().data_for_play(&installed.project, &mut ProgressLine::new())?;
+        note_stand_in(&installed.project, &mut ProgressLine::new());
         let mut lineup = Lineup::of_package(manifest, installed, None);
         lineup.default_scorer(|_| Program::new(scorer.clone()));
         Ok(lineup)
@@ -249,9 +251,7 @@ fn is_allowed_by_node(client: &Client, digest: &str) -> bool {
 }
 
 pub(super) fn unusable(why: impl AsRef<str>) -> Failure {
-    let why = why.as_ref();
-    let (first, quoted) = why.split_once(":\n").unwrap_or((why, ""));
-    quoted.lines().for_each(output::note);
+    let first = note_quoted(why.as_ref(), &mut ProgressLine::new());
     Failure::check(Code::PACKAGE_CONTENT, format!("cannot use the subnet's package: {first}"))
         .with_hint("Start the node if it is stopped, and see `ganglion package show`.")
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use comfy_table::Cell;
 use ganglion_project::internal::{
-    Entry, Host, Installed, Lineup, Packed, Standings, Workspace, scratch,
+    Entry, Host, Installed, Lineup, Packed, Standings, Workspace, note_stand_in, scratch,
 };
 use ganglion_runtime::internal::stored_package;
 use ganglion_testnet::internal as testnet;
@@ -107,8 +107,12 @@ impl Project {
         uses_data: bool,
     ) -> Result<(), Failure> {
         output::note("Playing the project as nodes will run it.");
-        let source = if uses_data { host } else { &Host::default() };
-        let data = source.data_for_play(&self.packed.project, &mut ProgressLine::new())?;
+        let mut data = None;
+        if uses_data {
+            data = host.data_for_play(&self.packed.project, &mut ProgressLine::new())?;
+        } else {
+            note_stand_in(&self.packed.project, &mut ProgressLine::new());
+        }
         until_stopped(Box::pin(async {
             let installed = self.install(host).await?;
             note_all(&self.play(&installed, data.as_ref(), manifest, CHECK_TIME).await?)

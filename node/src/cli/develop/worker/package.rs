@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use ganglion_config::internal::HostArgs;
 use ganglion_project::internal::{
-    Host, Packed, Plan, Workspace, check_track, scratch, with_package_hint,
+    Host, Packed, Plan, Workspace, check_marking, check_track, scratch, with_package_hint,
 };
 use serde_json::json;
 
@@ -62,6 +62,7 @@ pub(crate) fn run(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
         }
     }
 
+    check_marking(&packed.project, &plans[0].rules)?;
     until_stopped(Box::pin(check(global, args, &packed, plans))).map_err(with_package_hint)
 }
 

@@ -1,0 +1,42 @@
+"""Installs the wheels that a requirements file needs, and keeps them in a directory.
+
+The arguments are the file and that directory. pip's own cache keeps nothing from a mirror that
+sends no caching headers. The usual installation follows, and adds or corrects what is left.
+"""
+
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+WHEEL = re.compile(r"(?:Saved|File was already downloaded) .*/([^/\n]+\.whl)$", re.MULTILINE)
+CHOSEN = re.compile(r"Successfully downloaded (.+)")
+
+
+def pip(*words: object) -> int:
+    return subprocess.call([sys.executable, "-m", "pip", "--no-input", *map(str, words)])
+
+
+def normal(name: str) -> str:
+    return re.sub(r"[-_.]+", "_", name).lower()
+
+
+def main() -> int:
+    requirements, wheels = sys.argv[1], Path(sys.argv[2])
+    # The author may have rebuilt one of these under the same name.
+    for own in Path().rglob("*.whl"):
+        (wheels / own.name).unlink(missing_ok=True)
+
+    with tempfile.NamedTemporaryFile() as log:
+        pip("download", "--no-cache-dir", "--log", log.name, "--dest", wheels, "-r", requirements)
+        text = log.read().decode(errors="replace")
+
+    # The resolver may try several versions, and settles on the last.
+    latest = {normal(name.split("-")[0]): wheels / name for name in WHEEL.findall(text)}
+    chosen = {normal(name) for line in CHOSEN.findall(text)[-1:] for name in line.split()}
+    files = [path for name, path in latest.items() if name in chosen]
+    return pip("install", "--no-index", "--no-deps", *files) if files else 0
+
+
+sys.exit(main())
