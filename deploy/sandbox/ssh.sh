@@ -56,11 +56,13 @@ exec_ssh() {
         ${port:+-p "$port"} "$@" -- "$host" "$remote"
 }
 
-# Copies the lines before the marker. `read` takes nothing from a pipe beyond its line.
+# Copies the lines before the marker to descriptor 3. `read` takes nothing from a pipe beyond its line.
 copy_greeting() {
     while LC_ALL=C IFS='' read -r line || [ -n "$line" ]; do
         [ "$line" != "$MARKER" ] || break
-        [ -z "$line" ] || printf '%s\n' "$line"
+        # A key with a forced command prints no marker, so the reply to `hello` ends the greeting too.
+        case $line in '{'*'"result"'*'"tasks"'*) printf '%s\n' "$line" && break ;; esac
+        [ -z "$line" ] || printf '%s\n' "$line" >&3
     done
 }
 
@@ -87,7 +89,7 @@ session() {
     rm -r "$pipes"
 
     {
-        copy_greeting <&4 >&3
+        copy_greeting <&4
         # Errors wait for the greeting, because the node reports the last line as the cause of a failure.
         cat -u <&4 &
         exec >&2 4<&-

@@ -107,6 +107,12 @@ class Transport(unittest.TestCase):
         self.box.write(".bashrc", "cd /usr")
         self.assertEqual(self.call("pwd").stdout, b"/srv/me\n")
 
+    def test_a_forced_command_needs_no_marker(self) -> None:
+        self.box.write(".bashrc", "exec cat")
+        data = b'{"id":1,"result":{"tasks":["sum"]}}\n{"id":2,"result":null}\n'
+        self.env.update(PYTHONPATH="", GANGLION_SUBMISSION="", GANGLION_SUBMISSION_DIR="")
+        self.assertEqual(self.call("true", data=data).stdout, data)
+
     def test_an_ipv6_address_connects(self) -> None:
         self.host = f"me@[::1]:{self.box.port}"
         self.assertEqual(self.call("true").returncode, 0)
