@@ -15,7 +15,9 @@ use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
 pub(crate) use ganglion_project::internal::pack_of;
-pub use ganglion_project::internal::{STARTUP_TIMEOUT, subnet_of, worker_spec};
+#[doc(hidden)]
+pub use ganglion_project::internal::subnet_of;
+pub use ganglion_project::internal::{STARTUP_TIMEOUT, worker_spec};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_services::internal::track_setups;
 use ganglion_types::internal::{TrackId, Tracks};
