@@ -26,7 +26,7 @@ from tests.harness.script import binary_argument, enter_namespaces, workspace
 
 EXAMPLE = REPOSITORY / "examples/fashion"
 ANKLE_BOOT = 9
-# A trial takes a dozen epochs, and may have to be repeated.
+# A trial takes about 20 epochs, and may have to be repeated.
 TRIAL_SECONDS = 3 * WATCHDOG_SECONDS
 # The upgrade's scorer shows which set it has.
 SIZE_METRIC = 'ganglion_sdk.Metric("pictures", better="higher"): len(ctx.state[1]), '
@@ -98,7 +98,7 @@ def rehearse(author: Person) -> None:
 
 def launch(author: Person, second: Person) -> tuple[str, list[Terminal]]:
     """Returns the invitation and the founders' nodes."""
-    author.set("launch.toml", hold=3, submission_work=10_000, fetch_epochs=1, notice="3m")
+    author.set("launch.toml", hold=1, submission_work=10_000, fetch_epochs=1, notice="3m")
     give(second, author.home / "private", "private")
     first = author.type(
         "launch", *lines_of([second]), "--address", author.address, *private(author)
@@ -174,8 +174,10 @@ def upgrade(author: Person, second: Person, stranger: Person, nodes: list[Termin
     expect("`propose` uses the environment of `dev`", "Installing" not in proposed, proposed)
 
     number = str(proposal(author, second)["id"])
-    tried = second.type("review", "--try", number).finish()
+    second.cli.call("submission", "download", "--output", "leader")
+    tried = second.type("review", "--try", number, "--submission", "leader").finish()
     expect("`review --try` plays it", "works on this machine" in tried, tried)
+    expect("with the stand-in", "the public stand-in" in tried, tried)
     approve(second, number)
     for node in nodes:
         verdict = node.find(r"(passed|failed) a trial round")
