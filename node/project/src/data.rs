@@ -264,7 +264,7 @@ mod tests {
     #[test]
     fn a_set_that_others_could_read_or_that_holds_keys_is_refused() {
         let top = tree(&[("models/set/x", ""), ("home/keys/k", ""), ("empty/.x", ""), ("l/x", "")]);
-        std::os::unix::fs::symlink("../home/keys/k", top.path().join("l/k")).unwrap();
+        std::os::unix::fs::symlink(top.path().join("home/keys/k"), top.path().join("l/k")).unwrap();
         for (data, why) in [
             ("models/set", "package_paths"),
             ("home", "must not read"),

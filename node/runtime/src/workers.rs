@@ -13,7 +13,7 @@ use ganglion_consensus::ledger::State;
 use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
-use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
+use ganglion_packs::{ServerOptions, UnknownBuiltin};
 pub(crate) use ganglion_project::internal::pack_of;
 #[doc(hidden)]
 pub use ganglion_project::internal::subnet_of;

@@ -35,7 +35,7 @@ pub(crate) fn enforcement_of(package: &PackageStatus, config: &Config) -> Enforc
 pub(super) fn test_data(Target { config, .. }: &Target, report: &mut Report) {
     let host = Host::of(config);
     match read_test_data(&host).map(|data| data?.id()) {
-        Ok(Some(id)) => report.good("test data", format!("readable, with the id {id}")),
+        Ok(Some(id)) => report.good("test-data", format!("readable, with the id {id}")),
         Ok(None) => return,
         Err(error) => return report.error(Code::TEST_DATA, error.to_string()),
     }

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use ganglion_api::ApiToken;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::files::shell_word;
 use ganglion_config::manifest;
@@ -450,6 +451,15 @@ impl Fleet {
         }
         trial.stop().await;
         Ok(accuracy)
+    }
+
+    /// Returns the token with which a node shows its scorer's errors. With a private test set, those
+    /// must stay out of the report.
+    pub(crate) fn token_of(&self, name: &str) -> Option<ApiToken> {
+        if self.programs.has_private_data() {
+            return None;
+        }
+        ApiToken::read(&ApiToken::path(&self.layout.node(name))).ok()
     }
 
     /// Returns a launcher for test runs of this testnet's workers.

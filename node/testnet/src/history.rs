@@ -208,7 +208,8 @@ impl Fleet {
             (is_asked && has_uid).then(|| (node, view.record.api(), view.certified() + 1))
         });
         let Some((node, api, unread)) = found else { return };
-        let rounds = tokio::task::spawn_blocking(move || observe::last_rounds(&api)).await;
+        let token = self.token_of(name);
+        let rounds = tokio::task::spawn_blocking(move || observe::last_rounds(&api, token)).await;
 
         let mut seen = self.seen();
         let mut history = self.history();

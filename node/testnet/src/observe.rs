@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use ganglion_api::ApiToken;
 use ganglion_api::Client;
 use ganglion_api::condition::StatusReport;
 use ganglion_api::internal::TrackRow;
@@ -292,19 +293,20 @@ pub(crate) struct Extras {
 /// Polls one node, blocking. Failed requests leave their part of the reply empty.
 #[must_use]
 pub fn ask(question: &Question) -> Reply {
-    poll(question, Extras { usage: true, peers: false })
+    poll(question, Extras { usage: true, peers: false }, None)
 }
 
 /// Reads all rounds that a node keeps, blocking.
-pub(crate) fn last_rounds(api: &str) -> Option<Rounds> {
-    let client = Client::new(api).ok()?;
+pub(crate) fn last_rounds(api: &str, token: Option<ApiToken>) -> Option<Rounds> {
+    let client = Client::new(api).ok()?.with_token(token);
     client.typed(client.get_value_within("/v1/rounds", LAST_ROUNDS_TIMEOUT).ok()?).ok()
 }
 
 /// Like [`ask`], with a choice of the optional parts.
-pub(crate) fn poll(question: &Question, extras: Extras) -> Reply {
+pub(crate) fn poll(question: &Question, extras: Extras, token: Option<ApiToken>) -> Reply {
     let mut reply = Reply::empty(question);
     let Ok(client) = Client::new(&question.api) else { return reply };
+    let client = client.with_token(token);
     let Ok(StatusReport { status, notices, .. }) = client.get("/v1/status") else { return reply };
     reply.notices = notices.into_iter().map(|notice| notice.code).collect();
     if status.epoch >= question.from {

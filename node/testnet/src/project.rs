@@ -129,6 +129,10 @@ impl Programs {
         !self.projects.is_empty()
     }
 
+    pub(crate) fn has_private_data(&self) -> bool {
+        self.data.as_ref().is_some_and(|data| data.key.is_some())
+    }
+
     fn add_settings(&mut self, spec: &mut Spec, host: &Host) -> Result<(), Failure> {
         let Some((dir, installed)) = self.projects.first() else { return Ok(()) };
         let runner_paths = installed.project.runner_paths.iter().map(|path| dir.join(path));

@@ -100,6 +100,10 @@ fn every_template_has_the_newest_rules_and_keeps_the_notes_private() {
 #[test]
 fn dev_shows_shares_and_warns_when_pay_does_not_follow_quality() {
     let home = project();
+    let repeating = run(&home, "dev wine --once --strict");
+    assert!(repeating.code == 1 && repeating.out.contains("inputs repeated"), "{repeating:?}");
+
+    edit(&home, "wine/multiply.sh", "input=$value", "input=$((input + 1))");
     let play = json_of(&home, "dev wine --once --strict");
     assert_eq!(percentages(&play), [("strong", 80.0), ("medium", 20.0), ("useless", 0.0)]);
     assert!(play["tracks"][0]["miners"][1]["worst_task"].is_object(), "{play}");

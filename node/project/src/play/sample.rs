@@ -19,6 +19,18 @@ pub(super) struct Sample {
     reason: Option<String>,
 }
 
+/// Shortens JSON. A packed array loses its data, so that its type and shape are seen.
+fn shown(json: &[u8]) -> String {
+    const PACKED: &str = r#""$array":""#;
+    let text = String::from_utf8_lossy(json);
+    let mut parts = text.split(PACKED);
+    let mut short = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        short.extend([PACKED, "...", part.trim_start_matches(|c| c != '"')]);
+    }
+    printable(short.as_bytes(), SHOWN_CHARS)
+}
+
 impl Sample {
     /// Replaces `worst` if this answer is worse. `millionths` is its score.
     pub(super) fn keep_worst(
@@ -31,9 +43,9 @@ impl Sample {
         let score = millionths.map(|score| score as f64 / SCORE_ONE as f64);
         if score < worst.as_ref().map_or(Some(1.0), |worst| worst.score) {
             *worst = Some(Self {
-                input: printable(&task.input, SHOWN_CHARS),
-                secret: printable(&task.secret, SHOWN_CHARS),
-                answer: answer.map(|answer| printable(answer, SHOWN_CHARS)),
+                input: shown(&task.input),
+                secret: shown(&task.secret),
+                answer: answer.map(shown),
                 score,
                 reason,
             });
@@ -50,5 +62,14 @@ impl Sample {
         format!(
             "  input   {input}\n  secret  {secret}\n  answer  {answer}\n  score   {score}{reason}\n"
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_packed_array_shows_its_shape() {
+        let packed = |data: &str| format!(r#"{{"$array":"{data}","dtype":"uint8","shape":[750]}}"#);
+        assert_eq!(super::shown(packed(&"A".repeat(1_000)).as_bytes()), packed("..."));
     }
 }

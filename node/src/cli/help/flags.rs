@@ -12,7 +12,7 @@ const SETTINGS: [Row; 6] = [
         "Worker",
         "worker worker-command worker-host worker-startup-timeout worker-url worker-api-key-file \
          worker-model worker-concurrency worker-reference package-worker confine-packages \
-         package-path trial-rounds",
+         package-path trial-rounds test-data",
     ),
     (
         "Gateway",
@@ -60,9 +60,9 @@ const SUBNET_NEW: [Row; 6] = [
 ];
 
 /// The flags that `-h` shows for large commands.
-const COMMON: [Row; 18] = [
-    ("founder", "coldkey password-file yes worker-url"),
-    ("launch", "address project name coldkey password-file yes worker-url"),
+const COMMON: [Row; 19] = [
+    ("founder", "coldkey password-file yes worker-url test-data"),
+    ("launch", "address project name coldkey password-file yes worker-url test-data"),
     ("propose", "param keep-params yes coldkey dry-run node"),
     ("review", "diff try approve allow undo admit coldkey node"),
     ("join", "mine validate stake submit allow-code name coldkey yes worker-command worker-url"),
@@ -75,6 +75,10 @@ const COMMON: [Row; 18] = [
         "run",
         "node data-dir init allow-code api listen external bootnode worker worker-command \
          worker-url",
+    ),
+    (
+        "testnet up",
+        "validators miners epoch-length epochs learner genesis-in dir junit html test-data",
     ),
     ("doctor", "node offline strict"),
     ("config show", "node"),

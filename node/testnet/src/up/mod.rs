@@ -375,7 +375,8 @@ impl Run {
             let name = question.name.clone();
             let usage = polling::samples_usage(&seen, &name);
             let extras = Extras { usage, peers: self.measures(WorkMetric::RoundTrip) };
-            let task = self.replies.spawn_blocking(move || observe::poll(&question, extras));
+            let token = self.fleet.token_of(&name);
+            let task = self.replies.spawn_blocking(move || observe::poll(&question, extras, token));
             self.polls.started(name, task, now);
         }
     }
