@@ -66,7 +66,7 @@ def develop(author: Person) -> None:
     original = (author.cwd / "testnet.toml").read_text()
     author.set("testnet.toml", time_limit="10m")
     author.edit("testnet.toml", r"\Z", '[testnet]\nscoring_time = "10m"\n')
-    for flags, named in (([], "the public stand-in"), (private(author), "Not published")):
+    for flags, named in (([], "the public stand-in"), (private(author), "private, id ")):
         played = author.cli.attempt("dev", "--once", "--strict", "--json", *flags)
         expect("`dev --strict` passes", played.returncode == 0, played)
         expect(f"it says `{named}`", named in played.stderr, played.stderr)

@@ -17,6 +17,8 @@ use crate::progress::Progress;
 
 /// Smaller files, such as single labels, are equal by chance.
 const COPY_BYTES_MIN: u64 = 16;
+/// What desktops add to a copy, besides hidden files. A change to this list would change ids.
+const LITTER: [&str; 3] = ["Thumbs.db", "desktop.ini", "__MACOSX"];
 /// The parts of a data directory that other programs use, or that backups have.
 const SHARED_DIRS: [&str; 3] = ["worker", "packages", "submissions"];
 
@@ -54,8 +56,9 @@ impl Diagnose for DataError {
             Self::Unreadable(..) => "Correct the path in --test-data or `test_data`, or its files.",
             Self::Exposed(..) => "Move the test data to a directory of its own.",
             Self::Copied(..) => "Remove one of the two files.",
-            Self::Missing | Self::Other { .. } => {
-                "Name the subnet's test set with --test-data PATH. Its validators exchange it themselves."
+            Self::Missing => "Start again with --test-data PATH, naming the validators' test set.",
+            Self::Other { .. } => {
+                "Use the set that test_data_id names, with exactly its files and their names."
             }
             Self::Unpinned => "`ganglion dev --test-data PATH` prints the id.",
             Self::Undeclared => "Add that field, or omit --test-data and GANGLION_TEST_DATA.",
@@ -90,7 +93,8 @@ fn files_of(root: &Path) -> Result<BTreeMap<PathBuf, u64>, DataError> {
         }
         for entry in fs::read_dir(&path).map_err(unreadable(&path))? {
             let entry = entry.map_err(unreadable(&path))?;
-            if !entry.file_name().as_encoded_bytes().starts_with(b".") {
+            let name = entry.file_name();
+            if !name.as_encoded_bytes().starts_with(b".") && !LITTER.iter().any(|it| name == *it) {
                 open.push(entry.path());
             }
         }
@@ -183,7 +187,7 @@ impl Host {
 
         check_data(project, Some(&data))?;
         let id = data.id().unwrap_or_default();
-        progress.note(&format!("Test data: {}, id {id}. Not published.", data.path.display()));
+        progress.note(&format!("Test data: {}, id {id}.", data.path.display()));
         Ok(Some(TestData { withholds_texts: false, ..data }))
     }
 
@@ -251,8 +255,14 @@ mod tests {
 
     #[test]
     fn the_id_follows_names_and_contents_and_a_pin_admits_only_one() {
-        let top =
-            tree(&[("a/x", "1"), ("b/x", "1"), ("b/.DS_Store", ""), ("c/y", "1"), ("d/x", "2")]);
+        let top = tree(&[
+            ("a/x", "1"),
+            ("b/x", "1"),
+            ("b/.DS_Store", ""),
+            ("b/Thumbs.db", ""),
+            ("c/y", "1"),
+            ("d/x", "2"),
+        ]);
         let id = read(&top, "a").unwrap().id().unwrap();
         let text = format!("confined = true\npublic_data = 'p'\ntest_data_id = '{id}'");
         let project = Project::parse("ganglion.toml", &text).unwrap();

@@ -60,3 +60,18 @@ pub fn scratch() -> Result<TempDir, Failure> {
 pub(crate) fn hash_file(path: &Path) -> io::Result<blake3::Hash> {
     Ok(blake3::Hasher::new().update_reader(File::open(path)?)?.finalize())
 }
+
+/// Copies a directory tree. The archive's depth limit bounds the recursion.
+pub(crate) fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir(to)?;
+    for found in fs::read_dir(from)? {
+        let found = found?;
+        let target = to.join(found.file_name());
+        if found.file_type()?.is_dir() {
+            copy_dir(&found.path(), &target)?;
+        } else {
+            fs::copy(found.path(), target)?;
+        }
+    }
+    Ok(())
+}

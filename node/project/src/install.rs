@@ -15,7 +15,7 @@ use ganglion_config::package::{FILE_NAME, PackageError, Project};
 use ganglion_sandbox::archive;
 
 use crate::allow_list::{canonical, create_home};
-use crate::disk::{remove_dir, require_space};
+use crate::disk::{copy_dir, remove_dir, require_space};
 use crate::host::Host;
 use crate::installer::Installer;
 use crate::interpreter::Interpreter;
@@ -23,6 +23,7 @@ use crate::programs::{Environment, Installed, SCORER};
 use crate::progress::Progress;
 
 pub(crate) const FILES: &str = "files";
+pub(crate) const STAND_IN: &str = "stand-in";
 pub(crate) const BUILD: &str = "build";
 pub(crate) const VENV: &str = "venv";
 const SAMPLE_BYTES_MAX: u64 = 2 << 20;
@@ -103,6 +104,14 @@ pub fn readme(dir: &Path) -> PackageReadme {
 pub fn sample(dir: &Path) -> Option<Vec<u8>> {
     let text = read_text(&dir.join(FILES).join(SAMPLE_FILE), SAMPLE_BYTES_MAX).ok()?;
     is_json(&text).then(|| text.trim().into())
+}
+
+/// Copies the stand-in, so that a play can tell whether the scorer reads `ctx.data` or the package.
+pub(crate) fn copy_stand_in(project: &Project, dir: &Path) -> io::Result<()> {
+    let Some(name) = &project.public_data else { return Ok(()) };
+    let [from, to] = [FILES, STAND_IN].map(|part| dir.join(part).join(name));
+    to.parent().map(fs::create_dir_all).transpose()?;
+    if from.is_dir() { copy_dir(&from, &to) } else { fs::copy(from, to).map(drop) }
 }
 
 /// Installs an unpacked package, unless that was done before. Dropping the future kills the

@@ -17,7 +17,7 @@ use tokio::process::Command;
 use tokio::time::{Instant, interval_at};
 
 use crate::allow_list::{AllowList, create_home, with_home};
-use crate::disk::{blocking, remove_dir};
+use crate::disk::{blocking, copy_dir, remove_dir};
 use crate::install::{BUILD, FILES, Site, VENV};
 use crate::interpreter::Interpreter;
 use crate::programs::{Environment, path_entries};
@@ -270,21 +270,6 @@ fn reset(site: &Site, needs_copy: bool) -> io::Result<()> {
     let build = site.environment.join(BUILD);
     remove_dir(&build)?;
     if needs_copy { copy_dir(&site.dir.join(FILES), &build) } else { Ok(()) }
-}
-
-/// Copies a directory tree. The archive's depth limit bounds the recursion.
-fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir(to)?;
-    for found in fs::read_dir(from)? {
-        let found = found?;
-        let target = to.join(found.file_name());
-        if found.file_type()?.is_dir() {
-            copy_dir(&found.path(), &target)?;
-        } else {
-            fs::copy(found.path(), target)?;
-        }
-    }
-    Ok(())
 }
 
 /// Writes the `COMPLETE` marker after syncing the installed libraries. The write is an atomic

@@ -12,7 +12,7 @@ use ganglion_worker::{Program, search_path};
 
 use crate::allow_list::{AllowList, with_home};
 use crate::host::Host;
-use crate::install::{BUILD, FILES, Site};
+use crate::install::{BUILD, FILES, STAND_IN, Site};
 use crate::workspace::Lease;
 
 /// Maximum length of `TMPDIR`. With a longer one, Python's `multiprocessing` exceeds the length
@@ -89,7 +89,8 @@ impl Installed {
     /// Returns the packed stand-in for a private test set, if the package has one.
     #[must_use]
     pub fn stand_in(&self) -> Option<TestData> {
-        let path = self.dir.join(FILES).join(self.project.public_data.as_ref()?);
+        let part = if self.lease.is_some() { STAND_IN } else { FILES };
+        let path = self.dir.join(part).join(self.project.public_data.as_ref()?);
         Some(TestData::without_key(path))
     }
 
@@ -159,7 +160,7 @@ impl Installed {
             rules = with_home(rules, home);
         }
         rules.write.push(state.into());
-        rules.read.extend(private.map(|data| data.path.clone()));
+        rules.read.extend(data.map(|data| data.path.clone()));
         Some(rules)
     }
 

@@ -30,7 +30,7 @@ use tempfile::TempDir;
 
 use crate::disk::{hash_file, remove_dir};
 use crate::host::Host;
-use crate::install::{FILES, InstallError, Site, note_quoted, prepare, unpack};
+use crate::install::{FILES, InstallError, Site, copy_stand_in, note_quoted, prepare, unpack};
 use crate::installer::built_sources;
 use crate::interpreter::Interpreter;
 use crate::pack::Packed;
@@ -149,6 +149,7 @@ impl Workspace {
 
         let (run, run_lock) = self.new_run().map_err(failed)?;
         let project = unpack(&packed.bytes[..], packed.index.size(), run.path())?;
+        copy_stand_in(&project, run.path()).map_err(failed)?;
         let digest = packed.id().digest.to_hex();
         let own = requirements_of(&project, &run.path().join(FILES));
         let own = if self.purpose == Purpose::Author { own } else { None };
@@ -200,7 +201,7 @@ impl Workspace {
             let hint = if kernel_limit().is_some_and(|limit| first.contains(limit)) {
                 "Upgrade the kernel, or check that `requirements` names only packages with wheels."
             } else {
-                "Correct `requirements` or `python` in ganglion.toml."
+                "Correct the file that `requirements` names, or `python` in ganglion.toml."
             };
             Failure::check(Code::PACKAGE_CONTENT, format!("nodes cannot use the package: {first}"))
                 .with_hint(hint)

@@ -290,7 +290,7 @@ def test_the_scorers_seed_depends_on_the_data(author):
 def test_validators_with_equal_pinned_data_mark_each_other(author):
     project = PrivateProject(author)
     dev = ["dev", project.dir, "--once"]
-    (pin,) = re.findall(r"id (\w{16})\. Not published", author.play(*dev, project.flag))
+    (pin,) = re.findall(r"id (\w{16})\.", author.play(*dev, project.flag))
     project.validators = 2
     project.tables.append(("[marking]", {"warm_up": 1}))
     project.schedule()
@@ -330,6 +330,19 @@ def test_dev_warns_of_photographs_that_the_scorer_reads_but_not_of_a_miners_weig
     project.worker("validator.py", READERS[when])
     found = re.findall(r"read (\d+) packaged data files?, such as (\S+),", project.dev())
     assert found == ([] if when == "never" else [("1", "data/cat.png")])
+
+
+def test_dev_warns_of_a_scorer_that_ignores_ctx_data_and_of_a_broken_sample(author):
+    project = PrivateProject(author)
+    project.write("sample.json", "[1, 2]")
+    assert not re.search("by its path|no sample", project.dev())
+
+    project.write("sample.json", "[1, 2,")
+    project.worker("validator.py", f"read('public/item')\n{VALIDATOR}")
+    for flags in [], [project.flag]:
+        said = project.dev(*flags)
+        assert "read the public public/item by its path" in said
+        assert "sample.json is not one JSON value" in said
 
 
 @pytest.mark.parametrize("flags", [[], ["--competition"], ["--episodes"]], ids=str)

@@ -108,7 +108,7 @@ impl Project {
             requirements: root.read(n, &REQUIREMENTS, |found| path(&take::text(found)?)),
             python: root.read(n, &PYTHON, python),
             confined: root.read(n, &CONFINED, take::boolean).unwrap_or_default(),
-            public_data: root.read(n, &PUBLIC_DATA, |found| path(&take::text(found)?)),
+            public_data: root.read(n, &PUBLIC_DATA, public_path),
             test_data_id: root.read(n, &TEST_DATA_ID, data_id),
             include: root.read(n, &INCLUDE, paths).unwrap_or_else(default_include),
             exclude: root.read(n, &EXCLUDE, paths).unwrap_or_default(),
@@ -197,6 +197,12 @@ fn python_rule(rule: &str, text: &str) -> String {
         Some(minor) => format!("{rule}: write \"3.{minor}\" or \">=3.{minor}\""),
         None => format!("{rule}: write it like \"3.12\" or \">=3.11\""),
     }
+}
+
+fn public_path(found: &Found<'_>) -> Result<String, String> {
+    path(&take::text(found)?).map_err(|rule| {
+        format!("{rule}. It is published: keep a private set outside, and name it with --test-data")
+    })
 }
 
 fn data_id(found: &Found<'_>) -> Result<String, String> {

@@ -9,15 +9,15 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use ganglion_base::internal::{counted, lock};
-use ganglion_config::internal::local_paths;
-use ganglion_worker::internal::{EPISODES, Enforcement};
+use ganglion_config::internal::{SAMPLE_FILE, local_paths};
+use ganglion_worker::internal::{EPISODES, Enforcement, track_input};
 use ganglion_worker::protocol::LIVE_DATA;
 use ganglion_worker::{MadeTask, WorkerHandle};
 
 use self::opens::Opens;
 use super::plan::Plan;
 use crate::conditions::pack_of;
-use crate::install::FILES;
+use crate::install::{FILES, sample};
 use crate::programs::Installed;
 
 /// The extensions of programs, their settings and their manuals.
@@ -77,8 +77,7 @@ impl Exposure {
             let mut programs = commands.iter().filter_map(|words| words.first());
             !(path.extension().is_some_and(|kind| NOT_DATA.iter().any(|code| kind == *code))
                 || needed.contains(name)
-                || programs.any(|word| word.trim_start_matches("./") == name)
-                || project.public_data.iter().any(|public| path.starts_with(public)))
+                || programs.any(|word| word.trim_start_matches("./") == name))
         });
         let opens = if files.is_empty() { None } else { Opens::watch(&dir, &files) };
         Self { files, opens, seen: Mutex::default() }
@@ -115,11 +114,21 @@ impl Exposure {
     pub(super) fn warnings(&self, plan: &Plan, installed: &Installed) -> Vec<String> {
         let mut seen = lock(&self.seen);
         seen.read.extend(self.opened());
-        let (verb, read) = match self.opens {
+        let (verb, mut read) = match self.opens {
             Some(_) => ("read", Vec::from_iter(seen.read.iter().map(|at| &self.files[*at]))),
             None => ("can read", Vec::from_iter(&self.files)),
         };
-        let mut warnings = Vec::from_iter(read.first().map(|first| {
+        let is_stand_in = |name: &&String| {
+            installed.project.public_data.iter().any(|public| Path::new(name).starts_with(public))
+        };
+        let bypass =
+            if self.opens.is_some() { read.iter().copied().find(is_stand_in) } else { None };
+        read.retain(|name| !is_stand_in(name));
+
+        let mut warnings = Vec::from_iter(bypass.map(|name| {
+            format!("the validator read the public {name} by its path. Only ctx.data leads to the private set.")
+        }));
+        warnings.extend(read.first().map(|first| {
             let count = counted(read.len(), "packaged data file");
             format!("the validator {verb} {count}, such as {first}, which every miner has. {CURE}")
         }));
@@ -131,9 +140,20 @@ impl Exposure {
         }
         if is_private {
             warnings.extend(leaks(plan, installed));
+            warnings.extend(unusable_sample(plan, installed));
         }
         warnings
     }
+}
+
+fn unusable_sample(plan: &Plan, installed: &Installed) -> Option<String> {
+    installed.dir.join(FILES).join(SAMPLE_FILE).metadata().ok()?;
+    let fault = match sample(&installed.dir).map(|all| track_input(all, plan.track.as_deref())) {
+        Some(Some(_)) => return None,
+        Some(None) => "lacks this track: it must be an object with one input per track",
+        None => "is not one JSON value of under 2 MiB",
+    };
+    Some(format!("{SAMPLE_FILE} {fault}. Nodes will serve no sample."))
 }
 
 /// Names the ways in which this subnet or machine would give a private test set away.

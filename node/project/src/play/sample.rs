@@ -6,6 +6,8 @@ use serde::Serialize;
 
 /// The characters shown of an input, a secret or an answer.
 const SHOWN_CHARS: usize = 200;
+/// Precedes the data of a packed array.
+const PACKED: &str = r#""$array":""#;
 
 /// A task and its answer, as shortened JSON.
 #[derive(Clone, Debug, Serialize)]
@@ -21,7 +23,6 @@ pub(super) struct Sample {
 
 /// Shortens JSON. A packed array loses its data, so that its type and shape are seen.
 fn shown(json: &[u8]) -> String {
-    const PACKED: &str = r#""$array":""#;
     let text = String::from_utf8_lossy(json);
     let mut parts = text.split(PACKED);
     let mut short = parts.next().unwrap_or_default().to_owned();
@@ -50,6 +51,12 @@ impl Sample {
                 reason,
             });
         }
+    }
+
+    /// Returns whether the Python SDK took a packed answer for an ordinary object.
+    pub(super) fn is_unread_array(&self) -> bool {
+        self.answer.iter().any(|answer| answer.contains(PACKED))
+            && self.reason.iter().any(|reason| reason.ends_with("an array, got an object"))
     }
 
     /// Formats it as indented lines.

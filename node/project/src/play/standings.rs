@@ -109,7 +109,10 @@ impl Standings {
     pub fn check(&self) -> Result<(), Failure> {
         let Some((row, problem)) = self.problem() else { return Ok(()) };
         let failure = Failure::check(problem.code, format!("{}: {}", row.name, problem.message));
+        let is_unread = row.sample.as_ref().is_some_and(Sample::is_unread_array);
         Err(match problem.code {
+            Code::WORKER_ZERO if is_unread => failure
+                .with_hint("The answer is packed: give the validator serve(packed_arrays=True)."),
             Code::WORKER_ZERO => failure.with_hint(
                 "Compare the answer with the secret above: either the model or score() is wrong.",
             ),

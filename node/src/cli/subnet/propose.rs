@@ -77,6 +77,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     project.check(&host, &manifest, args.host.test_data.is_some()).inspect_err(|_| {
         output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
     })?;
+    node.warn_of_unfit_data(&project.packed.project);
 
     let delay = voter.report.pending.revision_delay;
     let notice = show_ms(delay.saturating_mul(manifest.epoch_ms));

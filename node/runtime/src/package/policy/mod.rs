@@ -376,7 +376,11 @@ impl PolicyInputs<'_> {
         let mut asking = self.schedule.decided().filter(|id| self.asks_for_data(*id));
         let (id, why) = asking.find_map(|id| Some((id, self.data_problem(Some(id))?)))?;
         let (level, effect) = self.effect(id);
-        self.is_validator().then(|| (level, format!("{effect}: {why}.")))
+        let current = self.schedule.current.and_then(|id| self.progress(id)?.project.as_ref());
+        let must_wait = self.schedule.current != Some(id)
+            && current.is_some_and(|it| it.test_data_id.is_some());
+        let when = if must_wait { ", but not before that epoch" } else { "" };
+        self.is_validator().then(|| (level, format!("{effect}: {why}{when}.")))
     }
 
     /// A failed trial only warns: it may be this machine's fault, and the others will switch anyway.

@@ -11,7 +11,8 @@ use ganglion_base::internal::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
 use ganglion_project::internal::{
-    Host, Installed, Lineup, Plan, Workspace, note_quoted, note_stand_in,
+    Host, Installed, Lineup, Plan, Workspace, check_data, note_quoted, note_stand_in,
+    read_test_data,
 };
 use ganglion_runtime::internal::stored_package;
 use ganglion_runtime::workers::server_options;
@@ -168,6 +169,20 @@ impl Joined {
         let mut lineup = Lineup::of_package(manifest, installed, None);
         lineup.default_scorer(|_| Program::new(scorer.clone()));
         Ok(lineup)
+    }
+
+    /// Warns if this validator's test set does not fit an upgrade, which plays on the stand-in anyway.
+    pub(crate) fn warn_of_unfit_data(&self, upgrade: &Project) {
+        if upgrade.public_data.is_none() {
+            return;
+        }
+        let data = read_test_data(&Host::of(&self.config));
+        if let Err(error) = data.and_then(|data| check_data(upgrade, data.as_ref())) {
+            output::note(&format!(
+                "Warning: with this upgrade, your node would not score: {error}. \
+                 docs/guides/data.md says how to replace a set."
+            ));
+        }
     }
 
     /// Installs the package in force, if there is one with programs.

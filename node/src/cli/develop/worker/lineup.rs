@@ -169,5 +169,6 @@ pub(crate) fn try_confined(
         has_scored = !tables.is_empty();
         note_all(&tables)
     }))?;
+    node.warn_of_unfit_data(&packed.project);
     Ok(has_scored)
 }
