@@ -130,7 +130,9 @@ def _check_shape(shape: Any, name: str) -> int:
     """Returns an array's size in bytes. Its nested lists must not be far larger than its data."""
     size = _count(shape, trusted=True) * int(_CODES[name][2])
     lists = sum(itertools.accumulate(shape[:-1], operator.mul))
-    if lists > 2 * size + 64 or (not size and math.prod(filter(None, shape)) > _EMPTY_SHAPE_MAX):
+    # A picture with one channel fits. The constant is small, as an answer can have many arrays.
+    fits = lists <= size + size // 8 + DIMENSIONS_MAX
+    if not fits or (not size and math.prod(filter(None, shape)) > _EMPTY_SHAPE_MAX):
         raise Mismatch("an array's shape is too large for its data")
     return size
 

@@ -155,6 +155,13 @@ def scalar_hint(args: tuple[Any, ...]) -> Any:
     return next(iter(get_args(args[-1])), args[-1]) if args else None
 
 
+def _has_text(items: list[Any]) -> bool:
+    kinds = set(map(type, items))
+    if str in kinds or list not in kinds:
+        return str in kinds
+    return any(_has_text(item) for item in items if type(item) is list)
+
+
 def _ndarray(args: tuple[Any, ...]) -> Converter:
     import numpy
 
@@ -165,7 +172,10 @@ def _ndarray(args: tuple[Any, ...]) -> Converter:
         is_unpacked = type(value) is numpy.ndarray  # Checked by `_arrays`.
         if is_unpacked and (not concrete or value.dtype == scalar):
             return value
-        array = value if is_unpacked else numpy.asarray(_exactly(list, value))
+        # numpy would give every item the size of the longest text.
+        if not is_unpacked and _has_text(_exactly(list, value)):
+            raise Mismatch("expected an array of numbers")
+        array = numpy.asarray(value)
         if array.dtype.kind not in "biuf":
             raise Mismatch("expected an array of numbers")
         with numpy.errstate(all="ignore"):

@@ -6,6 +6,7 @@ import itertools
 import json
 import random
 import sys
+import tracemalloc
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -63,6 +64,25 @@ def test_a_packed_answer_is_read_exactly_as_its_list(dtype: str) -> None:
         cases = [(hint, value) for hint in hints for value in (array, [array] * 2, {"a": array})]
         for hint, value in [*cases, *((Model, {name: array}) for name in "abcd")]:
             assert as_answer(hint, sent(value)) == as_answer(hint, json.loads(_json.encode(value)))
+
+
+@pytest.mark.parametrize("shape", [(224, 224, 1), (20_000, 1), (9000, 1, 1), (30, 1, 1, 1, 1)])
+def test_whatever_is_sent_can_be_read_and_has_fewer_lists_than_characters(shape: Any) -> None:
+    array = np.zeros(shape, np.uint8)
+    lists = converter(Any, "answer", PACKED.answers)(sent(array))
+    assert lists == array.tolist()
+    assert str(lists).count("[") < len(json.dumps(sent(array)))
+    assert ("$array" in sent(array)) == (shape[1:3] != (1, 1))
+
+
+def test_text_among_numbers_is_refused_before_numpy_widens_every_item() -> None:
+    answer = [[0] * 2000, ["x" * 4000, *[0] * 1999]]
+    tracemalloc.start()
+    refusal = as_answer(np.ndarray, answer)
+    _, peak = tracemalloc.get_traced_memory()
+    tracemalloc.stop()
+    assert "expected an array of numbers" in refusal
+    assert peak < 4000 * 4000
 
 
 def test_arrays_are_packed_at_any_depth_and_inputs_keep_their_dtype() -> None:
