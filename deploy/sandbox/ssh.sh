@@ -61,7 +61,9 @@ copy_greeting() {
     while LC_ALL=C IFS='' read -r line || [ -n "$line" ]; do
         [ "$line" != "$MARKER" ] || break
         # A key with a forced command prints no marker, so the reply to `hello` ends the greeting too.
-        case $line in '{'*'"result"'*'"tasks"'*) printf '%s\n' "$line" && break ;; esac
+        case $line in
+            *'"result"'*'"tasks"'* | *'"error"'*'"code":'*) printf '%s\n' "$line" && break ;;
+        esac
         [ -z "$line" ] || printf '%s\n' "$line" >&3
     done
 }

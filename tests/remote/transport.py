@@ -109,9 +109,10 @@ class Transport(unittest.TestCase):
 
     def test_a_forced_command_needs_no_marker(self) -> None:
         self.box.write(".bashrc", "exec cat")
-        data = b'{"id":1,"result":{"tasks":["sum"]}}\n{"id":2,"result":null}\n'
         self.env.update(PYTHONPATH="", GANGLION_SUBMISSION="", GANGLION_SUBMISSION_DIR="")
-        self.assertEqual(self.call("true", data=data).stdout, data)
+        for reply in [b'"result":{"tasks":["sum"]}', b'"error":{"code":1,"message":"no"}']:
+            data = b'{"id":1,%b}\n{"id":2,"result":null}\n' % reply
+            self.assertEqual(self.call("true", data=data).stdout, data)
 
     def test_an_ipv6_address_connects(self) -> None:
         self.host = f"me@[::1]:{self.box.port}"
