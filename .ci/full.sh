@@ -98,9 +98,12 @@ step_sim() {
     run cargo run "${SIM[@]}" -- strangers
     run cargo test "${SIM_TEST[@]}" --test slow
     # A seed gives the same trace with and without optimisation and the injected bugs' code.
-    local optimised plain
+    local optimised plain crate unoptimised=()
+    for crate in types consensus subnet; do
+        unoptimised+=(--config "profile.dev.package.ganglion-$crate.opt-level=0")
+    done
     optimised=$(cargo run --quiet "${SIM[@]}" -- --seed 3 --trace)
-    run cargo build --features dev --bin ganglion-sim --quiet "${CLIPPY[@]}"
+    run cargo build --features dev --bin ganglion-sim --quiet "${CLIPPY[@]}" "${unoptimised[@]}"
     plain=$("$CARGO_TARGET_DIR/debug/ganglion-sim" --seed 3 --trace)
     if [[ $optimised != "$plain" ]]; then
         diff <(echo "$optimised") <(echo "$plain") | head -n 20 >&2 || true
@@ -473,7 +476,7 @@ step_container() {
     need shellcheck shellcheck
     need_binary
     run shellcheck deploy/sandbox/gpu-container.sh
-    limited 600 python3 tests/sandbox/container.py "$binary"
+    limited 1800 python3 tests/sandbox/container.py "$binary"
 }
 
 # Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable

@@ -86,6 +86,11 @@ fn corrupt_validator_exits_and_rejoins_after_rebuild() {
         (signs && status.stake_seen_rao == status.stake_total_rao).then_some(())
     };
     testnet.until("it signs again, and its lists are seen", rejoined);
+    testnet.until("the miner is paid", |seen| {
+        let miner = &seen.node("m")?.record.hotkey;
+        let metagraph = seen.metagraph.as_ref().filter(|it| it.epoch > newest + 5)?;
+        metagraph.rows.iter().any(|row| row.hotkey == *miner && row.incentive > 0).then_some(())
+    });
     testnet.down();
 }
 
