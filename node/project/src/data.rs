@@ -53,14 +53,19 @@ impl Diagnose for DataError {
 
     fn hint(&self) -> String {
         match self {
-            Self::Unreadable(..) => "Correct the path in --test-data or `test_data`, or its files.",
+            Self::Unreadable(..) => {
+                "Correct the path in --test-data or `test_data`, or its files, and start again."
+            }
             Self::Exposed(..) => "Move the test data to a directory of its own.",
             Self::Copied(..) => "Remove one of the two files.",
             Self::Missing => "Start again with --test-data PATH, naming the validators' test set.",
             Self::Other { .. } => {
                 "Use the set that test_data_id names, with exactly its files and their names."
             }
-            Self::Unpinned => "`ganglion dev --test-data PATH` prints the id.",
+            Self::Unpinned => {
+                "`ganglion dev --test-data PATH` prints the id. If the subnet has no private set, \
+                 remove `test_data` and GANGLION_TEST_DATA."
+            }
             Self::Undeclared => "Add that field, or omit --test-data and GANGLION_TEST_DATA.",
         }
         .into()
@@ -152,8 +157,16 @@ pub fn check_data(project: &Project, data: Option<&TestData>) -> Result<(), Data
 /// # Errors
 /// If their test sets may differ.
 pub fn check_marking(project: &Project, rules: &Hyperparameters) -> Result<(), DataError> {
+    rules.active_marking().map_or(Ok(()), |_| check_pinned(project))
+}
+
+/// Checks that all validators of `project` have the same test set, if any.
+///
+/// # Errors
+/// If it asks for a set, and admits any.
+pub fn check_pinned(project: &Project) -> Result<(), DataError> {
     let may_differ = project.public_data.is_some() && project.test_data_id.is_none();
-    if may_differ && rules.active_marking().is_some() { Err(DataError::Unpinned) } else { Ok(()) }
+    if may_differ { Err(DataError::Unpinned) } else { Ok(()) }
 }
 
 /// Says that a play's scores come from the stand-in, if the project has one.

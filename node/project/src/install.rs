@@ -19,7 +19,7 @@ use crate::disk::{copy_dir, remove_dir, require_space};
 use crate::host::Host;
 use crate::installer::Installer;
 use crate::interpreter::Interpreter;
-use crate::programs::{Environment, Installed, SCORER};
+use crate::programs::{Environment, Installed};
 use crate::progress::Progress;
 
 pub(crate) const FILES: &str = "files";
@@ -148,11 +148,15 @@ pub async fn prepare(
         let mut rules = allowed.confinement(&own, python.as_ref())?;
         rules.read.extend(allowed.without_secrets(canonical(host.sandbox.runner_paths.clone())));
 
-        environment.confinement = Some(rules);
         environment.homes = create_home(&allowed.data_dir.join("packages"))?;
         if project.public_data.is_some() || host.test_data().is_some() {
-            create_home(&environment.homes.join(SCORER))?;
+            environment.create_scorer_home()?;
+            // Other programs could leave code there for the scorer, and it could leave data.
+            let shared = canonical(host.package_paths().to_vec());
+            rules.write.retain(|path| !shared.contains(path));
+            rules.read.extend(shared);
         }
+        environment.confinement = Some(rules);
     }
 
     let mut warning = None;

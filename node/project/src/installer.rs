@@ -1,10 +1,10 @@
 //! Installs a package's requirements into a virtual environment of its own.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Mutex;
 use std::time::Duration;
-use std::{fs, io};
 
 use ganglion_base::files::{self, Access};
 use ganglion_base::internal::lock;
@@ -141,8 +141,14 @@ impl<'a> Installer<'a> {
             return Ok(None);
         }
 
-        let is_updated = is_usable && self.add(project, self.uv.as_deref()).await.is_ok();
-        let warning = if is_updated { None } else { self.create_with_either(project).await? };
+        // Only the installer that made an environment updates it. A failure leaves it in place.
+        let has_pip = self.python().with_file_name("pip").exists();
+        let uv = if has_pip { None } else { self.uv.as_deref() };
+        let warning = if is_usable && (has_pip || uv.is_some()) {
+            self.add(project, uv).await.map(|()| None)?
+        } else {
+            self.create_with_either(project).await?
+        };
         self.link_sdk().await?;
 
         let site = self.site.clone();
@@ -210,12 +216,14 @@ impl<'a> Installer<'a> {
     async fn add(&self, project: &Project, uv: Option<&Path>) -> Result<(), String> {
         let site = self.site.clone();
         let needs_copy = self.needs_copy();
+        let is_update = built_sources(&site.environment).is_some();
         blocking(move || reset(&site, needs_copy))
             .await
             .map_err(|error| self.unwritable(&error))?;
 
         let Some(requirements) = &project.requirements else { return Ok(()) };
-        if let (Some(cache), None) = (&self.site.cache, uv) {
+        // In an update, it would replace unpinned libraries by their latest versions.
+        if let (Some(cache), None, false) = (&self.site.cache, uv, is_update) {
             let mut reuse = self.command(&self.python());
             reuse.args(["-I", "-c", PIP_REUSE]).arg(Path::new(".").join(requirements));
             reuse.arg(cache.join("home/wheels"));
@@ -262,23 +270,25 @@ pub(crate) fn built_sources(environment: &Path) -> Option<String> {
     files::read_text(&environment.join(VENV).join(COMPLETE), 1_024).ok()
 }
 
-/// Marks an environment as unfinished, and renews the copy of the files that it is built in.
+/// Marks an environment's sources as unbuilt, and renews the copy of the files that it is built in.
 fn reset(site: &Site, needs_copy: bool) -> io::Result<()> {
     if built_sources(&site.environment).is_some() {
-        fs::remove_file(site.environment.join(VENV).join(COMPLETE))?;
+        mark(site, "unbuilt")?;
     }
     let build = site.environment.join(BUILD);
     remove_dir(&build)?;
     if needs_copy { copy_dir(&site.dir.join(FILES), &build) } else { Ok(()) }
 }
 
-/// Writes the `COMPLETE` marker after syncing the installed libraries. The write is an atomic
-/// rename, so it does not follow a symlink that the package may have created.
 fn mark_complete(site: &Site) -> io::Result<()> {
-    let venv = site.environment.join(VENV);
-    sync_installation(&venv)?;
-    files::write_atomic(&venv.join(COMPLETE), site.sources.as_bytes(), Access::Shared, true)
-        .map_err(io::Error::other)
+    sync_installation(&site.environment.join(VENV))?;
+    mark(site, &site.sources)
+}
+
+/// The write is an atomic rename, so it does not follow a symlink that the package may have created.
+fn mark(site: &Site, sources: &str) -> io::Result<()> {
+    let path = site.environment.join(VENV).join(COMPLETE);
+    files::write_atomic(&path, sources.as_bytes(), Access::Shared, true).map_err(io::Error::other)
 }
 
 /// Runs a command to completion. The error text is `what`, followed by the last lines of the

@@ -4,7 +4,9 @@ pub use crate::allow_list::AllowList;
 pub use crate::conditions::{
     STARTUP_TIMEOUT, feature_conflict, limits_of, pack_of, subnet_of, worker_spec,
 };
-pub use crate::data::{DataError, check_data, check_marking, note_stand_in, read_test_data};
+pub use crate::data::{
+    DataError, check_data, check_marking, check_pinned, note_stand_in, read_test_data,
+};
 pub use crate::disk::{RESERVE_BYTES, blocking, remove_dir, require_space, scratch};
 pub use crate::edits::Watched;
 pub use crate::host::Host;
@@ -23,4 +25,4 @@ pub use crate::play::submission::{Contestant, evaluate};
 pub use crate::play::weighing::check_weigh;
 pub use crate::programs::{Installed, command_line};
 pub use crate::progress::Progress;
-pub use crate::workspace::{Workspace, shared_cache};
+pub use crate::workspace::{Workspace, shared_cache, workspaces};

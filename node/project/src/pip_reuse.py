@@ -4,13 +4,17 @@ The arguments are the file and that directory. pip's own cache keeps nothing fro
 sends no caching headers. The usual installation follows, and adds or corrects what is left.
 """
 
+import hashlib
+import os
 import re
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from urllib.parse import unquote
 
 WHEEL = re.compile(r"(?:Saved|File was already downloaded) .*/([^/\n]+\.whl)$", re.MULTILINE)
+LOCAL = re.compile(r"Found link file:\S*/([^/\s]+\.whl)")
 CHOSEN = re.compile(r"Successfully downloaded (.+)")
 
 
@@ -22,8 +26,17 @@ def normal(name: str) -> str:
     return re.sub(r"[-_.]+", "_", name).lower()
 
 
+def sources(requirements: str) -> str:
+    """Names the indexes, since another one may have another file of the same name."""
+    options = re.findall(
+        rb"(?m)^\s*(?:-[if]|--\S*(?:index|links)).*", Path(requirements).read_bytes()
+    )
+    names = ["PIP_INDEX_URL", "PIP_EXTRA_INDEX_URL", "PIP_FIND_LINKS"]
+    return hashlib.sha256(repr([options, *map(os.getenv, names)]).encode()).hexdigest()[:16]
+
+
 def main() -> int:
-    requirements, wheels = sys.argv[1], Path(sys.argv[2])
+    requirements, wheels = sys.argv[1], Path(sys.argv[2], sources(sys.argv[1]))
     # The author may have rebuilt one of these under the same name.
     for own in Path().rglob("*.whl"):
         (wheels / own.name).unlink(missing_ok=True)
@@ -36,7 +49,12 @@ def main() -> int:
     latest = {normal(name.split("-")[0]): wheels / name for name in WHEEL.findall(text)}
     chosen = {normal(name) for line in CHOSEN.findall(text)[-1:] for name in line.split()}
     files = [path for name, path in latest.items() if name in chosen]
-    return pip("install", "--no-index", "--no-deps", *files) if files else 0
+    status = pip("install", "--no-index", "--no-deps", *files) if files else 0
+
+    # These cost no download, and may be rebuilt too.
+    for name in LOCAL.findall(text):
+        (wheels / Path(unquote(name)).name).unlink(missing_ok=True)
+    return status
 
 
 sys.exit(main())

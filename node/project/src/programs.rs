@@ -1,5 +1,7 @@
 //! The programs of an installed package, and what each of them may use.
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use ganglion_config::package::Project;
@@ -9,8 +11,9 @@ use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::Role;
 use ganglion_worker::internal::{Confinement, Enforcement, TestData};
 use ganglion_worker::{Program, search_path};
+use tempfile::{Builder, TempDir};
 
-use crate::allow_list::{AllowList, with_home};
+use crate::allow_list::{AllowList, create_home, with_home};
 use crate::host::Host;
 use crate::install::{BUILD, FILES, STAND_IN, Site};
 use crate::workspace::Lease;
@@ -19,7 +22,7 @@ use crate::workspace::Lease;
 /// limit of Unix socket paths.
 const TMPDIR_BYTES_MAX: usize = 70;
 /// The directory with the home of a scorer that has private data, and may leave copies there.
-pub(crate) const SCORER: &str = "scorer";
+const SCORER: &str = "scorer";
 
 /// A package that is ready to run.
 #[derive(Debug, Default)]
@@ -155,9 +158,9 @@ impl Installed {
         let home = if private.is_some() { &homes.join(SCORER) } else { homes };
 
         let mut rules = self.environment.rules(dir, home)?;
-        if private.is_some() {
-            // However long its path is, because all confined programs share /dev/shm.
-            rules = with_home(rules, home);
+        if let Some((_, short)) = private.zip(self.environment.scorer_tmp.as_ref()) {
+            rules.env.insert("TMPDIR".into(), Some(short.path().to_string_lossy().into_owned()));
+            rules.write.push(short.path().into());
         }
         rules.write.push(state.into());
         rules.read.extend(data.map(|data| data.path.clone()));
@@ -210,9 +213,21 @@ pub(crate) struct Environment {
     pub(crate) confinement: Option<Confinement>,
     /// The directory with the private homes of confined programs.
     pub(crate) homes: PathBuf,
+    /// Replaces a private scorer's long `TMPDIR`, because all confined programs share `/dev/shm`.
+    pub(crate) scorer_tmp: Option<TempDir>,
 }
 
 impl Environment {
+    pub(crate) fn create_scorer_home(&mut self) -> Result<(), String> {
+        let home = create_home(&self.homes.join(SCORER))?;
+        if home.join("tmp").to_string_lossy().len() > TMPDIR_BYTES_MAX {
+            let short =
+                Builder::new().permissions(Permissions::from_mode(0o700)).tempdir_in("/tmp");
+            self.scorer_tmp = Some(short.map_err(|error| format!("cannot use /tmp: {error}"))?);
+        }
+        Ok(())
+    }
+
     fn variables(&self) -> Vec<(String, String)> {
         let path = self
             .bin

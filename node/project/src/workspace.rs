@@ -288,7 +288,7 @@ fn entries(dir: &Path) -> impl Iterator<Item = PathBuf> + use<> {
 }
 
 /// Lists the workspaces, and not a user's own directories beside them.
-pub(crate) fn workspaces(home: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+pub fn workspaces(home: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     entries(&home.join(PROJECTS)).filter(|dir| {
         let name = dir.file_name().unwrap_or_default().as_encoded_bytes();
         name.len() == NAME_CHARS && name.iter().all(u8::is_ascii_hexdigit)

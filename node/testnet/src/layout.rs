@@ -21,6 +21,7 @@ use std::path::{Path, PathBuf};
 use ganglion_base::files;
 use ganglion_base::files::{Access, FileError};
 use ganglion_config::home::Home;
+use ganglion_project::internal::workspaces;
 
 use crate::spec::processes::MAIN;
 
@@ -169,11 +170,11 @@ impl Layout {
     /// # Errors
     /// If a file cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
-        for name in
-            ["nodes", "keys", "logs", "wallets", "operations", "packages", "projects", "subtensor"]
-        {
-            remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
+        let own = ["nodes", "keys", "logs", "wallets", "operations", "packages", "subtensor"];
+        for dir in own.map(|name| self.0.join(name)).into_iter().chain(workspaces(&self.0)) {
+            remove(&dir, |path| std::fs::remove_dir_all(path))?;
         }
+        let _ = std::fs::remove_dir(self.0.join("projects"));
         for path in [self.manifest(), self.chain_state(), self.socket(), self.state(), self.lock()]
         {
             remove(&path, |path| std::fs::remove_file(path))?;
@@ -285,8 +286,9 @@ mod tests {
         let layout = Layout::new(&dir.path().join("net")).unwrap();
         drop(Lock::take(&layout).unwrap());
         assert!(!layout.is_foreign().unwrap());
-        let mine = layout.dir().join("mine");
+        let mine = layout.dir().join("projects/mine");
         let made = [
+            "projects/0123456789abcdef/source",
             "testnet.json",
             "nodes/a/log",
             "wallets/a/coldkey",

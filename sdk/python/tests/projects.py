@@ -72,10 +72,10 @@ def metadata(name):
     return f"Metadata-Version: 2.1\nName: {name}\nVersion: 1\n".encode()
 
 
-def wheel(name):
+def wheel(name, source=""):
     info, data = f"{name}-1.dist-info", io.BytesIO()
     files = {
-        f"{name}.py": "",
+        f"{name}.py": source,
         f"{info}/METADATA": metadata(name),
         f"{info}/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     }

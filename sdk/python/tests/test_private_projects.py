@@ -242,7 +242,7 @@ def test_an_upgrade_gets_only_the_stand_in_until_it_is_in_force(author):
         author.play("review", "--try", project.propose(node))
 
     def place(file):
-        places = {"/home/projects/": "propose", "/home/nodes/": "node"}
+        places = {f"{author.home}/projects/": "propose", f"{author.home}/nodes/": "node"}
         return next((name for part, name in places.items() if part in file), "review")
 
     ran = {(place(file), file.split("/")[-1]) for file in author.seen("probe", "file")}
@@ -257,10 +257,16 @@ def test_a_validator_without_data_makes_no_tasks_and_says_why(author):
     project = PrivateProject(author)
     why = "needs a private test set"
     assert why in author.refusal(*project.launch_words())
-    with project.launched(project.flag) as node:
+    with project.launched(f"--test-data={project.dir}/../set") as node:
         author.wait_for_note("task", item=MARKER)
+        assert "set test_data_id" in author.refusal("subnet", "revise", "marking.marks=4")
+
+    other = Project(author, "other")
+    other.write("README.md", MARKER)
+    assert "is a copy of the private" in author.refusal(*other.launch_words())
 
     (settings,) = [it for it in node.directory.glob("*.toml") if "test_data" in it.read_text()]
+    assert f'"{project.item.parent}"' in settings.read_text(), "it does not pass the project"
     settings.write_text(re.sub(r"(?m)^test_data.*", "", settings.read_text()))
     with author.watching(node.run()):
         author.wait("the reason", lambda: why in node.text("/v1/node"))
@@ -269,6 +275,14 @@ def test_a_validator_without_data_makes_no_tasks_and_says_why(author):
         author.wait("a whole epoch", lambda: node.get("/v1/status")["epoch"] > epoch + 1)
         assert not author.notes
         assert why in author.cli.attempt("status").stdout
+
+
+def test_no_program_can_change_the_paths_from_which_a_private_scorer_loads(author):
+    project = PrivateProject(author)
+    model = write(author.root / "models/model", "weights")
+    project.answer("f'{read(MODEL)} {bool(can_write(MODEL))}'", f"MODEL = '{model}'")
+    project.dev(project.flag, f"--package-path={model.parent}")
+    assert author.seen("score", "answer") == {"weights False"}
 
 
 def test_the_scorers_seed_depends_on_the_data(author):
@@ -330,6 +344,13 @@ def test_dev_warns_of_photographs_that_the_scorer_reads_but_not_of_a_miners_weig
     project.worker("validator.py", READERS[when])
     found = re.findall(r"read (\d+) packaged data files?, such as (\S+),", project.dev())
     assert found == ([] if when == "never" else [("1", "data/cat.png")])
+
+
+def test_a_private_scorer_has_a_temporary_directory_of_its_own_that_fits_sockets(author):
+    project = PrivateProject(author)
+    uses = "import multiprocessing as m\nm.get_context('fork').Manager().shutdown()\n"
+    project.worker("validator.py", f"{uses}assert os.environ['TMPDIR'] != '/dev/shm'\n{VALIDATOR}")
+    assert "SHARE OF PAY" in project.dev(project.flag, f"--home={author.root / ('long' * 20)}")
 
 
 def test_dev_warns_of_a_scorer_that_ignores_ctx_data_and_of_a_broken_sample(author):

@@ -17,6 +17,7 @@ from projects import (
     miner,
     overlapping,
     run_overlapping,
+    wheel,
     write,
 )
 
@@ -85,7 +86,8 @@ class TestAnAuthorsCache:
 
             (cache,) = author.home.glob("projects/*/cache")
             cached = next(path for path, data in contents(cache).items() if b"big.py" in data)
-            writes = f"can_write('{cache}/home/new') + can_write('{cached}')"
+            new = cache / "home" / "new"
+            writes = f"can_write('{new}') + can_write('{cached}')"
             project.library(build_script=f"note('build', writes={writes})")
             hook = f"@g.make_task\ndef make_task(rng): note('worker', writes={writes});"
             scorer = VALIDATOR.replace("@g.make_task\ndef make_task(rng):", hook)
@@ -125,6 +127,36 @@ class TestAnAuthorsCache:
             assert steps[step]["worker"] == {0}, step
         assert steps["cache"][0] == steps["cache"][1]
         assert steps["links"] == {1}
+
+
+def test_pip_keeps_no_copy_of_a_wheel_from_a_local_directory(binary, tmp_path):
+    with Author(binary, tmp_path, uv=None) as author:
+        project, links = Project(author), tmp_path / "links"
+        links.mkdir()
+        author.env |= {"PIP_FIND_LINKS": str(links), "PIP_NO_INDEX": "1"}
+        project.answer("mine.BUILD", "import mine")
+        for build in (1, 2):
+            (links / "mine-1-py3-none-any.whl").write_bytes(wheel("mine", f"BUILD = {build}"))
+            project.require("mine", f"# {build}")
+            project.dev()
+            assert author.seen("score", "answer") == {build}
+
+
+def test_a_library_that_fails_to_build_does_not_cost_the_environment(author):
+    project = Project(author)
+    project.library(version=1)
+    project.require("./lib")
+    project.answer("built.VERSION", "import built")
+    project.dev()
+    (environment,) = environments(author)
+    sentinel = write(environment / "venv/sentinel", "")
+
+    project.library(version=2, build_script="raise ValueError('mistyped')")
+    assert "cannot install" in author.refusal("dev", project.dir, "--once")
+    project.library(version=3)
+    project.dev()
+    assert author.seen("score", "answer") == {3}
+    assert sentinel.exists()
 
 
 def test_the_workspace_of_a_deleted_project_is_removed(author):

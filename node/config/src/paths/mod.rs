@@ -71,13 +71,20 @@ pub fn expand_text(path: &str) -> Result<String, PathError> {
     into_text(expand_home(Path::new(path))?)
 }
 
-/// Converts a path to an absolute path string. Symlinks are not resolved, because a virtual
-/// environment's interpreter is a symlink.
+/// Converts a path to an absolute path string. Symlinks after the last `..` are not resolved,
+/// because a virtual environment's interpreter is a symlink.
 ///
 /// # Errors
 /// If the working directory is unavailable, or as [`into_text`].
 pub fn absolute_text(path: &Path) -> Result<String, PathError> {
-    into_text(std::path::absolute(path).map_err(|error| PathError::Relative(path.into(), error))?)
+    let full =
+        std::path::absolute(path).map_err(|error| PathError::Relative(path.into(), error))?;
+
+    // A stored `project/../data` would stop working once the project is moved.
+    let above = full.ancestors().skip(1).find(|above| above.ends_with(".."));
+    let direct =
+        above.and_then(|it| Some(it.canonicalize().ok()?.join(full.strip_prefix(it).ok()?)));
+    into_text(direct.unwrap_or(full))
 }
 
 /// Converts a path to a string.

@@ -48,7 +48,8 @@ const EDITS: [(&str, &str, &str); 10] = [
     ("testnet.toml", "\npackage = \".\"\n", INSTALLED),
     // Room for a photograph, because size limits cannot change after the launch.
     ("testnet.toml", "max_input_bytes = 65536", "max_input_bytes = 2097152"),
-    ("testnet.toml", "max_output_bytes = 65536", "max_output_bytes = 2097152"),
+    // Less, because the scorer must parse every miner's answers within one scoring time.
+    ("testnet.toml", "max_output_bytes = 65536", "max_output_bytes = 262144"),
     ("validator.py", ".serve()", PACKED),
     ("miner.py", ".serve(", ".serve(packed_arrays=True, "),
     ("runner.py", ".serve()", PACKED),

@@ -60,9 +60,7 @@ pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
 
 fn checked(global: &Global, dir: &Path) -> Result<Packed, Failure> {
     let packed = Packed::of(dir)?;
-    for host in hosts_with_data(global) {
-        host.check_published(dir, &packed.selection.files)?;
-    }
+    require_no_test_data(global, dir, &packed)?;
 
     if dir.join(FILE_NAME).metadata().is_ok_and(|file| file.mode() & 0o100 != 0) {
         output::note(&format!(
@@ -71,6 +69,18 @@ fn checked(global: &Global, dir: &Path) -> Result<Packed, Failure> {
         ));
     }
     Ok(packed)
+}
+
+/// Refuses to publish a package that has a part of any test set on this machine.
+pub(crate) fn require_no_test_data(
+    global: &Global,
+    dir: &Path,
+    packed: &Packed,
+) -> Result<(), Failure> {
+    for host in hosts_with_data(global) {
+        host.check_published(dir, &packed.selection.files)?;
+    }
+    Ok(())
 }
 
 /// Finds the test sets that must not be published: those of `GANGLION_TEST_DATA` and of local nodes.

@@ -3,11 +3,15 @@
 use ganglion_api::Client;
 use ganglion_api::internal::ParametersReport;
 use ganglion_api::seats::Seats;
+use ganglion_project::internal::check_pinned;
 use ganglion_types::internal::{Declaration, Rules, Unit};
+use ganglion_types::package::PackageId;
 use ganglion_types::{Change, Rao};
 
+use super::diff;
 use super::fields::with_duration;
 use super::lifecycle::THRESHOLD_DIVISOR;
+use super::task_params::from_json;
 use crate::api::types::{InForce, RevisionRow};
 use crate::cli::exit::Failure;
 use crate::cli::output;
@@ -77,6 +81,20 @@ pub(super) fn check_validators(now: &ParametersReport, changes: &[Change]) -> Re
         _ => {}
     }
     Ok(())
+}
+
+/// Refuses to turn marking on while validators may have different test sets.
+pub(super) fn check_test_data(
+    client: &Client,
+    now: &InForce,
+    changes: &[Change],
+) -> Result<(), Failure> {
+    if proposed(changes, MARKS).is_none_or(|marks| marks == 0) {
+        return Ok(());
+    }
+    let params = now.task_params.as_ref().map(from_json).transpose()?;
+    let project = diff::project(client, params.as_ref().and_then(PackageId::of));
+    Ok(project.as_ref().map_or(Ok(()), check_pinned)?)
 }
 
 /// Warns of changes to who can read the submissions that are already recorded.

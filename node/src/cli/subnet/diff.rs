@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::text::line;
-use ganglion_config::package::FILE_NAME;
+use ganglion_config::package::{FILE_NAME, Project};
 use ganglion_runtime::package::Packed;
 use ganglion_types::package::{BYTES_MAX, PackageId};
 use similar::{ChangeTag, TextDiff};
@@ -33,6 +33,12 @@ pub(super) fn download(client: &Client, id: Option<PackageId>) -> Result<Files, 
     let mut status = PackageStatus::new(id, false);
     status.state = PackageState::Fetched;
     unpacked(|dir| download::fetch(client, &status, dir))
+}
+
+/// Returns a package's `ganglion.toml`, if the node has it.
+pub(super) fn project(client: &Client, id: Option<PackageId>) -> Option<Project> {
+    let files = download(client, id).ok()?;
+    Project::parse(FILE_NAME, str::from_utf8(files.get(FILE_NAME)?).ok()?).ok()
 }
 
 pub(super) fn of_packed(packed: &Packed) -> Result<Files, Failure> {

@@ -61,6 +61,7 @@ pub(crate) struct ProposeArgs {
 pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let send = &args.sign.sign.send;
     let project = Project::load(&args.dir)?;
+    pack::require_no_test_data(global, &project.dir, &project.packed)?;
     let node = Joined::running(global, &send.api)?;
     require_same_subnet(&project, &node)?;
     let current = node.manifest.task.params.clone().ok_or_else(task_params::no_task_params)?;

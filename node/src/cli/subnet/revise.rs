@@ -69,6 +69,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     consequences::check_rules(now, &changes)?;
     payout::check_revision(now, &changes)?;
     consequences::check_validators(&report, &changes)?;
+    consequences::check_test_data(&sender.client, now, &changes)?;
     consequences::warn_of_privacy(now, &changes);
     consequences::warn_of_older_nodes(now, &changes);
     consequences::suggest_safer_values(&sender.client, now, &changes);

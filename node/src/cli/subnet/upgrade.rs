@@ -101,6 +101,7 @@ pub(super) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<ParametersReport,
     let now: ParametersReport = voter.sender.client.get("/v1/parameters")?;
     let changes = revision.map(consequences::changes_of).unwrap_or_default();
     consequences::check_validators(&now, &changes)?;
+    consequences::check_test_data(&voter.sender.client, &now.in_force, &changes)?;
     consequences::warn_of_privacy(&now.in_force, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);

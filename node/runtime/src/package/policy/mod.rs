@@ -167,11 +167,16 @@ impl PolicyInputs<'_> {
     /// Returns why this validator's test set does not fit a package.
     fn data_problem(&self, id: Option<PackageId>) -> Option<String> {
         let project = id.and_then(|id| self.progress(id)?.project.as_ref());
+        let is_pinned = project.is_some_and(|project| project.test_data_id.is_some());
         let checked = match self.data {
             Data::Loading => Ok(()),
             Data::Failed(error) => Err(error.clone()),
             Data::None => check_data(project?, None),
             Data::Ready(_) if self.is_testnet => Ok(()),
+            // An own scorer's seeds would be keyed too, so that no other validator could mark it.
+            Data::Ready(_) if !is_pinned && self.rules.active_marking().is_some() => {
+                Err(DataError::Unpinned)
+            }
             Data::Ready(data) => check_data(project?, Some(data)),
         };
         let error = checked.err().or_else(|| check_marking(project?, &self.rules).err())?;

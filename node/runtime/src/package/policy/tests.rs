@@ -225,3 +225,18 @@ fn only_a_scorer_in_force_that_asks_for_the_test_set_gets_it() {
     assert!(matches!(without(10).launch(), Launch::Refuse(why) if why.contains("--test-data")));
     assert!(without(9).package_failed().unwrap().1.starts_with("From epoch 10, this validator"));
 }
+
+#[test]
+fn with_marking_an_own_scorer_gets_no_set_that_nothing_pins() {
+    let case = Case::new(&[]);
+    let data = TestData { path: "/set".into(), key: Some([1; 32]), withholds_texts: true };
+    let data = Data::Ready(data);
+    let command = vec!["own".to_owned()];
+    let worker = Worker::Own { command: &command, is_validator: true };
+    let mut own = PolicyInputs { data: &data, ..case.at(9, worker) };
+    own.schedule.current = None;
+    assert!(matches!(own.launch(), Launch::Run(program) if program.data.is_some()));
+
+    own.rules.marking = Some(ganglion_types::Marking::default());
+    assert!(matches!(own.launch(), Launch::Refuse(why) if why.contains("remove `test_data`")));
+}

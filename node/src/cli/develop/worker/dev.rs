@@ -30,7 +30,7 @@ const EDIT_TIME: Duration = Duration::from_millis(700);
 /// Play a project's rounds without a network, and again after each edit.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Installs the package as a stranger's node would, and plays its validator against the miners of
+Installs the package as nodes will run it, and plays its validator against the miners of
 testnet.toml. It shows their scores, times and shares of pay, and warns if pay would not follow the
 quality of the models. A miner whose name begins with `useless` shows what needs no model.
 

@@ -20,7 +20,7 @@ use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest};
 use ganglion_worker::Program;
-use ganglion_worker::internal::Enforcement;
+use ganglion_worker::internal::{Enforcement, TestData};
 
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
@@ -116,8 +116,10 @@ impl Joined {
         fill(&mut settings.sandbox_command, &own.sandbox_command);
         settings.runner_paths.extend_from_slice(&own.runner_paths);
         settings.private.extend(self.config.private_paths());
+        let mut is_nodes_own = false;
         if let Worker::Command(command) = &self.config.worker {
             fill(&mut plan.validator.command, command);
+            is_nodes_own = plan.validator.command == *command;
         }
 
         if plan.validator.command.is_empty() || settings.runner.is_empty() {
@@ -136,6 +138,10 @@ impl Joined {
             if settings.runner.is_empty() {
                 sandbox.clone_from(&installed.sandbox);
             }
+        }
+        if is_nodes_own && plan.validator.data.is_none() {
+            let path = Host::of(&self.config).test_data().and_then(|it| it.canonicalize().ok());
+            plan.validator.data = path.map(TestData::without_key);
         }
 
         if crate::models::builtin(&plan.task.scorer).is_ok() {

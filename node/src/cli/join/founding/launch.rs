@@ -19,6 +19,7 @@ use crate::cli::develop::worker::lineup::Project;
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
 use crate::cli::operate::config::resolve_with;
+use crate::cli::package::pack::require_no_test_data;
 use crate::cli::subnet::tested::Tested;
 use crate::cli::subnet::{public, tested};
 use crate::cli::{Global, output};
@@ -76,7 +77,7 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
     let is_new = !file.exists();
 
     // Everything that needs no key is checked first.
-    let project = is_new.then(|| load(&args)).transpose()?;
+    let project = is_new.then(|| load(global, &args)).transpose()?;
     let earlier = (!is_new).then(|| resume(&file, &args, &others)).transpose()?;
     let endpoint = endpoint(global, args.address.as_deref(), earlier.as_ref())?;
     let mut join = args.node.into_join();
@@ -139,8 +140,9 @@ fn conflict(message: impl Into<String>, hint: &str) -> Failure {
     Failure::input(Code::LAUNCH_CONFLICT, message).with_hint(hint)
 }
 
-fn load(args: &LaunchArgs) -> Result<(Project, Tested), Failure> {
+fn load(global: &Global, args: &LaunchArgs) -> Result<(Project, Tested), Failure> {
     let project = Project::load(&args.project)?;
+    require_no_test_data(global, &project.dir, &project.packed)?;
     let missing = || FileError::Missing { path: args.project.join(tested::FILE_NAME) };
     let tested = project.tested.clone().ok_or_else(missing)?;
 
