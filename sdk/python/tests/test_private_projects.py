@@ -350,7 +350,8 @@ def test_a_private_scorer_has_a_temporary_directory_of_its_own_that_fits_sockets
     project = PrivateProject(author)
     uses = "import multiprocessing as m\nm.get_context('fork').Manager().shutdown()\n"
     project.worker("validator.py", f"{uses}assert os.environ['TMPDIR'] != '/dev/shm'\n{VALIDATOR}")
-    assert "SHARE OF PAY" in project.dev(project.flag, f"--home={author.root / ('long' * 20)}")
+    project.dev(project.flag, f"--home={author.root / ('long' * 20)}")
+    assert author.seen("score", "answer") == {"miner"}
 
 
 def test_dev_warns_of_a_scorer_that_ignores_ctx_data_and_of_a_broken_sample(author):
