@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Annotated, Any, get_args, get_origin
 
 _Leaf = Callable[[Any, bool], Any]
+_ERRORS_MAX = 10_000
 
 
 def is_model(hint: Any) -> bool:
@@ -42,6 +43,9 @@ def validator(hint: Any) -> Callable[[Any], Any]:
         try:
             return adapter.validate_python(_map_bytes(hint, value, _from_base64))
         except pydantic.ValidationError as error:
+            # Listing them takes seconds and gigabytes if every item of a long list is wrong.
+            if error.error_count() > _ERRORS_MAX:
+                raise ValueError(f"{error.error_count()} values do not fit") from None
             first = error.errors()[0]
             path = ".".join(map(str, first["loc"]))
             raise ValueError(f"{path}: {first['msg']}" if path else first["msg"]) from None

@@ -75,6 +75,11 @@ def test_whatever_is_sent_can_be_read_and_has_fewer_lists_than_characters(shape:
     assert ("$array" in sent(array)) == (shape[1:3] != (1, 1))
 
 
+def test_a_model_does_not_list_an_error_for_each_of_many_items() -> None:
+    assert as_answer(Model, {"c": [[0]] * 20_000}) == "refused: answer: 20000 values do not fit"
+    assert "c.0: Input should be a valid number" in as_answer(Model, {"c": [[0]] * 2})
+
+
 def test_text_among_numbers_is_refused_before_numpy_widens_every_item() -> None:
     answer = [[0] * 2000, ["x" * 4000, *[0] * 1999]]
     tracemalloc.start()
