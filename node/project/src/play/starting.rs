@@ -233,6 +233,9 @@ pub fn with_package_hint(failure: Failure) -> Failure {
             "A confined package can write only to its worker's `dir`, HOME and TMPDIR. Give it your \
              models with --package-path, and its scorer a private test set with --test-data."
         }
+        _ if reason.contains("for /: 'NoneType'") => {
+            "If that is `ctx.data`, name its stand-in with `public_data` in ganglion.toml."
+        }
         _ => {
             "Correct the code or its params. It has only the files in `include`, and the libraries \
              in `requirements`, of ganglion.toml."

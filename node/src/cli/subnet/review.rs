@@ -222,8 +222,9 @@ impl Review<'_> {
             .filter(|config| config.package_worker().is_some() || config.competition().host_leader);
         let Some(config) = config else {
             output::note(&format!(
-                "No node here runs the package. Once your worker fits it, run `ganglion package allow {}` \
-                 on the node's machine.",
+                "No node here runs the package, so none was allowed to. To confirm that your own \
+                 worker fits it, or to let `dev` play it, run `ganglion package allow {}` on the \
+                 node's machine.",
                 digest.to_hex()
             ));
             return Ok(false);

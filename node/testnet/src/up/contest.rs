@@ -196,7 +196,8 @@ impl Contest {
             let status = verdict.map_or("undecided", |submission| &submission.status);
             let paid = seen.paid(hotkey, u64::MAX);
             if status != expected {
-                Some(format!("the submission of {name} is {status}, but should be {expected}"))
+                let why = verdict.map_or(": its trial needs more --epochs", |_| "");
+                Some(format!("the submission of {name} is {status}, but should be {expected}{why}"))
             } else {
                 (status == "lost" && paid > 0)
                     .then(|| format!("{name} lost, but was paid {} units", table::units(paid)))

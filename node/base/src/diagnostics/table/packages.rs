@@ -6,7 +6,7 @@ area! { PACKAGES "Packages"
     PACKAGE_PROJECT "package-project" "A project's ganglion.toml is missing or invalid."
         "Correct ganglion.toml; docs/spec/packages.md lists its fields.";
     PACKAGE_CONTENT "package-content" "A package's files cannot be packed or unpacked."
-        "Leave the file out with `include` or `exclude` in ganglion.toml, or correct it.";
+        "Correct the file, or leave it out with `include` or `exclude` in ganglion.toml.";
     TEST_DATA "test-data" "A private test set is missing, unusable, or about to be published."
         "Keep it outside the project, and name it with --test-data; see docs/guides/data.md.";
     PACKAGE_UNKNOWN "package-unknown" "The subnet has no package, or none with this digest."

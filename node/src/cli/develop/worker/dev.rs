@@ -1,6 +1,6 @@
 //! `ganglion dev`: plays a project's rounds without a network, and again after each edit.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
@@ -104,10 +104,10 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
     let missing = |source| FileError::Io { verb: "open", path: args.dir.clone(), source };
     let dir = args.dir.canonicalize().map_err(missing)?;
     if args.uses_node() && !args.api.is_given() && args.api.known_client(global).is_none() {
-        let message = "there is neither a testnet.toml to play nor a node that has joined a subnet";
-        return Err(Failure::input(Code::PACKAGE_PROJECT, message).with_hint(
-            "Run `ganglion create DIR` for a new project, or `ganglion join` to mine.",
-        ));
+        return Err(no_node(&dir));
+    }
+    if dir.is_file() {
+        output::note("Warning: DIR is a file, and is not played. An entry needs --submission.");
     }
     if args.uses_node() && args.score_power.is_some() {
         return Err(Failure::input(Code::USAGE, "a running subnet's score power cannot change")
@@ -142,6 +142,21 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
         output::note("\nWatching for edits. Ctrl-C stops.");
         watched.changed().await;
     }
+}
+
+fn no_node(dir: &Path) -> Failure {
+    let (message, hint) = if tested::file_in(dir).is_some() {
+        (
+            "--submission and a command need a node that has joined a subnet",
+            "To play it in this project, add it to testnet.toml as a [[node]].",
+        )
+    } else {
+        (
+            "there is neither a testnet.toml to play nor a node that has joined a subnet",
+            "Run `ganglion create DIR` for a new project, or `ganglion join` to mine.",
+        )
+    };
+    Failure::input(Code::PACKAGE_PROJECT, message).with_hint(hint)
 }
 
 /// The tables of a play, or `None` if an edit ended it.

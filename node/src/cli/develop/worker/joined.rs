@@ -23,6 +23,7 @@ use ganglion_worker::Program;
 use ganglion_worker::internal::{Enforcement, TestData};
 
 use crate::api::Client;
+use crate::api::types::Status;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
@@ -179,7 +180,8 @@ impl Joined {
 
     /// Warns if this validator's test set does not fit an upgrade, which plays on the stand-in anyway.
     pub(crate) fn warn_of_unfit_data(&self, upgrade: &Project) {
-        if upgrade.public_data.is_none() {
+        let status = self.client.as_ref().and_then(|it| it.get::<Status>("/v1/status").ok());
+        if upgrade.public_data.is_none() || status.is_some_and(|it| it.role != "validator") {
             return;
         }
         let data = read_test_data(&Host::of(&self.config));

@@ -332,7 +332,11 @@ fn announce(
         "--worker-url URL"
     };
     let data = if has_data { " --test-data PATH" } else { "" };
+    let founders = match manifest.participants.len() {
+        1 => "To start your node without the project, run",
+        _ => "The other founders run",
+    };
     output::print(&format!(
-        "\nThe other founders run:\n  ganglion founder {invitation}{data}\nMiners run:\n  ganglion join {invitation} {role}\n\n"
+        "\n{founders}:\n  ganglion founder {invitation}{data}\nMiners run:\n  ganglion join {invitation} {role}\n\n"
     ))
 }
