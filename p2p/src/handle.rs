@@ -304,6 +304,8 @@ pub(crate) struct Shared {
     pub(crate) preferred: watch::Sender<Vec<Hotkey>>,
     pub(crate) partners: watch::Sender<Vec<Hotkey>>,
     pub(crate) registered: watch::Sender<Vec<Hotkey>>,
+    /// Former hotkeys, each with the one that replaced it.
+    pub(crate) rotations: watch::Sender<Vec<(Hotkey, Hotkey)>>,
     pub(crate) position: watch::Sender<Position>,
     pub(crate) next_request: AtomicU64,
     /// The message and byte rate limiters of each topic. The lock is never held across an await or
@@ -322,7 +324,7 @@ pub(crate) fn rates(now: Instant) -> Mutex<Vec<(Bucket, Bucket)>> {
 }
 
 /// Replaces a list of peers, and wakes the service only if it differs.
-fn replace(list: &watch::Sender<Vec<Hotkey>>, peers: Vec<Hotkey>) {
+fn replace<T: PartialEq>(list: &watch::Sender<Vec<T>>, peers: Vec<T>) {
     list.send_if_modified(|current| {
         let changed = *current != peers;
         *current = peers;
@@ -334,6 +336,11 @@ fn replace(list: &watch::Sender<Vec<Hotkey>>, peers: Vec<Hotkey>) {
 pub fn set_registered(network: &Handle, mut peers: Vec<Hotkey>) {
     peers.truncate(limits::UIDS);
     replace(&network.shared.registered, peers);
+}
+
+/// Replaces the certified rotations, at most 4,096, each from a former hotkey to the current one.
+pub fn set_rotations(network: &Handle, rotations: impl IntoIterator<Item = (Hotkey, Hotkey)>) {
+    replace(&network.shared.rotations, rotations.into_iter().take(limits::UIDS).collect());
 }
 
 /// Replaces the hotkeys of the registered miners. A node that is among them dials few peers besides

@@ -5,8 +5,8 @@ pub use crate::config::has_ipv6;
 pub use crate::dial_outcomes::{BootnodeFailure, bootnode_failures};
 pub use crate::faults::{FaultControl, NetworkFaults, Reachable};
 pub use crate::handle::{
-    confirmed_addresses, forward, neighbours, set_miners, set_needs, set_registered, shared_peers,
-    unconnectable,
+    confirmed_addresses, forward, neighbours, set_miners, set_needs, set_registered, set_rotations,
+    shared_peers, unconnectable,
 };
 pub use crate::scope::{is_public, local_address_for};
 pub use crate::service::{start_dialing_private, start_unlisted, start_with_faults};

@@ -122,6 +122,7 @@ struct Inputs {
     preferred: watch::Receiver<Vec<Hotkey>>,
     partners: watch::Receiver<Vec<Hotkey>>,
     registered: watch::Receiver<Vec<Hotkey>>,
+    rotations: watch::Receiver<Vec<(Hotkey, Hotkey)>>,
     position: watch::Receiver<Position>,
 }
 
@@ -193,6 +194,7 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
     let (preferred, preferred_input) = watch::channel(Vec::new());
     let (partners, partners_input) = watch::channel(Vec::new());
     let (registered, registered_input) = watch::channel(Vec::new());
+    let (rotations, rotations_input) = watch::channel(Vec::new());
     let (position, position_input) = watch::channel(Position::default());
 
     let listen = validated.listen.clone();
@@ -220,6 +222,7 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
             preferred,
             partners,
             registered,
+            rotations,
             position,
             next_request: AtomicU64::new(1),
             rates: rates(now),
@@ -235,6 +238,7 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
         preferred: preferred_input,
         partners: partners_input,
         registered: registered_input,
+        rotations: rotations_input,
         position: position_input,
     };
     tokio::spawn(repoll(Box::pin(service.run(inputs))));
@@ -407,6 +411,10 @@ impl Service {
                     let hotkeys = inputs.registered.borrow_and_update();
                     self.registered = hotkeys.iter().filter_map(identity::peer_of).collect();
                     self.peers.registered.clone_from(&self.registered);
+                }
+                Ok(()) = inputs.rotations.changed() => {
+                    self.follow_rotations(&inputs.rotations.borrow_and_update(), Instant::now());
+                    self.ticks.wake();
                 }
                 Ok(()) = inputs.position.changed() => {
                     self.position = inputs.position.borrow_and_update().clone();

@@ -17,12 +17,13 @@ use libp2p::swarm::ConnectionId;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::{Multiaddr, PeerId, identify, relay};
 
-use ganglion_types::{Item, limits};
+use ganglion_types::{Hotkey, Item, limits};
 
 use crate::bucket::Bucket;
 use crate::circuit::is_circuit;
 use crate::config::{is_loopback, split_supported};
 use crate::handle::Direction;
+use crate::identity::peer_of;
 use crate::peers::{Connected, Peer, TransportKind};
 use crate::record::{self, RecordContext};
 use crate::service::Service;
@@ -55,6 +56,8 @@ const ENOUGH_PEERS: usize = 4;
 const PEERS_WITHOUT_RELAYS: usize = 16;
 /// Head start for the peer with the lower id, so that two peers do not dial each other at once.
 const DIAL_HEAD_START: Duration = Duration::from_millis(400);
+/// Number of addresses at which a rotated key inherits no more.
+const HINTS_MAX: usize = 16;
 /// Maximum number of characters kept of a peer's agent string.
 const AGENT_CHARS_MAX: usize = 64;
 
@@ -203,6 +206,23 @@ impl Service {
             addresses.push(address.clone());
             self.peers.hint(*peer, addresses, true, now);
             self.add_route(peer, address.clone());
+        }
+    }
+
+    /// Looks for each new key at the addresses of its former one. It may be the only reachable peer,
+    /// so that no other could pass on its record.
+    pub(crate) fn follow_rotations(&mut self, rotations: &[(Hotkey, Hotkey)], now: Instant) {
+        for (former, current) in rotations.iter().filter(|(_, it)| *it != self.hotkey) {
+            let Some((former, current)) = peer_of(former).zip(peer_of(current)) else { continue };
+            let Some(former) = self.peers.get(&former) else { continue };
+
+            let mut addresses = self.peers.get(&current).map_or(Vec::new(), |it| it.hints.clone());
+            for address in former.known_addresses(self.loopback) {
+                if !addresses.contains(&address) && addresses.len() < HINTS_MAX {
+                    addresses.push(address);
+                }
+            }
+            self.peers.hint(current, addresses, false, now);
         }
     }
 

@@ -20,6 +20,8 @@ pub(super) fn prefer_committee(network: &p2p::Handle, state: &State) {
     p2p::internal::set_registered(network, registered.collect());
     let miners = state.participants().filter(|(_, participant)| participant.role == Role::Miner);
     p2p::internal::set_miners(network, miners.map(|(_, miner)| miner.hotkey));
+    let rotations = state.former().iter().filter_map(|(old, it)| Some((*old, it.successor?)));
+    p2p::internal::set_rotations(network, rotations);
     network.set_partners(partners(state, &network.local_hotkey()));
 }
 
