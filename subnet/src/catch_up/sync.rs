@@ -177,9 +177,23 @@ impl SyncState {
         })
     }
 
-    /// Whether `state` is vouched for, and no peer that counts has ever claimed a later epoch.
-    pub(crate) fn is_level(&self, state: &State) -> bool {
-        self.is_vouched_for(state) && self.highest_claim <= Some(state.epoch())
+    /// Whether the last epoch is vouched for, and no later one is credibly claimed.
+    pub(crate) fn is_level(&self, ctx: &Context) -> bool {
+        let state = ctx.state();
+        self.is_vouched_for(state)
+            && (self.highest_claim <= Some(state.epoch()) || self.all_members_vouch(ctx))
+    }
+
+    /// Whether every other member vouches for the last epoch, and a later one would have needed
+    /// one of them. A miner's claim then cannot prolong a halt.
+    fn all_members_vouch(&self, ctx: &Context) -> bool {
+        let committee = ctx.committee();
+        let own = ctx.me().and_then(|me| committee.stake_of(&me)).unwrap_or(0);
+        let mut others = committee.members().iter().filter(|it| Some(it.hotkey) != ctx.me());
+        let vouches = |peer| {
+            self.claims.get(peer).is_some_and(|claim| claim.vouches_for == Some(ctx.state().head()))
+        };
+        !committee.is_quorum(own) && others.all(|member| vouches(&member.hotkey))
     }
 
     /// Returns the later epoch that a peer claims, unless it was recently asked to prove one.

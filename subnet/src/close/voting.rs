@@ -122,12 +122,12 @@ const BEHIND_RECORD: &str = "mute until it has synced to the epoch in which its 
     If no node or backup has those epochs, run `ganglion keys history resume`";
 
 const RESTORED: &str = "restored from a backup: this validator signs once a registered peer that kept its own \
-    data confirms the last epoch, and none has claimed a later one. Only if no node or backup has a \
-    later one, run `ganglion keys history resume --yes`";
+    data confirms the last epoch, and none has claimed a later one. Let it wait for that. Only if no \
+    node or backup has a later one, run `ganglion keys history resume --yes`";
 
 const EMPTY: &str = "started empty, long after genesis: this validator signs once a registered peer that kept \
-    its own data confirms the last epoch, and none has claimed a later one. For a late launch, or if \
-    no node or backup has a later epoch, run `ganglion keys history resume --yes`";
+    its own data confirms the last epoch, and none has claimed a later one. Let it wait for that. \
+    Only for a late launch, or if no node or backup has a later epoch, run `ganglion keys history resume --yes`";
 
 const PROVEN: &str = "a peer has proved the open epoch certified: this validator signs once it has \
     synced past it. If it cannot sync, run `ganglion join` with a fresh invitation";

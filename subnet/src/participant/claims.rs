@@ -49,7 +49,7 @@ impl Participant {
     pub(super) fn settle_wait(&mut self) {
         if self.signing.vouching.is_waiting()
             && !self.ctx.is_validator()
-            && !self.signing.needs_peer(&self.ctx, self.sync.is_level(self.ctx.state()))
+            && !self.signing.needs_peer(&self.ctx, self.sync.is_level(&self.ctx))
         {
             self.signing.vouching.set(&mut self.ctx, None);
         }

@@ -81,7 +81,7 @@ impl Participant {
         let behind =
             !self.ctx.witnessed_last_close() && self.sync.is_behind(self.ctx.state().epoch());
         let is_unseen = is_cut_off(&self.ctx) || self.sync.guard.is_waiting(&self.ctx);
-        let needs_peer = self.signing.needs_peer(&self.ctx, self.sync.is_level(self.ctx.state()))
+        let needs_peer = self.signing.needs_peer(&self.ctx, self.sync.is_level(&self.ctx))
             || self.signing.is_proven(&self.ctx);
         if is_unseen || needs_peer || (self.signing.may_have_signed_unrecorded() && behind) {
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
