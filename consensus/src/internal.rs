@@ -14,11 +14,12 @@ pub use crate::ledger::growth::{ENTRIES_FREE, ENTRIES_MAX, entries, opening_fee}
 pub use crate::ledger::marking::owed::{Owed, Prefix};
 pub use crate::ledger::marking::relative::relative_weights;
 pub use crate::ledger::revision::{
-    approves, closes_registration, hotkeys_vote, lapses_at, owner_delay,
+    approves, class_of, closes_registration, hotkeys_vote, lapses_at, owner_delay,
 };
 pub use crate::ledger::revocation::{
     RETURN_DELAY, Upgrade, is_revocable, last_upgrade, revoking_members,
 };
+pub use crate::ledger::seats::unseats;
 pub use crate::ledger::support::{has_weights, is_active};
 pub use crate::ledger::tracks::{
     TrackResult, TrackState, proposed_tracks, scored_since, track_flags, track_weights, tracks,

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use ganglion_storage::internal::read_local;
+use ganglion_storage::internal::{read_local, write_local};
 use ganglion_storage::{Reader, Recovered, Store, StoreError};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::Manifest;
@@ -12,6 +12,10 @@ use crate::restart::is_fresh;
 
 /// The time after genesis in which an empty data directory counts as part of the launch.
 const LAUNCH_MS: u64 = 10 * 60_000;
+
+/// Set from a start after a loss of data until the node sees an epoch close. A peer can end the wait
+/// sooner, but only for this subnet: the lost data may have gone on to a successor.
+const LOCAL_UNPROVEN: &str = "unproven";
 
 fn stored(reader: &Reader) -> Result<Option<Doubt>, StoreError> {
     Ok(reader.local(LOCAL_RESTORED)?.and_then(|value| Doubt::from_bytes(&value)))
@@ -24,6 +28,24 @@ fn stored(reader: &Reader) -> Result<Option<Doubt>, StoreError> {
 pub fn waits_for_peer(dir: &Path, subnet: [u8; 32]) -> Result<bool, StoreError> {
     let stored = read_local(dir, subnet, LOCAL_RESTORED)?;
     Ok(stored.as_deref().and_then(Doubt::from_bytes).is_some_and(Doubt::waits))
+}
+
+/// Whether this directory began after a loss of data, and has not seen an epoch close since.
+///
+/// # Errors
+/// Fails if a mark cannot be read.
+pub fn is_unproven(dir: &Path, subnet: [u8; 32]) -> Result<bool, StoreError> {
+    let doubt = read_local(dir, subnet, LOCAL_RESTORED)?.as_deref().and_then(Doubt::from_bytes);
+    let mark = read_local(dir, subnet, LOCAL_UNPROVEN)?;
+    Ok(doubt.is_some_and(|doubt| doubt != Doubt::Copied) || mark.is_some_and(|it| !it.is_empty()))
+}
+
+/// Sets or ends the mark of [`is_unproven`], also while the node runs.
+///
+/// # Errors
+/// Fails if it cannot be written.
+pub fn set_unproven(dir: &Path, subnet: [u8; 32], is_set: bool) -> Result<(), StoreError> {
+    write_local(dir, subnet, LOCAL_UNPROVEN, if is_set { &[1] } else { &[] })
 }
 
 /// Keeps a node from vouching for epochs that it is about to take from a snapshot or a file, or

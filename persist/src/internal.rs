@@ -1,7 +1,9 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
 pub use crate::backfill::{Backfiller, StoreAccess};
-pub use crate::doubt::{is_late_and_empty, mark_copied, mark_empty, waits_for_peer};
+pub use crate::doubt::{
+    is_late_and_empty, is_unproven, mark_copied, mark_empty, set_unproven, waits_for_peer,
+};
 pub use crate::eras::{Rows, keep_pay, stored_cut};
 pub use crate::milestones::{MILESTONE_EPOCHS, Milestone};
 pub use crate::moving::{MOVED_VALUES, moved_values};

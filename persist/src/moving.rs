@@ -27,3 +27,21 @@ pub fn moved_values(
     }
     Ok(values)
 }
+
+#[cfg(test)]
+mod tests {
+    use ganglion_storage::internal::{Move, Part};
+
+    use super::*;
+
+    #[test]
+    fn the_table_of_files_lists_exactly_these_values_as_moving_with_a_key() {
+        let others = ["retention", "answers"];
+        for name in MOVED_VALUES.into_iter().chain(LOCAL_MARKS).chain(others) {
+            let file =
+                if name == LOCAL_LOG { "agreement-1.log".into() } else { format!("local-{name}") };
+            let moves = Part::of(file.as_ref()).unwrap().moves;
+            assert_eq!(moves == Move::Signing, MOVED_VALUES.contains(&name), "{name}");
+        }
+    }
+}

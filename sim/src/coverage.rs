@@ -94,6 +94,7 @@ const REQUIRED_WITH_TRACKS: &[&str] = &[
     "tracks gained during a trial",
     "tracks kept in a void round",
     "tracks proposed by the owner",
+    "returns of tracks' params",
     "tracks retired",
     "tracks reweighed",
     "tracks skipped by a minority",

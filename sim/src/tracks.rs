@@ -7,7 +7,7 @@ use ganglion_consensus::internal::{TrackState, tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Input, InputExtension, Job, Response};
 use ganglion_types::internal::{Rules, TRACKS_MAX, Track, TrackId, Tracks};
-use ganglion_types::{Epoch, ExtensionOp, Hotkey, Operation, Payload};
+use ganglion_types::{Epoch, ExtensionOp, Hotkey, Operation, ParamValue, Payload};
 
 use crate::checkers::Key;
 use crate::checkers::tracks::RoundStep;
@@ -64,7 +64,19 @@ impl Simulation {
         let mut proposers = self.voters(state);
         proposers.push(OWNER);
         let proposer = proposers[self.random.index(proposers.len())];
-        vec![(proposer, Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }))]
+        let has_rules_5 = state.hyperparameters().extensions.rules >= Rules::V5;
+        let operation = match state.task_params() {
+            Some(params) if has_rules_5 && self.random.permille(300) => {
+                let mut params = params.clone();
+                params.0.insert(
+                    "version".into(),
+                    ParamValue::Integer(self.random.next().cast_signed()),
+                );
+                ExtensionOp::ReviseTask { effective, params, tracks }
+            }
+            _ => ExtensionOp::ReviseTracks { effective, tracks },
+        };
+        vec![(proposer, Operation::Extension(operation))]
     }
 
     fn state_of(&self, at: usize) -> Option<&State> {

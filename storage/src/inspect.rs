@@ -12,6 +12,7 @@ use crate::{
     disk::{Disk, ReadOnlyDisk},
     error::OpenError,
     fork_file,
+    layout::{Part, is_parent_dir},
     lock::{DirectoryLock, Holder},
     open::{determine_signing_status, from_store},
     signer,
@@ -84,83 +85,23 @@ pub struct Contents {
     pub strays: Vec<PathBuf>,
 }
 
+pub(crate) const SET_ASIDE: &str = "set aside";
+pub(crate) const UNFINISHED: &str = "unfinished";
+
 /// The part to which a file name in the data directory belongs; `None` for an unknown file.
 pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
     let name = signer::base_name(name);
-    let exact = match name {
-        "lock" => "lock",
-        "ballast" => "ballast",
-        "watermark" | "retired" | "signer" => "watermark",
-        "state" | "state.journal" | "results" | "eras" => "tables",
-        "snapshots" => "snapshots",
-        "certificates.log" | "milestones" | "backfill" => "certificate log",
-        "node.toml"
-        | "subnet.toml"
-        | "api.addr"
-        | "api.token"
-        | "testnet-node"
-        | "testnet-conduct.json"
-        | "network-faults.json"
-        | "network-faults.applied"
-        | "audit.token"
-        | "api-keys.json"
-        | "api-keys.lock"
-        | "api-key-usage.json"
-        | "package-consent.json"
-        | "settings.lock"
-        | "last-run.json"
-        | "joined.json"
-        | "role"
-        | "track"
-        | "python"
-        | "ssh"
-        | "working-directory"
-        | "coldkey"
-        | "relaunched.json"
-        | "relaunched-as"
-        | "successor.toml"
-        | "successor.json"
-        | "successor.rejected" => "settings",
-        "service-factors.json" | "scorer-records.json" | "scorer-records" | "jump.json" => "local",
-        "anchors" => "anchors",
-        "worker" | "home" | "packages" | "submissions" | "answers" => "worker",
-        "log" | "last-error" => "log",
-        "certificates.mended" => "unfinished",
-        _ => "",
-    };
-    if !exact.is_empty() {
-        return Some(exact);
-    }
-
     if name.contains(".corrupt-") {
-        return Some("set aside");
+        return Some(SET_ASIDE);
     }
     if name.ends_with(".new") || (name.starts_with('.') && name.ends_with(".tmp")) {
-        return Some("unfinished");
+        return Some(UNFINISHED);
     }
-
-    if is_numbered(name, "certificates-", ".log") {
-        Some("certificate log")
-    } else if is_numbered(name, "agreement-", ".log") {
-        Some("agreement log")
-    } else if is_numbered(name, "fork-", "") {
-        Some("forks")
-    } else if name.starts_with("local-") {
-        Some("local")
-    } else {
-        // The data of a relaunched subnet stays with the node, like its log.
-        is_parent_dir(name).then_some("log")
+    // The data of a relaunched subnet stays with the node, like its log.
+    if is_parent_dir(name.trim_end_matches(".moving")) {
+        return Some("log");
     }
-}
-
-fn is_numbered(name: &str, prefix: &str, suffix: &str) -> bool {
-    let digits = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(suffix));
-    digits.is_some_and(|digits| !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()))
-}
-
-fn is_parent_dir(name: &str) -> bool {
-    let id = name.strip_prefix("parent-").map(|id| id.trim_end_matches(".moving"));
-    id.is_some_and(|id| id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit()))
+    Part::of(name.as_ref()).map(|part| part.kind).filter(|kind| !kind.is_empty())
 }
 
 /// Whether a file name in the data directory belongs to a part that this crate writes.
@@ -284,7 +225,7 @@ fn files(dir: &Path) -> io::Result<Files> {
         let kind = kind_of(name);
         let (files, bytes) = size_of(&path)?;
         match kind {
-            Some("set aside") => set_aside.push(path.clone()),
+            Some(SET_ASIDE) => set_aside.push(path.clone()),
             None => strays.push(path.clone()),
             Some(_) => {}
         }

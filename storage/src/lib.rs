@@ -60,6 +60,7 @@ pub mod inspect;
 #[doc(hidden)]
 pub mod internal;
 mod jump;
+mod layout;
 mod local_file;
 mod lock;
 mod logged_items;

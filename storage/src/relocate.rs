@@ -2,10 +2,19 @@
 
 use std::{fs, path::Path};
 
-use crate::{error::OpenError, inspect::kind_of, lock::DirectoryLock};
+use crate::{
+    error::OpenError,
+    inspect::{SET_ASIDE, UNFINISHED, kind_of},
+    layout::{Part, Relaunch},
+    lock::DirectoryLock,
+    signer,
+};
 
-/// Kinds of files that belong to the node rather than to its subnet.
-const NODE_PARTS: [&str; 5] = ["lock", "ballast", "settings", "worker", "log"];
+fn belongs_to_subnet(name: &str) -> bool {
+    let part = Part::of(signer::base_name(name).as_ref());
+    matches!(kind_of(name), Some(SET_ASIDE | UNFINISHED))
+        || part.is_some_and(|part| part.relaunch == Relaunch::Parent)
+}
 
 /// Moves the store and the anchors from `dir` into the directory `into`, durably. After an interruption, a
 /// second call moves the rest.
@@ -18,7 +27,7 @@ pub fn relocate_store(dir: &Path, into: &Path) -> Result<(), OpenError> {
     for entry in entries.map_err(OpenError::io(dir))? {
         let name = entry.file_name();
         let path = entry.path();
-        if name.to_str().and_then(kind_of).is_some_and(|kind| !NODE_PARTS.contains(&kind)) {
+        if name.to_str().is_some_and(belongs_to_subnet) {
             fs::rename(&path, into.join(name)).map_err(OpenError::io(&path))?;
         }
     }

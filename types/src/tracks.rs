@@ -97,6 +97,17 @@ impl Tracks {
         })
     }
 
+    /// This table, with the params that each of its tracks has in `other`. A track that `other`
+    /// lacks keeps its own.
+    #[must_use]
+    pub fn with_params_of(&self, other: &Self) -> Self {
+        let mut table = self.clone();
+        for (own, other) in table.0.iter_mut().zip(&other.0) {
+            own.params.clone_from(&other.params);
+        }
+        table
+    }
+
     /// The first rule that this table breaks. An empty table breaks one too.
     #[must_use]
     pub fn violation(&self) -> Option<&'static str> {

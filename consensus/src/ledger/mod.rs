@@ -52,7 +52,7 @@ pub(crate) mod revision;
 pub(crate) mod revocation;
 mod rows;
 mod scarcity;
-mod seats;
+pub(crate) mod seats;
 mod select;
 mod serving;
 mod sizes;

@@ -136,7 +136,8 @@ fn revision_capacity_from(
 ) -> Option<Epoch> {
     let (Operation::Revise { .. }
     | Operation::ReviseTaskParams { .. }
-    | Operation::Extension(ExtensionOp::ReviseTracks { .. })) = operation
+    | Operation::Extension(ExtensionOp::ReviseTracks { .. } | ExtensionOp::ReviseTask { .. })) =
+        operation
     else {
         return None;
     };

@@ -9,7 +9,7 @@ use ganglion_types::{
 
 use super::stake::sum;
 use super::state::{Participant, State};
-use super::tracks::{tracks, violations};
+use super::tracks::{proposed_tracks, tracks, violations};
 
 /// The maximum number of pending revisions.
 pub const REVISIONS_MAX: usize = 16;
@@ -80,6 +80,16 @@ pub fn closes_registration(changes: &[Change]) -> bool {
 #[must_use]
 pub fn owner_delay(state: &State) -> u64 {
     if state.rules() >= Rules::V2 { state.hyperparameters().revision_delay } else { OWNER_DELAY }
+}
+
+/// The class that decides a pending revision. Tracks divide pay, so they are the committee's, also
+/// together with task params.
+#[must_use]
+pub fn class_of(state: &State, number: u64, revision: &Revision) -> ParameterClass {
+    if revision.task_params.is_some() && proposed_tracks(state, number).is_some() {
+        return ParameterClass::Committee;
+    }
+    state.deciding_class(revision.class())
 }
 
 /// The epoch at whose end a revision lapses unless it is approved.
@@ -153,9 +163,10 @@ impl State {
 
     /// Whether a revision can no longer be withdrawn: the committee has approved it, or nodes already
     /// rely on it through [`Self::parameters_to_come`].
-    pub(super) fn is_final(&self, revision: &Revision) -> bool {
+    pub(super) fn is_final(&self, number: u64, revision: &Revision) -> bool {
         revision.approved_at.is_some()
-            && (!self.is_owner_decision(revision) || revision.effective <= self.next_epoch().next())
+            && (!self.is_owner_decision(number, revision)
+                || revision.effective <= self.next_epoch().next())
     }
 
     /// The version of the rules in force.
@@ -173,8 +184,8 @@ impl State {
     }
 
     /// Whether the subnet's owner proposed the revision and may decide it alone.
-    fn is_owner_decision(&self, revision: &Revision) -> bool {
-        self.deciding_class(revision.class()) == ParameterClass::Owner
+    fn is_owner_decision(&self, number: u64, revision: &Revision) -> bool {
+        class_of(self, number, revision) == ParameterClass::Owner
             && self.manifest.owner == Some(revision.proposer)
     }
 
@@ -254,8 +265,13 @@ impl State {
 
     /// The earliest epoch in which a revision can apply if it is approved at the end of `epoch`;
     /// `None` if it lacks the required support.
-    pub(super) fn earliest_effective(&self, revision: &Revision, epoch: Epoch) -> Option<Epoch> {
-        let is_owner_only = self.is_owner_decision(revision);
+    pub(super) fn earliest_effective(
+        &self,
+        number: u64,
+        revision: &Revision,
+        epoch: Epoch,
+    ) -> Option<Epoch> {
+        let is_owner_only = self.is_owner_decision(number, revision);
         if !is_owner_only {
             let support = u128::from(self.support(revision).get());
             let total = u128::from(self.committee_stake().get());

@@ -5,19 +5,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::internal::{Rules, Tracks, inject};
 use ganglion_types::{Coldkey, Epoch, TaskParams};
 
 use super::receipt::ExtensionRefusal;
 use super::revision::voting_keys;
 use super::stake::sum;
 use super::state::{Participant, State};
+use super::tracks::{proposed_tracks, tracks};
 
 /// The epochs from the cut that decides a return to its first epoch, in which nodes load the former
 /// programs.
 pub const RETURN_DELAY: u64 = 3;
 
-/// The last change of the task params, for as long as it can be undone.
+/// The last change of the task params or, under `rules = 5`, of a track's params, for as long as it
+/// can be undone.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Upgrade {
     /// The number of its revision.
@@ -26,8 +28,10 @@ pub struct Upgrade {
     pub since: Epoch,
     /// The last epoch whose cut can decide a return.
     pub until: Epoch,
-    /// The params of the epoch before `since`.
+    /// The params of the epoch before `since`; empty in a subnet without any.
     pub former: TaskParams,
+    /// The tracks of that epoch if the params of one have changed, or else none.
+    pub former_tracks: Tracks,
     /// The epoch from which `former` applies again, once a return is decided.
     pub returns_at: Option<Epoch>,
 }
@@ -57,7 +61,8 @@ pub fn is_revocable(state: &State, number: u64) -> bool {
     };
 
     // Validators already write weights for the next epoch's parameters, so those must stay.
-    let is_relied_on = revision.task_params.is_none() && revision.effective <= epoch.next();
+    let is_code_only = revision.task_params.is_some() && proposed_tracks(state, number).is_none();
+    let is_relied_on = !is_code_only && revision.effective <= epoch.next();
     state.rules() >= Rules::V4 && revision.approved_at.is_some() && !is_relied_on
 }
 
@@ -107,25 +112,40 @@ impl State {
         last_upgrade(self)?.returns_at
     }
 
-    /// Returns the task params to restore, if a return takes effect after the epoch being closed.
-    /// Nothing is recorded in the upgrade's place, so a return cannot be returned from.
-    pub(super) fn take_due_return(&mut self) -> Option<TaskParams> {
+    /// Returns the upgrade to undo, if a return takes effect after the epoch being closed. Nothing
+    /// is recorded in its place, so a return cannot be returned from.
+    pub(super) fn take_due_return(&mut self) -> Option<Upgrade> {
         let first = self.next_epoch().next();
         let due = self.revocations.upgrade.take_if(|upgrade| upgrade.returns_at == Some(first))?;
-        inject!(RuleBug::ReturnToGenesis, return self.manifest.task.params.clone());
-        Some(due.former)
+        inject!(
+            RuleBug::ReturnToGenesis,
+            return Some(Upgrade { former: self.manifest.task.params.clone()?, ..due })
+        );
+        Some(due)
     }
 
-    /// Records that a revision replaces the task params `former` after the epoch being closed.
-    pub(super) fn record_upgrade(&mut self, revision: u64, former: TaskParams) {
+    /// Records that a revision replaces the task params `former`, and perhaps the tracks
+    /// `former_tracks`, after the epoch being closed.
+    pub(super) fn record_upgrade(
+        &mut self,
+        revision: u64,
+        former: Option<TaskParams>,
+        mut former_tracks: Tracks,
+    ) {
+        let table = tracks(self);
+        if self.rules() < Rules::V5 || table.with_params_of(&former_tracks) == *table {
+            former_tracks = Tracks::default();
+        }
         // A revision that changes nothing must not use up the return from the one before it.
-        if self.rules() < Rules::V4 || self.task_params.as_ref() == Some(&former) {
+        if self.rules() < Rules::V4 || (self.task_params == former && former_tracks.is_empty()) {
             return;
         }
+
+        let former = former.unwrap_or_default();
         let since = self.next_epoch().next();
         let until = Epoch::new(since.get().saturating_add(self.hyperparameters().revision_delay));
         self.revocations.upgrade =
-            Some(Upgrade { revision, since, until, former, returns_at: None });
+            Some(Upgrade { revision, since, until, former, former_tracks, returns_at: None });
     }
 
     /// Removes an upgrade whose time is up, and the votes that can no longer count.

@@ -32,6 +32,20 @@ pub struct Seat {
     pub restakes: bool,
 }
 
+/// Whether overdue members lose their seats, supposing that `absent` is overdue too.
+///
+/// Under `rules = 5` they do only if the others could then lose one of their own. Otherwise no
+/// further failure is survived, and an unseated member that returns could not end the halt.
+#[must_use]
+pub fn unseats(state: &State, absent: Option<Uid>) -> bool {
+    let members = state.participants().filter(|(_, participant)| participant.is_member());
+    let present = members.filter(|(uid, _)| !state.is_overdue(*uid) && Some(*uid) != absent);
+    let stakes: Vec<Rao> = present.map(|(_, member)| member.stake).collect();
+
+    let total = sum(stakes.iter().copied()).get();
+    state.rules() < Rules::V5 || stakes.iter().any(|stake| stake.get().saturating_mul(3) < total)
+}
+
 impl State {
     /// The seat row of a uid, if it has one.
     #[must_use]
@@ -99,6 +113,10 @@ impl State {
     /// empty.
     pub(super) fn unseat_absent(&mut self) {
         inject!(RuleBug::AbsentKept, return);
+        if !unseats(self, None) {
+            return;
+        }
+
         let members = self.participants().filter(|(_, participant)| participant.is_member());
         let overdue = members.filter(|(uid, _)| self.is_overdue(*uid));
         let overdue: BTreeSet<_> =

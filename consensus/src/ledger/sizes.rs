@@ -241,7 +241,9 @@ fn rank(item: &Item) -> (u8, Epoch) {
         Body::WeightCommit(_) => (1, Epoch::GENESIS),
         Body::RegistryOp(RegistryOp { operation, .. }) => match operation.inner() {
             Operation::ReviseTaskParams { .. }
-            | Operation::Extension(ExtensionOp::ReviseTracks { .. }) => (5, Epoch::GENESIS),
+            | Operation::Extension(
+                ExtensionOp::ReviseTracks { .. } | ExtensionOp::ReviseTask { .. },
+            ) => (5, Epoch::GENESIS),
             _ => (2, Epoch::GENESIS),
         },
         Body::WeightReveal(reveal) => (3, reveal.epoch),

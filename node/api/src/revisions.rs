@@ -96,7 +96,7 @@ pub struct Revocable {
     pub support_rao: Amount,
 }
 
-/// A change of the task params that is in force.
+/// A change of the task params, or of a track's, that is in force.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct LastUpgrade {
     /// The number of its revision.
@@ -107,6 +107,9 @@ pub struct LastUpgrade {
     pub until: u64,
     /// The task params that a return restores.
     pub former_task_params: serde_json::Value,
+    /// The earlier tracks, whose params a return restores too; omitted if those did not change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_tracks: Vec<crate::tracks::TrackRule>,
     /// The epoch from which they apply again; `null` unless a return is decided.
     pub returns_at: Option<u64>,
 }

@@ -9,18 +9,17 @@ use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 
 use ganglion_persist::snapshots::Checkpoint;
-use ganglion_types::sign::tagged_hash;
-use ganglion_types::{SubnetId, hex, limits};
+use ganglion_types::{SubnetId, limits};
 use multiaddr::{Multiaddr, Protocol};
 
+use crate::pasted::LineForm;
+
 const PREFIX: &str = "ganglion:";
+const FORM: LineForm = LineForm { prefix: PREFIX, tag: "ganglion/invitation" };
 /// Maximum number of addresses in an invitation.
 pub const ADDRESSES_MAX: usize = 8;
 /// Maximum input size, which exceeds the longest valid invitation.
 const LINE_BYTES_MAX: usize = 4 * 1024;
-/// Maximum number of fields searched for the checksum; more than a valid invitation has.
-const FIELDS_MAX: usize = 32;
-const CHECKSUM_BYTES: usize = 4;
 
 /// Why a line is not an invitation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -180,32 +179,9 @@ impl Invitation {
     }
 }
 
-fn checksum(body: &str) -> String {
-    hex(&tagged_hash("ganglion/invitation", &[body.as_bytes()]).as_bytes()[..CHECKSUM_BYTES])
-}
-
 /// Returns whether a field may contain `c`.
 fn is_plain(c: char) -> bool {
     c.is_ascii_alphanumeric() || "/.:-_".contains(c)
-}
-
-/// Returns the part of `text` between the prefix and a matching checksum.
-fn find_body(text: &str) -> Result<&str, InvitationError> {
-    // Phones capitalise the first word of a message.
-    let lowercase = text.to_ascii_lowercase();
-    let mut starts = lowercase.match_indices(PREFIX).peekable();
-    starts.peek().ok_or(InvitationError::Prefix)?;
-    let mut bodies = starts.filter_map(|(start, _)| {
-        let rest = &text[start + PREFIX.len()..];
-        let mut ends = rest.match_indices(',').take(FIELDS_MAX).map(|(end, _)| end);
-        ends.find(|end| rest[end + 1..].starts_with(&checksum(&rest[..*end])))
-            .map(|end| &rest[..end])
-    });
-    let body = bodies.next().ok_or(InvitationError::Checksum)?;
-    if bodies.any(|other| other != body) {
-        return Err(InvitationError::Form("the text has two different invitations"));
-    }
-    Ok(body)
 }
 
 impl fmt::Display for Invitation {
@@ -213,8 +189,7 @@ impl fmt::Display for Invitation {
         let mut fields = vec![self.subnet.to_hex()];
         fields.extend(self.bootnodes());
         fields.extend(self.checkpoint.iter().map(Checkpoint::to_string));
-        let body = fields.join(",");
-        write!(f, "{PREFIX}{body},{}", checksum(&body))
+        f.write_str(&FORM.write(&fields.join(",")))
     }
 }
 
@@ -229,7 +204,7 @@ impl FromStr for Invitation {
             return Err(InvitationError::Form("it is longer than 4 KiB"));
         }
         let line: String = text.chars().filter(|c| *c == ',' || is_plain(*c)).collect();
-        let mut fields = find_body(&line)?.split(',').peekable();
+        let mut fields = FORM.find_body(&line)?.split(',').peekable();
         let subnet = fields.next().and_then(SubnetId::from_hex);
         let subnet = subnet.ok_or(InvitationError::Form("its subnet id is malformed"))?;
         let mut addresses = Vec::new();
@@ -313,7 +288,7 @@ mod tests {
             format!("{id},{address},genesis,more"),
             format!("00,{address}"),
         ] {
-            let error = format!("{PREFIX}{body},{}", checksum(&body)).parse::<Invitation>();
+            let error = FORM.write(&body).parse::<Invitation>();
             assert!(matches!(error, Err(InvitationError::Form(_) | InvitationError::Address(_))));
         }
     }

@@ -16,6 +16,7 @@ pub mod keys;
 pub mod manifest;
 pub mod package;
 pub mod parameters;
+mod pasted;
 pub mod paths;
 pub mod pow;
 pub mod settings;

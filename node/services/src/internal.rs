@@ -5,7 +5,7 @@ pub use crate::anchors::trusted::open_for_reading;
 pub use crate::condition::bootnodes::report_bootnodes;
 pub use crate::connectivity::{connectivity, reached_text, record_connectivity, unreachable_text};
 pub use crate::history::{Fetcher, RowsError, Sources, decode_pay, history_peers};
-pub use crate::memory::Memory;
+pub use crate::memory::{Memory, largest_child_bytes};
 pub use crate::own_track::{merit, own_track};
 pub use crate::proof::backward::build::{BackwardError, Payee};
 pub use crate::proof::backward::{BackwardProof, Claim};

@@ -1,5 +1,7 @@
 //! Reads the memory limits that the machine and cgroups impose on this process and its children.
 
+use std::collections::BTreeMap;
+use std::iter::successors;
 use std::path::Path;
 
 use ganglion_base::files::read_system;
@@ -74,6 +76,35 @@ impl Memory {
     }
 }
 
+/// Returns the memory of this process's largest child, together with its descendants. Mapped files do
+/// not count, since a second process would share them.
+#[must_use]
+pub fn largest_child_bytes() -> u64 {
+    largest_child(Path::new("/proc"), std::process::id().into())
+}
+
+fn largest_child(proc: &Path, own: u64) -> u64 {
+    let mut all = BTreeMap::new();
+    for entry in proc.read_dir().into_iter().flatten().flatten() {
+        let Some(pid) = entry.file_name().to_str().and_then(|name| name.parse::<u64>().ok()) else {
+            continue;
+        };
+        let [parent, kib] =
+            ["PPid:", "RssAnon:"].map(|it| number(&entry.path().join("status"), it));
+        all.extend(parent.zip(kib).map(|values| (pid, values)));
+    }
+
+    let mut by_child = BTreeMap::<u64, u64>::new();
+    for (pid, (_, kib)) in &all {
+        // Reused ids could form a cycle.
+        let mut line = successors(Some(*pid), |pid| Some(all.get(pid)?.0)).take(all.len());
+        if let Some(child) = line.find(|pid| all.get(pid).is_some_and(|it| it.0 == own)) {
+            *by_child.entry(child).or_default() += kib * 1_024;
+        }
+    }
+    by_child.into_values().max().unwrap_or(0)
+}
+
 /// Parses the number in the first line of `file` that starts with `name`.
 fn number(file: &Path, name: &str) -> Option<u64> {
     let text = read_system(file)?;
@@ -83,6 +114,18 @@ fn number(file: &Path, name: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_child_counts_with_its_descendants() {
+        let proc = tempfile::tempdir().unwrap();
+        for (pid, parent, kib) in [(5, 1, 900), (6, 5, 1), (7, 6, 30), (8, 5, 20), (9, 1, 800)] {
+            let dir = proc.path().join(pid.to_string());
+            std::fs::create_dir(&dir).unwrap();
+            std::fs::write(dir.join("status"), format!("PPid:\t{parent}\nRssAnon:\t{kib} kB\n"))
+                .unwrap();
+        }
+        assert_eq!(largest_child(proc.path(), 5), 31 * 1_024);
+    }
 
     #[test]
     fn strictest_cgroup_limit_applies() {

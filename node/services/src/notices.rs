@@ -49,6 +49,7 @@ pub const CODES: &[&str] = &[
     "awaiting_history",
     "damaged",
     "history_gaps",
+    "disk_low",
 ];
 
 /// The notices whose text is safe to publish. Others may contain paths, addresses or a program's

@@ -60,6 +60,7 @@ fn show_explains_the_rule_and_warns_when_it_works_badly() {
             .filter(|warning| {
                 !warning.starts_with("periods ")
                     && !warning.starts_with("uid ")
+                    && !warning.contains("can stake its reserve")
                     && !warning.starts_with("the emission")
             })
             .collect();

@@ -73,7 +73,7 @@ fn public_with_rules_3_guards_the_committee_and_public_alone_warns() {
 fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     let ganglion = Ganglion::new();
     for (flags, cause) in [
-        ("--rules 5", "newer release"),
+        ("--rules 6", "newer release"),
         ("--voting 7d", "--voting needs rules = 2"),
         ("--public --rules 1", "--public needs rules = 2"),
         ("--unbonding 21d", "at most 100000 epochs with rules = 1"),
@@ -116,7 +116,7 @@ fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
     };
     assert_eq!(["Payout", "Links", "Timing"].map(in_use), [true, false, true]);
     assert_shows(&run("withdraw 1 --coldkey c0"), &["needs rules = 2"]);
-    assert_shows(&run("revise rules=5 --coldkey c0"), &["newer release"]);
+    assert_shows(&run("revise rules=6 --coldkey c0"), &["newer release"]);
     let raised = run("revise rules=2 revision_delay=360 committee.voting_epochs=8640 --coldkey c0");
     assert_shows(&raised, &["Every node must be upgraded", "revision_delay 2 (20s) -> 360 (1h)"]);
     world.close();

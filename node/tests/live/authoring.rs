@@ -91,7 +91,7 @@ fn every_template_has_the_newest_rules_and_keeps_the_notes_private() {
         }
 
         let testnet = fs::read_to_string(home.path(&format!("{name}/testnet.toml"))).unwrap();
-        assert!(testnet.contains("rules = 4") && testnet.contains("[[assert]]"), "{testnet}");
+        assert!(testnet.contains("rules = 5") && testnet.contains("[[assert]]"), "{testnet}");
         let packed = json_of(&home, &format!("package pack {name}"))["files"].to_string();
         assert!(packed.contains("README.md") && !packed.contains("NOTES.md"), "{packed}");
     }
@@ -250,6 +250,40 @@ fn a_node_in_the_environment_does_not_replace_the_project() {
 
     let check = run(&home, "worker check --node default digits-majority --draws 1");
     assert!(check.code == 0 && check.err.contains("ignores the node"), "{check:?}");
+}
+
+#[test]
+fn code_and_tracks_are_played_proposed_and_undone_together() {
+    let home = project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
+    edit(&home, "wine/testnet.toml", "rules = 4", "rules = 5");
+    let file = fs::read_to_string(home.path("wine/testnet.toml")).unwrap();
+    let track = "[manifest.tracks.red]\nshare = 1\nparams.factor = 4\n";
+    home.file("wine/testnet.toml", &format!("{file}{track}"), 0o644);
+    home.file("wine/launch.toml", "notice = '24s'\n", 0o644);
+    let api = format!("127.0.0.1:{}", free_port());
+    let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
+    json_of(&home, &format!("{LAUNCH} --yes {flags}"));
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until_epoch(1);
+
+    edit(&home, "wine/testnet.toml", "params.factor = 4", "params.factor = 6");
+    assert_fails(&home, "propose wine --yes", "Add --tracks");
+    edit(&home, "wine/multiply.sh", "fault=$1", "fault=$1 # new");
+    json_of(&home, "propose wine --yes --tracks");
+    let shown = run(&home, "review").out;
+    assert!(shown.contains("track red") && shown.contains("+fault=$1 # new"), "{shown}");
+
+    let in_force = |node: &Node| {
+        let factor = node.get("/v1/tracks")?["tracks"][0]["params"]["factor"].as_u64()?;
+        Some((factor, node.get("/v1/parameters")?["task_params"].take()))
+    };
+    let before = in_force(&node).unwrap();
+    node.until("the upgrade", |node| {
+        in_force(node).is_some_and(|(factor, params)| factor == 6 && params != before.1)
+    });
+    json_of(&home, "review --undo 1");
+    node.until("the return", |node| in_force(node).as_ref() == Some(&before));
 }
 
 #[test]

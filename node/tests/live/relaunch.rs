@@ -2,12 +2,15 @@
 //! covers running ones.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use ganglion::invitation::{Invitation, PeerAddress};
 use ganglion::manifest;
+use ganglion_config::package::Consents;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::{read_local, write_local};
+use ganglion_subnet::internal::LOCAL_RESTORED;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_types::internal::Rules;
 use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedRow};
@@ -218,11 +221,101 @@ fn a_restored_validator_keeps_waiting_in_the_successor() {
     let (file, _) = relaunch(&home, "a");
     assert_eq!(home.json(&["backup", "--node", "a", "--out", "backup"])["epoch"], 3);
     home.ok(&["restore", "backup", "--node", "b", "--wait-for-peer"]);
-    for (name, waits) in [("a", false), ("b", true)] {
+    for (name, expected) in [("a", false), ("b", true)] {
         home.ok(&["subnet", "switch", &file, "--node", name, "--no-run"]);
-        assert_eq!(home.ok(&["db", "info", "--node", name]).contains("waits until a peer"), waits);
+        assert_eq!(waits(&home, name), expected);
     }
     assert_fails(&home, &["keys", "history", "resume", "--node", "b"], 2, &["forks the subnet"]);
+}
+
+fn waits(home: &Ganglion, name: &str) -> bool {
+    home.ok(&["db", "info", "--node", name]).contains("waits until a peer")
+}
+
+/// Makes a node like a founder's.
+fn wait_if_empty(dir: &Path) {
+    let settings = fs::read_to_string(dir.join("node.toml")).unwrap();
+    fs::write(dir.join("node.toml"), format!("wait_if_empty = true\n{settings}")).unwrap();
+}
+
+#[test]
+fn a_voucher_for_the_parent_does_not_count_for_the_successor() {
+    let home = Ganglion::new();
+    wait_if_empty(&node(&home, "a", &parent(), 3));
+    let (file, _) = relaunch(&home, "a");
+    home.ok(&["backup", "--node", "a", "--out", "backup"]);
+    home.ok(&["restore", "backup", "--node", "b", "--wait-for-peer"]);
+    home.ok(&["run", "--node", "b", "--exit-with-stdin"]);
+
+    // As when a peer that stayed with the parent has ended the wait.
+    let subnet = *parent().subnet_id().as_bytes();
+    write_local(&home.path("home/nodes/b"), subnet, LOCAL_RESTORED, &[]).unwrap();
+    assert!(!waits(&home, "b"));
+    for name in ["a", "b"] {
+        home.ok(&["subnet", "switch", &file, "--node", name, "--no-run"]);
+    }
+    assert_eq!([waits(&home, "a"), waits(&home, "b")], [false, true]);
+}
+
+#[test]
+fn reinstating_begins_a_wait_only_with_wait_if_empty() {
+    let home = Ganglion::new();
+    wait_if_empty(&node(&home, "founder", &parent(), 3));
+    node(&home, "plain", &parent(), 3);
+    for (name, expected) in [("founder", true), ("plain", false)] {
+        home.ok(&["keys", "history", "export", "--node", name]);
+        home.ok(&["keys", "history", "reinstate", "--node", name, "--yes"]);
+        home.ok(&["run", "--node", name, "--exit-with-stdin"]);
+        assert_eq!(waits(&home, name), expected, "{name}");
+    }
+}
+
+#[test]
+fn a_backup_holds_the_history_of_a_parent_but_not_its_signing_record() {
+    for epochs in [0, 3] {
+        let home = Ganglion::new();
+        node(&home, "a", &parent(), epochs);
+        let (file, _) = relaunch(&home, "a");
+        home.ok(&["subnet", "switch", &file, "--node", "a", "--no-run"]);
+        let name = format!("parent-{:.12}", parent().subnet_id().to_hex());
+        let mark = fs::read(home.path(&format!("home/nodes/a/{name}/watermark"))).unwrap();
+        home.ok(&["backup", "--node", "a", "--out", "backup"]);
+        let backup = fs::read(home.path("backup")).unwrap();
+        assert!(!backup.windows(mark.len()).any(|bytes| bytes == mark));
+
+        let restored = home.run(&["restore", "backup", "--node", "b", "--wait-for-peer"]);
+        assert!(restored.code == 0 && !restored.err.contains("unusable"), "{restored:?}");
+        let kept = home.path(&format!("home/nodes/b/{name}")).display().to_string();
+        assert_eq!(home.json(&["db", "verify", "--data-dir", &kept])["epochs"], epochs);
+        assert_fails(&home, &["run", "--data-dir", &kept, "--hotkey", "h0"], 3, &["relaunched"]);
+    }
+}
+
+#[test]
+fn only_a_node_that_does_not_validate_follows_an_unverified_invitation() {
+    let home = Ganglion::new();
+    node(&home, "a", &parent(), 3);
+    let (file, id) = relaunch(&home, "a");
+    let subnet = manifest::load(file.as_ref()).unwrap().subnet_id();
+    let peer =
+        PeerAddress::at("127.0.0.1:1", &ganglion::keys::peer_id(&hotkey(1)).to_string()).unwrap();
+    let line = Invitation::new(subnet, vec![peer], None).unwrap().to_string();
+
+    let other = Ganglion::new();
+    let dir = node(&other, "b", &parent(), 2);
+    let join = ["join", &line, "--manifest", &file, "--node", "b", "--yes", "--no-run"];
+    let confirmed = [&join[..], &["--unverified"]].concat();
+    assert_fails(&other, &confirmed, 1, &["error[successor-mismatch]"]);
+
+    other.ok(&["keys", "new", "--name", "observer", "--no-password"]);
+    other.ok(&["keys", "use", "observer", "--node", "b"]);
+    other.ok(&["package", "allow", "--all", "--node", "b"]);
+    fs::create_dir(dir.join("submissions")).unwrap();
+    fs::write(dir.join("submissions/private"), "bytes").unwrap();
+    assert_fails(&other, &join, 1, &["error[join-unconfirmed]", "--unverified"]);
+    assert_eq!(other.json(&confirmed)["subnet"], id);
+    assert!(!dir.join("submissions/private").exists());
+    assert_eq!(Consents::read(&dir).unwrap(), Consents::default());
 }
 
 #[test]

@@ -49,14 +49,22 @@ impl Params {
         }
         self.epoch = committed.epoch;
         for op in committed.items.iter().filter_map(|bytes| operation(bytes)) {
-            match op {
-                Op::ReviseTaskParams(revision) => {
-                    let params = revision.params.unwrap_or_default().encode_to_vec();
-                    let earliest = revision.effective.max(self.epoch + self.delay);
-                    self.earliest.entry(params).or_insert(earliest);
-                }
-                Op::Extension(op) => self.has_votes |= matches!(op.op, Some(Extension::Revoke(_))),
-                _ => {}
+            let (params, effective) = match op {
+                Op::ReviseTaskParams(revision) => (revision.params, revision.effective),
+                Op::Extension(op) => match op.op {
+                    Some(Extension::ReviseTracks(revision)) => {
+                        (revision.params, revision.effective)
+                    }
+                    other => {
+                        self.has_votes |= matches!(other, Some(Extension::Revoke(_)));
+                        continue;
+                    }
+                },
+                _ => continue,
+            };
+            if let Some(params) = params {
+                let earliest = effective.max(self.epoch + self.delay);
+                self.earliest.entry(params.encode_to_vec()).or_insert(earliest);
             }
         }
 

@@ -173,6 +173,7 @@ impl Seats {
         let mut facts = Vec::new();
         let mut unseated = 0;
         let mut spared = Vec::new();
+        let mut present = Vec::new();
         for (id, was) in before.participants.iter().filter(|(_, row)| period > 0 && is_staked(row))
         {
             let Some(now) = self.view.participants.get(id).filter(|now| is_staked(now)) else {
@@ -183,6 +184,9 @@ impl Seats {
             let is_overdue = presence
                 .last_heartbeat
                 .is_none_or(|last_heartbeat| last_heartbeat + period <= self.epoch);
+            if was.permit && !is_overdue {
+                present.push(was.stake);
+            }
             match (was.permit, now.permit, is_overdue) {
                 (true, false, true) => {
                     unseated += was.stake;
@@ -207,7 +211,12 @@ impl Seats {
         // the limit on unseating.
         let stay = |id| self.view.participants.get(id).is_some_and(is_staked);
         if before.participants.iter().all(|(id, row)| !is_member(row) || stay(id)) {
-            let fits = |stake: u64| (unseated + stake) * 3 < before.committee_stake();
+            let is_useful = before.rules.extensions.is_none_or(|all| all.rules < 5)
+                || present.iter().any(|stake| stake * 3 < present.iter().sum());
+            if !is_useful && unseated > 0 {
+                facts.push("a member is unseated, although the others can lose none".into());
+            }
+            let fits = |stake: u64| is_useful && (unseated + stake) * 3 < before.committee_stake();
             let kept = spared.into_iter().filter(|(stake, _)| fits(*stake));
             facts.extend(
                 kept.map(|(_, name)| format!("{name} is absent, but stays in the committee")),

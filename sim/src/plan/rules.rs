@@ -36,21 +36,26 @@ impl Plan {
     /// Returns whether voters revoke revisions, if the rules allow it. Most runs with tracks keep
     /// their revisions, which they exist to test.
     pub(crate) fn revokes(&self) -> bool {
-        !self.has_tracks() || self.seed % 10 == 9
+        !self.has_tracks()
+            || self.seed % 10 == 9
+            || (self.rules >= Rules::V5 && self.seed % 10 == 4)
     }
 
     /// Sets the rules. The optional rules depend on them, so the plan is fitted to those afterwards.
     pub(super) fn under(self, choice: RulesChoice) -> Self {
         if self.has_tracks() {
-            let upgrade = (self.seed % 11 == 10 && !self.has_lone_miner()).then_some(Rules::V4);
-            return Self { rules: upgrade.map_or(Rules::V4, |_| Rules::V3), upgrade, ..self };
+            let is_old = matches!(choice, RulesChoice::Pinned | RulesChoice::Four);
+            let rules = if is_old { Rules::V4 } else { Rules::LATEST };
+            let upgrade = (self.seed % 11 == 10 && !self.has_lone_miner()).then_some(rules);
+            return Self { rules: upgrade.map_or(rules, |_| Rules::V3), upgrade, ..self };
         }
 
         // Only runs with optional rules propose the revision.
         let may_upgrade =
             matches!(choice, RulesChoice::Mixed | RulesChoice::Pinned) && self.has_optional_rules();
         let upgrade = match self.seed % 500 {
-            310..350 if may_upgrade && choice == RulesChoice::Mixed => Some(Rules::V4),
+            310..330 if may_upgrade && choice == RulesChoice::Mixed => Some(Rules::V4),
+            330..350 if may_upgrade && choice == RulesChoice::Mixed => Some(Rules::V5),
             250..350 if may_upgrade => Some(Rules::V2),
             350..380 if may_upgrade => Some(Rules::V3),
             _ => None,
@@ -58,10 +63,12 @@ impl Plan {
 
         let rules = match choice {
             _ if upgrade == Some(Rules::V4) => Rules::V3,
+            _ if upgrade == Some(Rules::V5) => Rules::V4,
             _ if upgrade.is_some() => Rules::V1,
             // No other choice of a run depends on this modulus.
             RulesChoice::Mixed => match self.seed % 13 {
                 8 | 9 if (self.seed / 13) % 3 == 2 => Rules::V3,
+                8 if (self.seed / 13) % 3 == 1 => Rules::V4,
                 8 => Rules::V1,
                 9 => Rules::V2,
                 _ => Rules::LATEST,

@@ -35,9 +35,9 @@ impl Default for Options {
 pub struct Report {
     /// Epochs without a heartbeat after which a validator loses its seat.
     pub absence_epochs: u32,
-    /// The epoch in which each of four validators out of seven lost its seat.
+    /// The epoch in which each of four validators out of eight lost its seat.
     pub unseated_in: Vec<u64>,
-    /// Epochs from the absent validators' restart until all seven had seats.
+    /// Epochs from the absent validators' restart until all eight had seats.
     pub returned_after: u64,
     /// Epochs for which the victim kept its seat under the cartel's attack.
     pub cartel_epochs: u64,
@@ -51,9 +51,9 @@ impl fmt::Display for Report {
         writeln!(f, "absence_epochs = {absence_epochs}")?;
         writeln!(
             f,
-            "4 of 7 equal validators disappear in turn: removed in epochs {unseated_in:?}"
+            "4 of 8 equal validators disappear in turn: removed in epochs {unseated_in:?}"
         )?;
-        writeln!(f, "they return: all 7 are in the committee after {returned_after} epochs")?;
+        writeln!(f, "they return: all 8 are in the committee after {returned_after} epochs")?;
         writeln!(
             f,
             "a 30 % cartel ignores one validator's heartbeats: it stayed a member for \
@@ -120,19 +120,19 @@ impl Simulation {
 
 fn departures(report: &mut Report) -> Result<(), String> {
     let period = u64::from(report.absence_epochs);
-    let mut sim = subnet(7, 0, report.absence_epochs);
+    let mut sim = subnet(8, 0, report.absence_epochs);
     sim.require(4, "the first epochs", |sim| sim.checkers.last() == 3)?;
-    for at in (3..7).rev() {
+    for at in (4..8).rev() {
         sim.send_away(at, u64::MAX);
         report.unseated_in.push(sim.require(period, "a removal", |sim| sim.members() == at)?);
     }
     let alone = sim.checkers.last() + 3;
-    sim.require(3, "epochs of the remaining three", |sim| sim.checkers.last() == alone)?;
+    sim.require(3, "epochs of the remaining four", |sim| sim.checkers.last() == alone)?;
     sim.away.clear();
-    (3..7).for_each(|at| sim.push(0, Event::Start(at)));
-    report.returned_after = sim.require(10, "the return", |sim| sim.members() == 7)? - alone;
+    (4..8).for_each(|at| sim.push(0, Event::Start(at)));
+    report.returned_after = sim.require(10, "the return", |sim| sim.members() == 8)? - alone;
     let later = sim.checkers.last() + 3;
-    sim.require(3, "epochs of all seven", |sim| sim.all_past(later, sim.now)).map(drop)
+    sim.require(3, "epochs of all eight", |sim| sim.all_past(later, sim.now)).map(drop)
 }
 
 fn cartel(report: &mut Report) -> Result<(), String> {

@@ -152,8 +152,8 @@ pub const fn size_max(kind: Kind) -> usize {
     }
 }
 
-/// Returns the maximum encoded size of this item: the [`size_max`] of its kind, except for the two
-/// large operations, `ProvideRegistry`, `ReviseTaskParams` and `ReviseTracks`.
+/// Returns the maximum encoded size of this item: the [`size_max`] of its kind, except for the
+/// large operations: `ProvideRegistry`, and revisions of task params or tracks.
 #[must_use]
 pub const fn size_limit(item: &Item) -> usize {
     let usual = size_max(item.kind());
@@ -163,6 +163,9 @@ pub const fn size_limit(item: &Item) -> usize {
         Operation::ReviseTaskParams { .. }
         | Operation::Extension(ExtensionOp::ReviseTracks { .. }) => {
             usual.saturating_add(limits::TASK_PARAMS_BYTES)
+        }
+        Operation::Extension(ExtensionOp::ReviseTask { .. }) => {
+            usual.saturating_add(2 * limits::TASK_PARAMS_BYTES)
         }
         _ => usual,
     }

@@ -6,7 +6,7 @@ use crate::link::LinkOp;
 use crate::proto::extension_op::Op;
 use crate::proto::{by_hotkey, registry_op};
 use crate::tracks::Tracks;
-use crate::{Operation, proto};
+use crate::{Operation, TaskParams, proto};
 
 /// Maximum length of a record's name in bytes.
 pub const RECORD_NAME_BYTES: usize = 32;
@@ -72,6 +72,17 @@ pub enum ExtensionOp {
         /// The whole table.
         tracks: Tracks,
     },
+    /// Proposes task params and tracks as one revision, under `rules = 5`. It is signed like
+    /// `revise`. Unsupported.
+    #[doc(hidden)]
+    ReviseTask {
+        /// The first epoch in which both should apply.
+        effective: Epoch,
+        /// All task params.
+        params: TaskParams,
+        /// The whole table.
+        tracks: Tracks,
+    },
     /// Votes to cancel a decided revision, or to return from the last change of the task params.
     /// It needs `rules = 4`, and is signed like `approve`.
     Revoke {
@@ -102,10 +113,18 @@ impl ExtensionOp {
             Self::Withdraw { .. } => "withdraw",
             Self::ByHotkey(operation) => operation.name(),
             Self::SetTrack { .. } => "set_track",
-            Self::ReviseTracks { .. } => "revise_tracks",
+            Self::ReviseTracks { .. } | Self::ReviseTask { .. } => "revise_tracks",
             Self::Revoke { .. } => "revoke",
         }
     }
+}
+
+fn encode_tracks(effective: Epoch, tracks: &Tracks, params: Option<&TaskParams>) -> Op {
+    Op::ReviseTracks(proto::ReviseTracks {
+        effective: effective.get(),
+        tracks: Some(tracks.to_proto()),
+        params: params.map(TaskParams::to_proto),
+    })
 }
 
 fn encode_by_hotkey(operation: &Operation) -> Option<by_hotkey::Op> {
@@ -160,10 +179,10 @@ impl Canonical for ExtensionOp {
             Self::Revoke { revision } => Op::Revoke(proto::Revoke { revision: *revision }),
             Self::ByHotkey(op) => Op::ByHotkey(proto::ByHotkey { op: encode_by_hotkey(op) }),
             Self::SetTrack { track } => Op::SetTrack(proto::SetTrack { track: track.clone() }),
-            Self::ReviseTracks { effective, tracks } => Op::ReviseTracks(proto::ReviseTracks {
-                effective: effective.get(),
-                tracks: Some(tracks.to_proto()),
-            }),
+            Self::ReviseTracks { effective, tracks } => encode_tracks(*effective, tracks, None),
+            Self::ReviseTask { effective, params, tracks } => {
+                encode_tracks(*effective, tracks, Some(params))
+            }
             Self::Link(link) => Op::Link(link.to_proto()),
             Self::Heartbeat => Op::Heartbeat(proto::Heartbeat {}),
             Self::Admit { hotkey } => {
@@ -198,10 +217,14 @@ impl Canonical for ExtensionOp {
                 Err(DecodeError::field("track", "must be 1 to 32 of a-z, 0-9, _, . and -"))
             }
             Op::SetTrack(op) => Ok(Self::SetTrack { track: op.track }),
-            Op::ReviseTracks(op) => Ok(Self::ReviseTracks {
-                effective: Epoch::new(op.effective),
-                tracks: Tracks::from_proto(op.tracks.unwrap_or_default())?,
-            }),
+            Op::ReviseTracks(op) => {
+                let effective = Epoch::new(op.effective);
+                let tracks = Tracks::from_proto(op.tracks.unwrap_or_default())?;
+                Ok(match op.params.map(TaskParams::from_proto).transpose()? {
+                    Some(params) => Self::ReviseTask { effective, params, tracks },
+                    None => Self::ReviseTracks { effective, tracks },
+                })
+            }
             Op::Link(op) => LinkOp::from_proto(op).map(Self::Link),
             Op::Heartbeat(_) => Ok(Self::Heartbeat),
             Op::Admit(op) => {

@@ -14,11 +14,13 @@ pub enum Rules {
     V3,
     /// The behaviour of release 0.5.0.
     V4,
+    /// The behaviour of release 0.6.0.
+    V5,
 }
 
 impl Rules {
     /// The highest version that this release can execute.
-    pub const LATEST: Self = Self::V4;
+    pub const LATEST: Self = Self::V5;
 
     /// The number in a manifest file and in a revision.
     #[must_use]
@@ -28,6 +30,7 @@ impl Rules {
             Self::V2 => 2,
             Self::V3 => 3,
             Self::V4 => 4,
+            Self::V5 => 5,
         }
     }
 
@@ -39,6 +42,7 @@ impl Rules {
             2 => Some(Self::V2),
             3 => Some(Self::V3),
             4 => Some(Self::V4),
+            5 => Some(Self::V5),
             _ => None,
         }
     }

@@ -425,10 +425,10 @@ declare! {
         hint: "use 0.02",
     }
     180 "rules" Committee Governance => extension!(rules) {
-        unit: Number("version"), bounds: bounds!("1" to "4"), default: "1",
+        unit: Number("version"), bounds: bounds!("1" to "5"), default: "1",
         about: "Version of the ledger's rules. It can be raised, but never lowered. Release 0.2.0 \
-            knows only version 1, 0.3.0 up to 2, and 0.4.0 up to 3.",
-        hint: "use 4; higher versions need a newer release of Ganglion",
+            knows only version 1, 0.3.0 up to 2, 0.4.0 up to 3, and 0.5.0 up to 4.",
+        hint: "use 5; higher versions need a newer release of Ganglion",
         since: Rules::V2,
     }
     190 "competition.keep_loaded" Committee Competition => competition!(keep_loaded) {

@@ -47,6 +47,14 @@ pub(super) fn admit_tracks(state: &State, effective: Epoch) -> Result<(), Inadmi
     super::operations::admit_effective(state, effective)
 }
 
+pub(super) fn admit_task(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
+    require(state.rules() >= Rules::V5, ExtensionRefusal::OldRules)?;
+    if state.task_params().is_none() {
+        return Err(Inadmissible::NoTaskParams);
+    }
+    admit_tracks(state, effective)
+}
+
 pub(super) fn admit_revoke(state: &State) -> Result<(), Inadmissible> {
     require(state.rules() >= Rules::V4, ExtensionRefusal::RevokeNeedsRules)
 }
@@ -77,10 +85,13 @@ pub(super) fn admit_extension(
         }
         ExtensionOp::Revoke { .. } => admit_revoke(state),
         ExtensionOp::SetTrack { .. } => require(state.has_tracks(), ExtensionRefusal::NoTrack),
-        ExtensionOp::ReviseTracks { .. } if !state.may_propose(&coldkey) => {
+        ExtensionOp::ReviseTracks { .. } | ExtensionOp::ReviseTask { .. }
+            if !state.may_propose(&coldkey) =>
+        {
             Err(Inadmissible::NoVoice { coldkey })
         }
         ExtensionOp::ReviseTracks { effective, .. } => admit_tracks(state, effective),
+        ExtensionOp::ReviseTask { effective, .. } => admit_task(state, effective),
         // Only `SetRecord` is left: links, heartbeats and `ByHotkey` have their own checks.
         _ => require(rules.records_per_uid > 0, ExtensionRefusal::NoRecords),
     }

@@ -10,7 +10,9 @@ use ganglion_types::{
 use super::super::receipt::ExtensionRefusal;
 use super::super::revision::{as_voter, hotkeys_vote};
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
-use super::extensions::{admit_extension, admit_heartbeat, admit_link, admit_revoke, admit_tracks};
+use super::extensions::{
+    admit_extension, admit_heartbeat, admit_link, admit_revoke, admit_task, admit_tracks,
+};
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
 
 pub(in crate::ledger) fn admit_operation(
@@ -177,6 +179,9 @@ fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<
         Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
         Operation::Extension(ExtensionOp::ReviseTracks { effective, .. }) => {
             admit_tracks(state, *effective)
+        }
+        Operation::Extension(ExtensionOp::ReviseTask { effective, .. }) => {
+            admit_task(state, *effective)
         }
         Operation::Extension(ExtensionOp::Revoke { .. }) => admit_revoke(state),
         Operation::Approve { .. } => Ok(()),

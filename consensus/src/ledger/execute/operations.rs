@@ -85,7 +85,10 @@ impl Execution {
                 self.propose(by, *effective, &[], Some(params))
             }
             Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }) => {
-                self.propose_tracks(by, *effective, tracks)
+                self.propose_tracks(by, *effective, tracks, None)
+            }
+            Operation::Extension(ExtensionOp::ReviseTask { effective, params, tracks }) => {
+                self.propose_tracks(by, *effective, tracks, Some(params))
             }
             Operation::Approve { revision } => self.approve(by, *revision),
             Operation::Extension(ExtensionOp::Admit { hotkey }) => self.admit(by, hotkey),

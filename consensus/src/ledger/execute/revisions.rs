@@ -9,6 +9,8 @@ use ganglion_types::{Change, Coldkey, Epoch, Rao, TaskParams};
 
 use super::super::receipt::{ExtensionRefusal, Failure};
 use super::super::revision::{REVISIONS_MAX, Revision, lapses_at};
+use super::super::revocation::Upgrade;
+use super::super::tracks::tracks;
 use super::Execution;
 
 impl Execution {
@@ -43,18 +45,19 @@ impl Execution {
         Ok(())
     }
 
-    /// Proposes tracks. The revision itself changes nothing, which makes it one for the committee.
+    /// Proposes tracks, and perhaps task params with them. The committee decides either kind.
     pub(super) fn propose_tracks(
         &mut self,
         by: &Coldkey,
         effective: Epoch,
         tracks: &Tracks,
+        task_params: Option<&TaskParams>,
     ) -> Result<(), Failure> {
         if !self.state.allows_tracks(tracks) {
             return Err(Failure::Rules);
         }
         let number = self.state.chain.next_revision;
-        self.propose(by, effective, &[], None)?;
+        self.propose(by, effective, &[], task_params)?;
         self.state.tracks.proposed.insert(number, tracks.clone());
         Ok(())
     }
@@ -100,7 +103,7 @@ impl Execution {
         if !self.state.may_withdraw(by, revision) {
             return Err(Failure::Extension(ExtensionRefusal::NotProposer));
         }
-        if self.state.is_final(revision) {
+        if self.state.is_final(number, revision) {
             return Err(Failure::Extension(ExtensionRefusal::RevisionFinal));
         }
         self.state.revisions.remove(&number);
@@ -116,12 +119,8 @@ impl Execution {
         // This comes first, so that an upgrade can be cancelled in its last pending epoch.
         self.state.count_revocations();
         self.resolve_revisions(&voters);
-        if let Some(former) = self.state.take_due_return() {
-            // A queued copy of the revoked params would overrule the return.
-            let revoked = &self.state.task_params;
-            let revisions = &mut self.state.revisions;
-            revisions.retain(|_, it| it.approved_at.is_none() || it.task_params != *revoked);
-            self.adopt_task_params(Some(former));
+        if let Some(upgrade) = self.state.take_due_return() {
+            self.return_from(upgrade);
         }
 
         self.state.prune_revocations(&voters);
@@ -131,8 +130,36 @@ impl Execution {
         }
     }
 
+    /// Puts back the params that an upgrade replaced.
+    fn return_from(&mut self, upgrade: Upgrade) {
+        let state = &mut self.state;
+        let revoked = tracks(state).clone();
+        let restored = revoked.with_params_of(&upgrade.former_tracks);
+        let has_other_params = state.task_params.as_ref().is_some_and(|now| *now != upgrade.former);
+
+        // A queued copy of the revoked params would overrule the return.
+        state.revisions.retain(|number, revision| {
+            let table = state.tracks.proposed.get(number).map(|table| &table.0[..]);
+            let mut all = table.unwrap_or_default().iter().zip(&revoked.0).zip(&restored.0);
+            let is_copy = (has_other_params && revision.task_params == state.task_params)
+                || all.any(|((own, bad), good)| bad != good && own.params == bad.params);
+            revision.approved_at.is_none() || !is_copy
+        });
+
+        if restored != revoked {
+            state.adopt_tracks(restored);
+        }
+        if has_other_params {
+            self.adopt_task_params(Some(upgrade.former));
+        }
+    }
+
     /// Approves, applies or drops each pending revision, in order of number.
     fn resolve_revisions(&mut self, voters: &BTreeSet<Coldkey>) {
+        if self.state.revisions.is_empty() {
+            return;
+        }
+
         let epoch = self.epoch;
         // A voting period that is adopted below applies only from the next epoch.
         let pending = self.state.revisions.iter();
@@ -140,21 +167,21 @@ impl Execution {
             pending.map(|(id, revision)| (*id, lapses_at(&self.state, revision))).collect();
 
         let mut due_tracks = Vec::new();
-        let mut former = None;
-        let mut upgrade = None;
+        let former = self.state.task_params.clone();
+        let mut newest_params = None;
         for (number, lapses) in pending {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
-            self.decide(&mut revision, voters);
+            self.decide(number, &mut revision, voters);
 
             let due = revision.effective <= epoch.next();
             match (revision.approved_at, self.state.revised(&revision.changes)) {
-                (Some(_), _) if due && revision.task_params.is_some() => {
-                    former = former.or_else(|| self.state.task_params.clone());
-                    upgrade = Some(number);
-                    self.adopt_task_params(revision.task_params);
-                }
                 (Some(_), _) if due && self.state.tracks.proposed.contains_key(&number) => {
-                    due_tracks.extend(self.state.tracks.proposed.remove(&number));
+                    let table = self.state.tracks.proposed.remove(&number);
+                    due_tracks.extend(table.map(|table| (number, table, revision.task_params)));
+                }
+                (Some(_), _) if due && revision.task_params.is_some() => {
+                    newest_params = Some(number);
+                    self.adopt_task_params(revision.task_params);
                 }
                 // A due revision that would now break a manifest rule is dropped without effect.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
@@ -167,27 +194,43 @@ impl Execution {
         }
 
         // Tracks come last, so that they cannot invalidate parameters that are due with them.
-        for tracks in due_tracks {
-            self.state.adopt_tracks(tracks);
+        let former_tracks = (!due_tracks.is_empty()).then(|| tracks(&self.state).clone());
+        let mut upgrade = newest_params;
+        for (number, table, params) in due_tracks {
+            // Task params were tested with their tracks, so they are dropped with them.
+            if !self.state.allows_tracks(&table) {
+                continue;
+            }
+            // Of several task params, those with the highest number stay.
+            let params = params.filter(|_| newest_params < Some(number));
+            let changes_params = table.with_params_of(tracks(&self.state)) != table;
+            if params.is_some() || (changes_params && self.state.rules() >= Rules::V5) {
+                upgrade = upgrade.max(Some(number));
+            }
+            if params.is_some() {
+                self.adopt_task_params(params);
+            }
+            self.state.adopt_tracks(table);
         }
-        if let Some((number, former)) = upgrade.zip(former) {
-            self.state.record_upgrade(number, former);
+        if let Some(number) = upgrade {
+            self.state.record_upgrade(number, former, former_tracks.unwrap_or_default());
         }
     }
 
     /// Approves a revision that has enough support, and settles its first epoch.
-    fn decide(&self, revision: &mut Revision, voters: &BTreeSet<Coldkey>) {
+    fn decide(&self, number: u64, revision: &mut Revision, voters: &BTreeSet<Coldkey>) {
         if revision.approved_at.is_none() {
             revision.approvals.retain(|coldkey| voters.contains(coldkey));
-            let Some(earliest) = self.state.earliest_effective(revision, self.epoch) else {
+            let Some(earliest) = self.state.earliest_effective(number, revision, self.epoch) else {
                 return;
             };
             revision.effective = revision.effective.max(earliest);
             revision.approved_at = Some(self.epoch);
         }
 
-        // Other task params wait for a decided return. Otherwise an owner could overrule it.
-        if revision.task_params.is_some()
+        // Other upgrades wait for a decided return. Otherwise an owner could overrule it.
+        let has_tracks = self.state.tracks.proposed.contains_key(&number);
+        if (revision.task_params.is_some() || (has_tracks && self.state.rules() >= Rules::V5))
             && let Some(returns_at) = self.state.returns_at()
         {
             revision.effective = revision.effective.max(returns_at.next());

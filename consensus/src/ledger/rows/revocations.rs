@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_types::internal::Tracks;
 use ganglion_types::{Coldkey, Epoch, TaskParams, proto};
 
 use super::super::message;
@@ -22,8 +23,9 @@ impl State {
     }
 
     pub(super) fn check_revocations(&self) -> Result<(), StateError> {
-        let upgraded = self.revocations.upgrade.as_ref().map(|upgrade| upgrade.revision);
-        if upgraded.is_some() && self.task_params.is_none() {
+        let upgrade = self.revocations.upgrade.as_ref();
+        let upgraded = upgrade.map(|upgrade| upgrade.revision);
+        if upgrade.is_some_and(|it| it.former_tracks.is_empty()) && self.task_params.is_none() {
             return Err(ExtensionKey::Upgrade.error("is in a subnet without task params"));
         }
         for number in self.revocations.votes.keys() {
@@ -44,6 +46,7 @@ impl Value for Upgrade {
             since: self.since.get(),
             until: self.until.get(),
             former: Some(self.former.to_proto()),
+            former_tracks: (!self.former_tracks.is_empty()).then(|| self.former_tracks.to_proto()),
             returns_at: self.returns_at.map_or(0, Epoch::get),
         })
     }
@@ -54,6 +57,10 @@ impl Value for Upgrade {
             since: Epoch::new(proto.since),
             until: Epoch::new(proto.until),
             former: TaskParams::from_proto(proto.former?)?,
+            former_tracks: match proto.former_tracks {
+                Some(table) => Tracks::from_proto(table)?,
+                None => Tracks::default(),
+            },
             returns_at: (proto.returns_at > 0).then_some(Epoch::new(proto.returns_at)),
         })
     }

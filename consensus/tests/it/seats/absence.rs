@@ -1,6 +1,7 @@
 //! Heartbeats, and the seats that depend on them.
 
 use ganglion_consensus::ledger::{HEARTBEAT_EPOCHS, select};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Item, Role, Uid, limits};
 
 use super::{ABSENCE, Net, UNIT};
@@ -16,6 +17,37 @@ fn an_absent_validator_loses_only_its_seat_and_one_heartbeat_returns_it() {
     assert_eq!((net.members().len(), net.staked(3)), (3, 10 * UNIT));
     net.run(1, &[0, 1, 2, 3]);
     assert_eq!(net.members(), [0, 1, 2, 3]);
+}
+
+fn under_rules_5(stakes: &[u64]) -> Net {
+    Net::new(stakes, |manifest| {
+        manifest.hyperparameters.extensions.rules = Rules::V5;
+        manifest.hyperparameters.extensions.committee.absence_epochs = ABSENCE as u32;
+    })
+}
+
+#[test]
+fn under_rules_5_a_member_is_unseated_only_if_the_others_could_then_lose_one() {
+    let mut net = under_rules_5(&[10; 5]);
+    net.run(ABSENCE, &[0, 1, 2, 3]);
+    assert_eq!(net.members(), [0, 1, 2, 3]);
+    net.run(3 * ABSENCE, &[0, 1, 2]);
+    assert_eq!(net.members(), [0, 1, 2, 3], "three could lose nobody");
+
+    // With the fifth back, four are present again.
+    net.run(2, &[0, 1, 2, 4]);
+    assert_eq!(net.members(), [0, 1, 2, 4]);
+
+    let mut unequal = under_rules_5(&[11, 11, 8, 10]);
+    unequal.run(ABSENCE, &[0, 1, 2]);
+    assert_eq!(unequal.members(), [0, 1, 2], "they can now lose the smallest");
+}
+
+#[test]
+fn under_rules_5_a_small_member_that_is_absent_too_buys_no_tolerance() {
+    let mut net = under_rules_5(&[10, 10, 10, 10, 1]);
+    net.run(3 * ABSENCE, &[0, 1, 2]);
+    assert_eq!(net.members(), [0, 1, 2, 3, 4]);
 }
 
 #[test]

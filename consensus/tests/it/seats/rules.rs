@@ -45,7 +45,7 @@ impl Net {
 #[test]
 fn only_the_committee_raises_the_rules_and_nothing_lowers_them() {
     let mut net = net(Rules::V1, |_| ());
-    for unknown in [0, 5] {
+    for unknown in [0, 6] {
         assert_eq!(net.refusal(&net.propose(0, &[("rules", unknown)])), "change");
     }
     net.apply(&[net.propose(OWNER, &[("rules", 2)])]);

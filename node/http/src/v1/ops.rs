@@ -229,7 +229,9 @@ fn unspendable(operation: &Operation) -> Option<String> {
 fn broken_rules(state: &Ledger, operation: &Operation) -> String {
     let (changes, table) = match operation.inner() {
         Operation::Revise { changes, .. } => (&changes[..], tracks(state)),
-        Operation::Extension(ExtensionOp::ReviseTracks { tracks, .. }) => (&[][..], tracks),
+        Operation::Extension(
+            ExtensionOp::ReviseTracks { tracks, .. } | ExtensionOp::ReviseTask { tracks, .. },
+        ) => (&[][..], tracks),
         _ => return String::new(),
     };
     if !table.follows(tracks(state)) {

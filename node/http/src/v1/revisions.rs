@@ -12,8 +12,8 @@ use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_config::parameters;
 use ganglion_consensus::internal::{
-    approves, hotkeys_vote, is_revocable, lapses_at, last_upgrade, owner_delay, proposed_tracks,
-    revoking_members, tracks,
+    approves, class_of, hotkeys_vote, is_revocable, lapses_at, last_upgrade, owner_delay,
+    proposed_tracks, revoking_members, tracks,
 };
 use ganglion_consensus::ledger::{Participant, Revision, State as Ledger};
 use ganglion_services::quorum::stake_to_certify;
@@ -54,6 +54,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
             since: upgrade.since.get(),
             until: upgrade.until.get(),
             former_task_params: params_json(&upgrade.former),
+            former_tracks: upgrade.former_tracks.0.iter().map(Into::into).collect(),
             returns_at: upgrade.returns_at.map(|epoch| epoch.get()),
         }),
     })
@@ -123,7 +124,7 @@ fn row(state: &Ledger, id: u64, revision: &Revision) -> RevisionRow {
         proposer: revision.proposer.to_string(),
         proposed_at: revision.proposed_at.get(),
         effective: revision.effective.get(),
-        class: state.deciding_class(revision.class()).name().into(),
+        class: class_of(state, id, revision).name().into(),
         decided_at: revision.approved_at.map(|epoch| epoch.get()),
         lapses_at: lapses_at(state, revision).get(),
         changes: revision.changes.iter().map(|change| changed(state, change)).collect(),

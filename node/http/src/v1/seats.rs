@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use ganglion_api::seats::{SeatRow, Seats};
 use ganglion_api::types::Amount;
+use ganglion_consensus::internal::unseats;
 use ganglion_consensus::ledger::{Participant, State as Ledger};
 use ganglion_types::{Epoch, Role, Uid};
 
@@ -39,7 +40,7 @@ fn row(state: &Ledger, uid: Uid, member: &Participant) -> SeatRow {
     row.seated = member.is_member();
     row.absent = !member.stake.is_zero() && state.is_unseated(uid);
     row.last_heard = seat.heard.map(Epoch::get);
-    if row.seated {
+    if row.seated && unseats(state, Some(uid)) {
         row.loses_seat_in_epoch = state.absent_from(uid).map(Epoch::get);
     }
     row.admitted = state.is_admitted(uid);

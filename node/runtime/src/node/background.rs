@@ -1,6 +1,7 @@
 //! Creates and starts the background tasks, on which the subnet's progress does not depend.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::future::{OptionFuture, join, select};
@@ -37,6 +38,7 @@ pub(super) struct BackgroundTasks {
     packages: Option<Packages>,
     returning: Returning,
     upkeep: Upkeep,
+    data_dir: PathBuf,
     reader: SharedReader,
     driver: Driver,
     bootnodes: BTreeSet<Hotkey>,
@@ -77,6 +79,7 @@ impl BackgroundTasks {
             packages: server.workers.packages().cloned(),
             returning: Returning::new(config, retention, context, network, driver),
             upkeep: Upkeep::new(config, retention, context, network),
+            data_dir: config.data_dir.clone(),
             reader: context.library.clone(),
             driver: driver.clone(),
             bootnodes: ganglion_config::internal::bootnode_hotkeys(config),
@@ -98,6 +101,7 @@ impl BackgroundTasks {
             Some(tokio::spawn(self.returning.run(must_restart))),
             Some(tokio::spawn(self.upkeep.run())),
             Some(tokio::spawn(super::resuming::watch(self.view.clone(), self.reader, self.driver))),
+            Some(tokio::spawn(super::empty_start::await_proof(self.data_dir, self.view.clone()))),
             Some(tokio::spawn(watch_bootnodes(
                 self.view.clone(),
                 self.network.clone(),

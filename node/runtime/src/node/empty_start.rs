@@ -1,15 +1,55 @@
-//! Handles a start without data long after genesis, which may follow the loss of a disk.
+//! Decides at each start whether a node may have lost data, and so must wait for a peer.
+
+use std::path::PathBuf;
 
 use ganglion_config::internal::waits_if_empty;
 use ganglion_config::settings::{Config, Relaunched};
-use ganglion_persist::internal::{is_late_and_empty, mark_empty};
+use ganglion_persist::internal::{is_late_and_empty, is_unproven, mark_empty, set_unproven};
+use ganglion_project::internal::blocking;
+use ganglion_services::view::View;
 use ganglion_storage::{Recovered, Store, StoreError};
 use ganglion_types::{Hotkey, Manifest, Role};
 
 use super::LOG;
 
-/// Makes such a node wait for a peer if its settings say so, and otherwise warns a founder.
+/// Records what the node cannot know, before it may sign.
 pub(super) fn guard(
+    config: &Config,
+    manifest: &Manifest,
+    me: Hotkey,
+    store: &mut Store,
+    found: &Recovered,
+) -> Result<(), StoreError> {
+    guard_empty(config, manifest, me, store, found)?;
+
+    // A peer may soon end the doubt, which a relaunch must still know of.
+    let subnet = *manifest.subnet_id().as_bytes();
+    if is_unproven(&config.data_dir, subnet)? {
+        set_unproven(&config.data_dir, subnet, true)?;
+    }
+    Ok(())
+}
+
+/// Ends the mark that [`guard`] sets, once the node has seen an epoch close.
+pub(super) async fn await_proof(dir: PathBuf, view: View) {
+    let mut certified = view.certified();
+    while view.read(|now| now.latencies.is_empty()) {
+        if certified.changed().await.is_err() {
+            return;
+        }
+    }
+
+    let subnet = *view.state().subnet().as_bytes();
+    let end =
+        move || is_unproven(&dir, subnet)?.then(|| set_unproven(&dir, subnet, false)).transpose();
+    if let Err(error) = blocking(end).await {
+        tracing::warn!(target: LOG, %error, "after a relaunch, this node may needlessly wait for a peer");
+    }
+}
+
+/// Makes a node that starts without data, long after genesis, wait for a peer if its settings say
+/// so, and otherwise warns a founder.
+fn guard_empty(
     config: &Config,
     manifest: &Manifest,
     me: Hotkey,

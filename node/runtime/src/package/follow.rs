@@ -412,10 +412,14 @@ impl Packages {
 /// ledger's time must also differ from the local clock, and this node must not have taken part in
 /// deciding its last epoch.
 fn is_outdated(now: &Snapshot, wall: u64) -> bool {
+    (now.behind.is_some() || now.stranded.is_some()) && may_be_behind(now, wall)
+}
+
+/// Like [`is_outdated`], but also before any peer has claimed to be ahead.
+pub(crate) fn may_be_behind(now: &Snapshot, wall: u64) -> bool {
     let lag = wall.abs_diff(now.state.chain().time);
     let has_decided = now.latencies.contains_key(&now.state.epoch());
-    let is_behind = now.behind.is_some() || now.stranded.is_some();
-    is_behind && !has_decided && lag > LAG_EPOCHS * now.state.timing().epoch_ms
+    !has_decided && lag > LAG_EPOCHS * now.state.timing().epoch_ms
 }
 
 #[cfg(test)]

@@ -35,6 +35,7 @@ use ganglion_worker::{Launch, WorkerHandle, WorkerSpec};
 use tokio::sync::Notify;
 
 use self::follow::Persisted;
+pub(crate) use self::follow::may_be_behind;
 use self::policy::{Data, PolicyInputs, Progress, Worker};
 use self::schedule::Schedule;
 use crate::network_faults::TESTNET_MARKER;

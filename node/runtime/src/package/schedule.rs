@@ -1,6 +1,6 @@
 //! Reads from the ledger which package is in force, and which ones are to follow.
 
-use ganglion_consensus::internal::last_upgrade;
+use ganglion_consensus::internal::{last_upgrade, proposed_tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_types::package::PackageId;
 
@@ -22,7 +22,7 @@ pub(super) struct Schedule {
     pub(super) current: Option<PackageId>,
     /// The package to which the subnet can still return, with the revision that replaced it.
     pub(super) former: Option<(u64, PackageId)>,
-    /// The approved revisions of the task params, by number, with the package that each names.
+    /// The approved revisions of the task params or tracks, by number, each with its package.
     pub(super) approved: Vec<(u64, PackageId)>,
     /// The approved upgrades in order of taking effect, followed by the proposed ones.
     pub(super) upgrades: Vec<Upgrade>,
@@ -44,8 +44,14 @@ impl Schedule {
         }
 
         let approved = pending.iter().filter(|entry| !entry.is_proposal);
-        let approved =
+        let mut approved: Vec<_> =
             approved.filter_map(|entry| Some((entry.revision, entry.package?))).collect();
+        for (number, revision) in state.revisions() {
+            let keeps_code = revision.approved_at.is_some() && revision.task_params.is_none();
+            if keeps_code && proposed_tracks(state, *number).is_some() {
+                approved.extend(current.map(|package| (*number, package)));
+            }
+        }
 
         // A decided return is an upgrade to the former package.
         let last = last_upgrade(state);

@@ -7,11 +7,13 @@ use std::time::Duration;
 use ganglion_base::exit::Failure;
 use ganglion_base::internal::diagnostics_of;
 use ganglion_base::text;
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_base::units::show_bytes;
+use ganglion_consensus::internal::{proposed_tracks, tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_project::internal::{Installed, Plan, check_track, remove_dir};
+use ganglion_services::internal::{Memory, largest_child_bytes};
+use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Manifest, TaskParams};
 
 use super::{LOG, Packages};
 use crate::submissions::{blocking, lock};
@@ -28,21 +30,17 @@ impl Packages {
         let state = self.0.view.state();
         let installed =
             lock(&self.0.local).progress.get(&id.digest).and_then(|it| it.installed.clone());
-        let params = state.revisions().get(&revision).and_then(|row| row.task_params.as_ref());
-        let Some((installed, params)) = installed.zip(params) else { return };
+        let Some((installed, manifest)) = installed.zip(manifest_of(&state, revision)) else {
+            // Otherwise it would stay due.
+            lock(&self.0.local).trials.insert(revision, Ok(()));
+            return;
+        };
 
-        // A cancelled trial leaves its files until the next one.
-        let scratch = self.0.data_dir.join("packages/trial");
-        let leftover = scratch.clone();
-        let _ = blocking(move || remove_dir(&leftover)).await;
-
-        let outcome = self.play_trial(&state, params, &installed, &scratch).await;
-        let _ = blocking(move || remove_dir(&scratch)).await;
-
-        let outcome = outcome.map_err(|failure| {
-            let why = diagnostics_of(&failure).first().map_or("", |first| &first.sentence);
-            text::line(why).chars().take(REASON_CHARS).collect()
-        });
+        let shortage = blocking(|| lack_of_memory(Memory::read()?, largest_child_bytes())).await;
+        let outcome = match shortage {
+            Some(why) => Err(format!("had no trial round on this validator: {why}")),
+            None => self.play_in_scratch(&state, &manifest, &installed).await,
+        };
         if outcome.is_ok() && !installed.validator.is_empty() {
             tracing::info!(target: LOG, revision, "an upgrade passed a trial round");
         }
@@ -50,10 +48,31 @@ impl Packages {
         self.0.wake.notify_one();
     }
 
+    async fn play_in_scratch(
+        &self,
+        state: &State,
+        manifest: &Manifest,
+        installed: &Installed,
+    ) -> Result<(), String> {
+        // A cancelled trial leaves its files until the next one.
+        let scratch = self.0.data_dir.join("packages/trial");
+        let leftover = scratch.clone();
+        let _ = blocking(move || remove_dir(&leftover)).await;
+
+        let outcome = self.play_trial(state, manifest, installed, &scratch).await;
+        let _ = blocking(move || remove_dir(&scratch)).await;
+
+        outcome.map_err(|failure| {
+            let why = diagnostics_of(&failure).first().map_or("", |first| &first.sentence);
+            let why: String = text::line(why).chars().take(REASON_CHARS).collect();
+            format!("failed a trial round on this validator: {why}")
+        })
+    }
+
     async fn play_trial(
         &self,
         state: &State,
-        params: &TaskParams,
+        manifest: &Manifest,
         installed: &Installed,
         dir: &Path,
     ) -> Result<(), Failure> {
@@ -61,13 +80,10 @@ impl Packages {
             return Ok(());
         }
 
-        let mut manifest = Manifest::clone(state.manifest());
-        manifest.hyperparameters = *state.hyperparameters();
-        manifest.extensions.tracks.tracks = tracks(state).clone();
-        manifest.task.params = Some(params.clone());
-        manifest.task.batch_size = manifest.task.batch_size.min(TASKS_MAX);
-
-        for track in TrackState::active(state) {
+        let active = manifest.extensions.tracks.tracks.active();
+        let mut names = Vec::from_iter(active.map(|(_, track)| Some(track.name.as_str())));
+        names.extend(names.is_empty().then_some(None));
+        for name in names {
             let mut plan = Plan {
                 subnet: state.subnet().to_hex(),
                 hotkey: Some(self.0.network.local_hotkey().to_string()),
@@ -76,7 +92,7 @@ impl Packages {
                 rounds: Some(1),
                 enforced: false,
                 patience: Duration::from_millis(STEP_MS),
-                ..Plan::of(&manifest, track.name())
+                ..Plan::of(manifest, name)
             };
             plan.competition.time_limit_ms = STEP_MS;
 
@@ -87,5 +103,39 @@ impl Packages {
             played.map_or(Ok(()), |outcome| outcome.check(&plan))?;
         }
         Ok(())
+    }
+}
+
+/// Returns the subnet as it will be with a revision, but with few tasks.
+fn manifest_of(state: &State, revision: u64) -> Option<Manifest> {
+    let params = state.revisions().get(&revision)?.task_params.as_ref().or(state.task_params());
+
+    let mut manifest = Manifest::clone(state.manifest());
+    manifest.hyperparameters = *state.hyperparameters();
+    manifest.extensions.tracks.tracks =
+        proposed_tracks(state, revision).unwrap_or(tracks(state)).clone();
+    manifest.task.params = params.cloned();
+    manifest.task.batch_size = manifest.task.batch_size.min(TASKS_MAX);
+    Some(manifest)
+}
+
+/// A trial starts a scorer and a miner, each of which is taken to need as much as the running scorer.
+/// Validators play at about the same time, so a shortage could end all their real scorers at once.
+fn lack_of_memory(memory: Memory, scorer_bytes: u64) -> Option<String> {
+    let needed = scorer_bytes.saturating_mul(2);
+    let [wanted, free] = [needed, memory.available].map(show_bytes);
+    (memory.available < needed)
+        .then(|| format!("it needs about {wanted} of memory, and {free} is free"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_trial_needs_memory_for_a_scorer_and_a_miner() {
+        let memory = Memory { limit: 16 << 30, available: 6 << 30 };
+        assert_eq!(lack_of_memory(memory, 3 << 30), None);
+        assert!(lack_of_memory(memory, 4 << 30).unwrap().contains("about 8"));
     }
 }

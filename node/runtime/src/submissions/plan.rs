@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use ganglion_api::internal::{Privacy, former_winners, reads_all};
-use ganglion_base::units::show_bytes;
+use ganglion_base::units::{now_ms, show_bytes};
 use ganglion_consensus::internal::{TrackState, winning_submission};
-use ganglion_consensus::ledger::{Reign, State, Submission};
+use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
 use ganglion_project::internal::RESERVE_BYTES;
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
 use tokio::task::{AbortHandle, JoinSet};
@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout};
 
 use super::entry::Entry;
 use super::{LOG, MachineProblem, Submissions, blocking, lock, reports};
+use crate::package::may_be_behind;
 
 /// Maximum interval between two passes of the planning loop.
 const REPLAN: Duration = Duration::from_secs(5);
@@ -66,6 +67,10 @@ fn former_reigns(state: &State) -> impl Iterator<Item = (usize, &Reign)> {
     let mut all: Vec<_> = reigns.collect();
     all.sort_by_key(|(age, _)| *age);
     all.into_iter()
+}
+
+fn is_in_play(row: &Submission) -> bool {
+    row.status.is_pending() || row.status == SubmissionStatus::Leading
 }
 
 fn has_job(jobs: &[Job], row: &Submission) -> bool {
@@ -166,13 +171,18 @@ impl Submissions {
         let archives: u64 = entries.iter().map(|entry| entry.bytes_on_disk()).sum();
         let unpacked = entries.iter().filter(|entry| entry.is_unpacked());
         let used = archives + unpacked.map(|entry| entry.index.size()).sum::<u64>();
-        let kept = self.admit(&mut jobs, &state, &rules, used);
+        let mut kept = self.admit(&mut jobs, &state, &rules, used);
 
-        // A former leader needs a job too, which verifies its archive after a restart.
+        // This may be the last copy, whatever this node's role or free space is at the moment.
+        let in_play = state.submissions().values().filter(|row| is_in_play(row));
+        let in_play: Vec<_> = in_play.filter(|row| self.0.store.of(row).is_some()).collect();
+        kept.extend(in_play.iter().map(|row| row.commitment));
+
+        // Each of them and each former leader needs a job, which verifies its archive after a restart.
         let winners = former_winners(&state).map(|(_, row)| row);
         let current_rows =
             former_reigns(&state).filter_map(|(_, reign)| state.submissions().get(&reign.uid?));
-        for row in winners.chain(current_rows.cloned()) {
+        for row in winners.chain(current_rows.chain(in_play).cloned()) {
             if kept.contains(&row.commitment) && !has_job(&jobs, &row) {
                 jobs.push(Job { row, steps: Steps::KEEP });
             }
@@ -182,7 +192,10 @@ impl Submissions {
         let is_upload = |entry: &Entry| {
             entry.is_by(&self.0.me) && self.recent_uploads(&state).contains(&entry.commitment)
         };
-        self.0.store.retain(|entry| kept.contains(&entry.commitment) || is_upload(entry));
+        // An old state does not list the newer entries.
+        if !self.0.view.read(|now| may_be_behind(now, now_ms())) {
+            self.0.store.retain(|entry| kept.contains(&entry.commitment) || is_upload(entry));
+        }
         for entry in &entries {
             if !jobs.iter().any(|job| job.steps.unpack && entry.matches(&job.row)) {
                 entry.release_unpacked();
@@ -355,7 +368,7 @@ impl Submissions {
     fn recent_uploads(&self, state: &State) -> Vec<Digest> {
         let recorded = state.uid_of(&self.0.me).and_then(|uid| state.submissions().get(&uid));
         // A wrong clock in the committee can leave the ledger's time far ahead.
-        let now = state.chain().time.min(ganglion_base::units::now_ms());
+        let now = state.chain().time.min(now_ms());
 
         let mut own = self.0.store.all();
         own.retain(|entry| {

@@ -127,7 +127,12 @@ impl Subnet {
 
     fn close(&mut self, items: Vec<Item>) {
         self.state = fixture::close(&self.state, items).state;
-        self.views.iter().for_each(|view| view.update(|now| now.state = Arc::clone(&self.state)));
+        for view in &self.views {
+            view.update(|now| {
+                now.state = Arc::clone(&self.state);
+                now.latencies.insert(self.state.epoch(), 1);
+            });
+        }
     }
 
     /// Certifies an epoch that contains only miner `number`'s submit operation, and returns the
@@ -341,6 +346,31 @@ async fn a_replaced_submission_is_deleted_but_its_files_stay_while_in_use() {
     assert!(!stored(&b, &old.commitment).exists() && model.exists());
     drop(files);
     until("the deletion", || !model.exists()).await;
+}
+
+#[tokio::test]
+async fn neither_a_new_key_nor_lack_of_space_nor_an_old_state_deletes_a_pending_entry() {
+    let (mut subnet, [a, b]) = (Subnet::new(), dirs());
+    let genesis = Arc::clone(&subnet.state);
+    let (miner, validator) = (subnet.honest(3, &a).await, subnet.honest(1, &b).await);
+    let row = subnet.submit(3, &miner, &archive(1)).await;
+    validator.until_held(&row).await;
+    miner.stop().await;
+    validator.stop().await;
+
+    let full = || Options { quota: Some(1), ..Options::default() };
+    for (key, options, is_behind) in
+        [(20, Options::default(), false), (1, full(), false), (1, full(), true)]
+    {
+        subnet.state = if is_behind { Arc::clone(&genesis) } else { subnet.state };
+        let node = subnet.node(key, &b, options, PeerKind::Honest).await;
+        if !is_behind {
+            subnet.close(Vec::new());
+        }
+        node.submissions.plan();
+        assert!(stored(&b, &row.commitment).join("archive.tar").exists(), "{key} {is_behind}");
+        node.stop().await;
+    }
 }
 
 #[tokio::test]

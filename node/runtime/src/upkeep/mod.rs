@@ -1,9 +1,10 @@
 //! The background task that keeps milestones, prunes the certificate log, fills its gaps and looks
-//! for damage (`docs/spec/history.md`).
+//! for damage and a full disk (`docs/spec/history.md`).
 
 mod filling;
 pub(crate) mod kept_epochs;
 mod scrubbing;
+mod space;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -119,7 +120,7 @@ impl Upkeep {
 
     /// Runs until it is aborted.
     pub(crate) async fn run(self) {
-        tokio::join!(self.follow_epochs(), self.fill_gaps(), self.scrub());
+        tokio::join!(self.follow_epochs(), self.fill_gaps(), self.scrub(), self.watch_space());
     }
 
     /// A frozen node keeps its cuts as evidence.

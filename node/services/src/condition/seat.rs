@@ -1,5 +1,6 @@
 //! The notices about this node's own seat on the committee.
 
+use ganglion_consensus::internal::unseats;
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Hotkey, Role};
 
@@ -26,7 +27,11 @@ pub(super) fn report(notices: &Notices, state: &State, me: &Hotkey, current: boo
         }
         let is_near = end.get().saturating_sub(state.epoch().get()) <= period / 2;
         let text = || {
-            format!("This validator's heartbeat is overdue: it loses its seat in epoch {end}. {check}.")
+            if unseats(state, Some(uid)) {
+                format!("This validator's heartbeat is overdue: it loses its seat in epoch {end}. {check}.")
+            } else {
+                format!("This validator's heartbeat is overdue, and the subnet can lose no other member. {check}.")
+            }
         };
         (participant.is_member() && is_near).then(|| (Level::Warning, text()))
     });

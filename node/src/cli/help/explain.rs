@@ -1,4 +1,4 @@
-//! `ganglion explain`: prints the meaning and the hint of error codes.
+//! `ganglion explain`: prints the meaning and the hint of error codes and notices.
 
 use std::ffi::OsStr;
 use std::fmt::Write as _;
@@ -13,7 +13,10 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
-/// Explain an error code and suggest a fix.
+/// The manual's table of notices, which is their only description.
+const NOTICES: &str = include_str!("../../../../docs/operating/notices.md");
+
+/// Explain an error code or a notice, and suggest a fix.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Every error prints its code in brackets, and docs/ERRORS.md lists them all. Without a code, this
@@ -21,11 +24,48 @@ command prints every code and its meaning.
 
 Examples:
   ganglion explain data-locked
+  ganglion explain awaiting_history
   ganglion explain --json | jq -r '.codes[].code'")]
 pub(crate) struct ExplainArgs {
-    /// The error code, as printed by a command or returned by the API
+    /// The code of an error or a notice, as printed by a command or returned by the API
     #[arg(value_parser = CodeParser, hide_possible_values = true)]
-    code: Option<Code>,
+    code: Option<Named>,
+}
+
+/// What a code names. A few name both.
+#[derive(Clone, Debug)]
+struct Named {
+    error: Option<Code>,
+    notice: Option<Notice>,
+}
+
+#[derive(Clone, Debug, serde::Serialize)]
+struct Notice {
+    code: String,
+    meaning: String,
+    cure: String,
+}
+
+fn notices() -> impl Iterator<Item = Notice> {
+    NOTICES.lines().filter_map(|row| {
+        let (code, rest) = row.strip_prefix('`')?.split_once("` | ")?;
+        let (meaning, cure) = rest.split_once(" | ")?;
+        Some(Notice { code: code.into(), meaning: plain(meaning), cure: plain(cure) })
+    })
+}
+
+/// Turns each Markdown link into its text, followed by the page's path.
+fn plain(mut cell: &str) -> String {
+    let mut text = String::new();
+    while let Some((before, rest)) = cell.split_once('[')
+        && let Some((label, rest)) = rest.split_once("](")
+        && let Some((target, after)) = rest.split_once(')')
+    {
+        let page = target.strip_prefix("../").map_or(format!("operating/{target}"), Into::into);
+        let _ = write!(text, "{before}{label} (docs/{page})");
+        cell = after;
+    }
+    text + cell
 }
 
 /// Parses an error code. Also accepts the API's spelling, with underscores and without `rule-`.
@@ -33,17 +73,21 @@ pub(crate) struct ExplainArgs {
 struct CodeParser;
 
 impl TypedValueParser for CodeParser {
-    type Value = Code;
+    type Value = Named;
 
     fn parse_ref(
         &self,
         command: &Command,
         arg: Option<&Arg>,
         value: &OsStr,
-    ) -> Result<Code, clap::Error> {
+    ) -> Result<Named, clap::Error> {
         let text = value.to_string_lossy();
-        let found = Code::named(&text).or_else(|| Code::named(&format!("rule-{text}")));
-        found.ok_or_else(|| unknown_code(command, arg, &text))
+        let error = Code::named(&text).or_else(|| Code::named(&format!("rule-{text}")));
+        let notice = notices().find(|notice| notice.code == text.replace('-', "_"));
+        if error.is_none() && notice.is_none() {
+            return Err(unknown_code(command, arg, &text));
+        }
+        Ok(Named { error, notice })
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
@@ -68,17 +112,24 @@ fn unknown_code(command: &Command, arg: Option<&Arg>, text: &str) -> clap::Error
 }
 
 pub(crate) fn run(global: &Global, args: &ExplainArgs) -> Result<(), Failure> {
-    let code = args.code;
+    let named = args.code.as_ref();
     if global.json {
         let areas = Code::areas().iter();
         let all = areas.flat_map(|area| area.codes.iter().map(|listed| (area.title, *listed)));
         let codes: Vec<Value> = all
-            .filter(|(_, listed)| code.is_none_or(|code| *listed == code))
+            .filter(|(_, listed)| named.is_none_or(|named| named.error == Some(*listed)))
             .map(|(area, listed)| value(area, listed))
             .collect();
-        return output::print_json(&json!({"schema": "ganglion/explain/1", "codes": codes}));
+        let notices = named.map_or(notices().collect(), |it| Vec::from_iter(it.notice.clone()));
+        let schema = "ganglion/explain/1";
+        return output::print_json(&json!({"schema": schema, "codes": codes, "notices": notices}));
     }
-    output::print(&code.map_or_else(list, describe))
+
+    let Some(Named { error, notice }) = named else { return output::print(&list()) };
+    let notice = notice.iter().map(|Notice { code, meaning, cure }| {
+        format!("notice[{code}]\n{meaning}\n  help: {cure}\n")
+    });
+    output::print(&Vec::from_iter(error.map(describe).into_iter().chain(notice)).join("\n"))
 }
 
 fn value(area: &str, code: Code) -> Value {
@@ -111,6 +162,18 @@ mod tests {
 
     use super::*;
     use crate::cli::Cli;
+
+    #[test]
+    fn every_notice_is_explained_without_markup() {
+        let mut explained = Vec::from_iter(notices().map(|notice| notice.code));
+        let mut all = ganglion_services::notices::CODES.to_vec();
+        explained.sort_unstable();
+        all.sort_unstable();
+        assert_eq!(explained, all);
+
+        let cell = "See [one](../API.md#b), or [two](disk.md).";
+        assert_eq!(plain(cell), "See one (docs/API.md#b), or two (docs/operating/disk.md).");
+    }
 
     /// Describes the first unknown subcommand or flag in a command line. Values are not checked.
     fn unknown_part(program: &Command, words: &str) -> Option<String> {
@@ -212,7 +275,7 @@ mod tests {
     fn parses_codes_in_cli_and_api_spelling() {
         let read = |word: &str| {
             Cli::try_parse_from(["ganglion", "explain", word]).map(|cli| match cli.command {
-                Some(crate::cli::Command::Explain(args)) => args.code,
+                Some(crate::cli::Command::Explain(args)) => args.code?.error,
                 _ => None,
             })
         };

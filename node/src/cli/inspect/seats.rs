@@ -48,7 +48,9 @@ pub(crate) fn run(global: &Global, args: &SeatsArgs) -> Result<(), Failure> {
     }
     let rule = match seats.absence_epochs {
         0 => "Absent validators keep their seats.".into(),
-        epochs => format!("A validator loses its seat after {epochs} epochs without a heartbeat."),
+        epochs => {
+            format!("A validator can lose its seat after {epochs} epochs without a heartbeat.")
+        }
     };
     freshness.print(&format!("Epoch {}. {rule}\n\n{}", seats.epoch, table.render()))
 }

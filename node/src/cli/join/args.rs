@@ -71,6 +71,9 @@ pub(crate) struct JoinArgs {
     /// Register without asking; this does not allow any code to run
     #[arg(long, short)]
     pub(super) yes: bool,
+    /// Follow a relaunch that this node cannot verify, because it lacks the parent's last epochs
+    #[arg(long, conflicts_with = "validate")]
+    pub(super) unverified: bool,
     /// Pay for the registration from the coldkey's balance instead of doing proof of work
     #[arg(long)]
     pub(super) burn: bool,

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use ganglion_api::invitation::InvitationReport;
+use ganglion_config::internal::address_warning;
 use serde_json::json;
 
 use crate::api::types::Status;
@@ -65,6 +66,9 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
         && own["cut"] != id.to_hex()
     {
         output::note(&format!("Warning: this node has another cut for epoch {epoch}."));
+    }
+    for warning in invitation.addresses.iter().filter_map(address_warning) {
+        output::note(&format!("Warning: {warning}"));
     }
     match invitation.scope() {
         Scope::Loopback => output::note(

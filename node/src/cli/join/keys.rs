@@ -26,16 +26,26 @@ pub(super) fn hotkey(
     source: &PasswordSource,
     may_create: bool,
 ) -> Result<KeyPair, Failure> {
+    hotkey_with_phrase(path, source, may_create).map(|(pair, _)| pair)
+}
+
+/// Like [`hotkey`], and also returns the recovery phrase of a new key.
+pub(super) fn hotkey_with_phrase(
+    path: &Path,
+    source: &PasswordSource,
+    may_create: bool,
+) -> Result<(KeyPair, Option<Phrase>), Failure> {
     if path.exists() || !may_create {
-        return Ok(KeyFile::load(path, KeyKind::Hotkey, source)?);
+        return Ok((KeyFile::load(path, KeyKind::Hotkey, source)?, None));
     }
     let password = match source {
         PasswordSource::File(_) => source.fresh()?,
         _ => Password::none(),
     };
-    let pair = SecretUri::of_phrase(Phrase::generate(WordCount::Twelve)?).pair();
+    let phrase = Phrase::generate(WordCount::Twelve)?;
+    let pair = SecretUri::of_phrase(phrase.clone()).pair();
     write(KeyKind::Hotkey, path, &pair, &password)?;
-    Ok(pair)
+    Ok((pair, Some(phrase)))
 }
 
 /// Returns the coldkey from `--coldkey`, or the one stored by an earlier run.

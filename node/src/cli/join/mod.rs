@@ -27,7 +27,7 @@ use ganglion_config::intended_role;
 use ganglion_runtime::manifests;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
-use ganglion_types::{Hotkey, Manifest, Role};
+use ganglion_types::{Coldkey, Hotkey, Manifest, Role};
 
 pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
@@ -35,7 +35,7 @@ use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::{address, progress};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::operate::{self, init, last_run, run};
-use crate::cli::subnet::relaunch::handover;
+use crate::cli::subnet::relaunch::{self, handover};
 use crate::cli::{Global, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::diagnostics::Code;
@@ -128,6 +128,20 @@ fn resolve(global: &Global, args: &JoinArgs) -> Result<Config, Failure> {
     operate::config::resolve_with(global, &args.config, &args.extra)
 }
 
+/// Whether a service or a container configures and starts the node.
+fn is_managed(global: &Global, args: &JoinArgs) -> bool {
+    let names_key = args.config.hotkey.is_some() || std::env::var_os("GANGLION_HOTKEY").is_some();
+    !names_key && last_run::applies(&args.config, &global.home())
+}
+
+/// Returns the selected node if it exists, once it has completed any pending move to a successor.
+fn existing_node(global: &Global, args: &JoinArgs) -> Result<Option<LocalNode>, Failure> {
+    let config = handover::before_run(|| resolve(global, args))?;
+    let exists = is_managed(global, args) || config.data_dir.join(FILE_NAME).exists();
+    let manifest = exists.then(|| manifest::load(&config.manifest)).transpose()?;
+    Ok(manifest.map(|own| LocalNode::new(args.config.node.clone(), config, Some(own))))
+}
+
 /// Returns the node's stored manifest if it has joined before, and otherwise fetches it from peers.
 /// Returns `None` if a running node or a service was switched to a successor, which leaves nothing
 /// to start.
@@ -138,13 +152,8 @@ fn find_manifest(
     others: &[LocalNode],
 ) -> Result<Option<Manifest>, Failure> {
     let given = args.config.manifest.take();
-    let config = handover::before_run(|| resolve(global, args))?;
-    // A managed node is configured and started by a service or a container.
-    let names_key = args.config.hotkey.is_some() || std::env::var_os("GANGLION_HOTKEY").is_some();
-    let is_managed = !names_key && last_run::applies(&args.config, &global.home());
-    let exists = is_managed || config.data_dir.join(FILE_NAME).exists();
-    let own = exists.then(|| manifest::load(&config.manifest)).transpose()?;
-    let own = own.map(|own| LocalNode::new(args.config.node.clone(), config, Some(own)));
+    let own = existing_node(global, args)?;
+    let is_managed = is_managed(global, args);
     if let Some(node) = own.as_ref().filter(|node| node.has_joined(invitation.subnet)) {
         if is_managed {
             return Err(managed_elsewhere(invitation));
@@ -217,6 +226,16 @@ fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
     Ok(stored)
 }
 
+/// Fails if the flags spend from a coldkey whose file is elsewhere.
+fn require_payer(global: &Global, args: &JoinArgs, coldkey: &Coldkey) -> Result<(), Failure> {
+    if (args.stake.is_some() || args.burn) && keys::coldkey_file(global, args, coldkey).is_none() {
+        let message = format!("--stake and --burn need the key file of the coldkey {coldkey}");
+        return Err(Failure::input(Code::JOIN_CONFLICT, message)
+            .with_hint("Omit the flag, and run `ganglion stake` on the coldkey's machine."));
+    }
+    Ok(())
+}
+
 /// Creates any missing keys and the data directory. `node.toml` is written last, and marks the
 /// setup as complete.
 fn prepare(
@@ -234,18 +253,14 @@ fn prepare(
         args.config.hotkey = Some(args.config.node.clone());
     }
     let role = role(args, &config, manifest)?;
+    if !is_new && role == Some(Role::Miner) && !args.no_run {
+        require_no_validator(&config, manifest)?;
+    }
     package::select_worker(args, &config, manifest, role)?;
 
     let config = resolve(global, args)?;
     let coldkey = keys::chosen_coldkey(global, args, &config)?;
-    if (args.stake.is_some() || args.burn)
-        && let Some(coldkey) = coldkey
-        && keys::coldkey_file(global, args, &coldkey).is_none()
-    {
-        let message = format!("--stake and --burn need the key file of the coldkey {coldkey}");
-        return Err(Failure::input(Code::JOIN_CONFLICT, message)
-            .with_hint("Omit the flag, and run `ganglion stake` on the coldkey's machine."));
-    }
+    coldkey.map_or(Ok(()), |coldkey| require_payer(global, args, &coldkey))?;
     if args.founding.is_none() {
         let checkpoint =
             invitation.checkpoint.filter(|new| is_new || config.checkpoint != Some(*new));
@@ -305,6 +320,19 @@ fn prepare(
         consent.record(&dir)?;
     }
     Ok((hotkey, role))
+}
+
+/// Keeps a validator's operator who also wants to mine from giving that node a miner's settings.
+fn require_no_validator(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
+    if intended_role::read(&config.data_dir) == Some(Role::Validator)
+        && relaunch::role_of(config, manifest) == Some(Role::Validator)
+    {
+        let message = "the hotkey is registered as a validator, not a miner";
+        return Err(Failure::check(Code::JOIN_CONFLICT, message).with_hint(
+            "Mine with a second node: add --node miner. `ganglion serve` changes this one's role.",
+        ));
+    }
+    Ok(())
 }
 
 fn use_invitation(args: &mut JoinArgs, config: &Config, invitation: &Invitation, own: &Hotkey) {

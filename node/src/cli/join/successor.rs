@@ -8,11 +8,15 @@ use super::args::JoinArgs;
 use super::terminal;
 use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::exit::Failure;
-use crate::cli::subnet::relaunch::handover::Request;
 use crate::cli::subnet::relaunch::switch::Plan;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::invitation::Invitation;
+
+const UNVERIFIED: &str = "\
+WARNING: this node lacks the parent's last epochs, so it cannot check that the successor continues
+them. Anybody can write such an invitation: take it only from the subnet's operators. The node's
+consent to packages and its submissions stay with the parent.";
 
 /// Finds the node to switch: the one that the flags name, or else the default or only local node of
 /// the parent subnet.
@@ -47,19 +51,23 @@ pub(super) fn switch(
 ) -> Result<bool, Failure> {
     let config = super::resolve(global, args)?;
     let parent = Arc::new(crate::manifest::load(&config.manifest)?);
-    let request = Request { peers: invitation.bootnodes(), ..Request::default() };
-    let plan = Plan::check(&config, (&parent, successor), request, false)?;
+    let plan = Plan::check_invited(&config, (&parent, successor), invitation.bootnodes())?;
 
+    // `--yes` is also in scripts, whose invitation anybody may have replaced.
+    let (is_given, flag, summary) = if plan.is_untrusted() {
+        (args.unverified, "--unverified", UNVERIFIED)
+    } else {
+        (args.yes, "--yes", plan.summary.as_str())
+    };
     let question = format!("Move the node {} to this successor, and leave the parent?", node.name);
-    if args.yes || !terminal::is_interactive(global) {
-        output::note(&plan.summary);
+    if is_given || !terminal::is_interactive(global) {
+        output::note(summary);
     }
-    let is_confirmed = args.yes
-        || (terminal::is_interactive(global) && terminal::agrees(&plan.summary, &question));
-    if !is_confirmed {
+    if !(is_given || (terminal::is_interactive(global) && terminal::agrees(summary, &question))) {
         let message = format!("the node {} was not moved to the successor", node.name);
-        return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
-            .with_hint("Add --yes to move it. It then never signs for the parent again."));
+        return Err(Failure::check(Code::JOIN_UNCONFIRMED, message).with_hint(format!(
+            "Add {flag} to move it. It then never signs for the parent again."
+        )));
     }
 
     let is_running = plan.execute()?;

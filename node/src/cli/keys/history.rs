@@ -3,7 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use ganglion_persist::internal::{mark_if_new, moved_values};
+use ganglion_config::internal::waits_if_empty;
+use ganglion_persist::internal::{mark_if_new, moved_values, set_unproven, waits_for_peer};
 use ganglion_storage::internal::{LOCAL_LOG, export_log, write_local};
 use ganglion_storage::{AdoptError, SigningHistory, Watermark, inspect};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
@@ -50,7 +51,8 @@ Example:
     /// Re-enable signing on a node whose history was exported
     #[command(after_help = "\
 Use this only if the key was never started elsewhere: two machines that sign with one key
-equivocate, and the validator is slashed.
+equivocate, and the validator is slashed. With `wait_if_empty`, the node then waits until a peer
+confirms its last epoch.
 
 Example:
   ganglion keys history reinstate --node v1 --yes")]
@@ -165,13 +167,13 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     if history.is_retired() {
         let message = "signing remains disabled: the file is not newer than the history exported from this node";
         return Err(Failure::check(Code::RETIRED, message).with_hint(format!(
-            "Export the history on the machine that has the key now, and import that. If no other \
-             machine signs with the key: ganglion keys history reinstate {} --yes",
+            "Export the history on the machine that has the key now, and import that. If the key was \
+             never started elsewhere: ganglion keys history reinstate {} --yes",
             args.node.flag()
         )));
     }
     end_wait(&config, manifest.subnet_id(), &given)?;
-    report(global, &history, &now, &args.node)
+    report(global, (&config, manifest.subnet_id()), &history, &now, &args.node)
 }
 
 /// Lets a restored node sign without a peer, since the imported history says how far its key got.
@@ -179,7 +181,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
 fn end_wait(config: &Config, subnet: SubnetId, given: &Watermark) -> Result<(), NodeError> {
     let dir = &config.data_dir;
     let subnet = *subnet.as_bytes();
-    if !ganglion_persist::internal::waits_for_peer(dir, subnet)? {
+    if !waits_for_peer(dir, subnet)? {
         return Ok(());
     }
 
@@ -187,6 +189,7 @@ fn end_wait(config: &Config, subnet: SubnetId, given: &Watermark) -> Result<(), 
     // A node that stopped while it stored a decision has not begun the next epoch.
     if stored.is_ok_and(|stored| stored.is_none_or(|(_, last, _)| last <= given.epoch)) {
         write_local(dir, subnet, LOCAL_RESTORED, &Doubt::Copied.to_bytes())?;
+        set_unproven(dir, subnet, false)?;
         output::note(
             "The node no longer waits for a peer. Delete the history file: importing it again, after \
              the key has signed on, can fork the subnet.",
@@ -225,20 +228,32 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
             "reinstating requires --yes: if another machine signs with this key, its stake is slashed",
         ));
     }
+
+    // The key may have signed elsewhere after all. The wait comes first, so that no crash skips it.
+    if waits_if_empty(&config) {
+        let subnet = *manifest.subnet_id().as_bytes();
+        write_local(&config.data_dir, subnet, LOCAL_RESTORED, &Doubt::Restored.to_bytes())
+            .map_err(NodeError::from)?;
+    }
     history.reinstate().map_err(NodeError::from)?;
     let now = history.watermark().ok_or_else(unknown_watermark)?;
-    report(global, &history, &now, &args.node)
+    report(global, (&config, manifest.subnet_id()), &history, &now, &args.node)
 }
 
 fn report(
     global: &Global,
+    (config, subnet): (&Config, SubnetId),
     history: &SigningHistory,
     watermark: &Watermark,
     node: &NodeArgs,
 ) -> Result<(), Failure> {
     let is_complete =
         watermark.epoch == 0 || export_log(history).map_err(NodeError::from)?.is_some();
-    let meaning = if is_complete {
+    let waits = waits_for_peer(&config.data_dir, *subnet.as_bytes()).map_err(NodeError::from)?;
+    let meaning = if is_complete && waits {
+        "A validator signs once a peer confirms its last epoch. If no other node has epochs, and \
+         the key never ran elsewhere, see `ganglion keys history resume --help`."
+    } else if is_complete {
         "The node continues as after a restart."
     } else {
         warn_of_lost_votes(watermark.epoch, &format!(" {}", node.flag()));
@@ -253,6 +268,7 @@ fn report(
             "item_numbers_reserved": watermark.item_seq_reserved,
             "retired": watermark.retired,
             "complete": is_complete,
+            "waits_for_peer": waits,
         }));
     }
     output::print(&format!(

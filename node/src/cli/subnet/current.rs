@@ -32,6 +32,10 @@ impl Current {
             }
             _ => {}
         }
+        Self::at_genesis(manifest)
+    }
+
+    pub(super) fn at_genesis(manifest: &Manifest) -> Self {
         Self { epoch: None, manifest: manifest.clone(), members: Members::at_genesis(manifest) }
     }
 

@@ -5,7 +5,7 @@ use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifes
 use serde_json::{Value, json};
 
 use super::current::Current;
-use super::{marking, payout, show, task};
+use super::{marking, payout, safety, show, task};
 use crate::cli::output;
 use crate::manifest::{Committee, timetable};
 
@@ -70,7 +70,7 @@ pub(super) fn manifest_json(
             "fewest_to_certify": committee.fewest_holding(committee.to_certify()),
             "fewest_to_halt": committee.fewest_holding(committee.to_halt()),
         },
-        "warnings": all_warnings(manifest, committee, current),
+        "warnings": ([show::large_holders(committee), safety::warnings(manifest, current)].concat()),
     });
 
     let tracks = &current.manifest.extensions.tracks.tracks;
@@ -78,19 +78,6 @@ pub(super) fn manifest_json(
         value["tracks"] = json!(Vec::from_iter(tracks.0.iter().map(TrackRule::from)));
     }
     value
-}
-
-fn all_warnings(manifest: &Manifest, committee: &Committee, current: &Current) -> Vec<String> {
-    [
-        show::warnings(manifest, committee),
-        marking::warnings(current),
-        payout::warnings(current),
-        super::registry::warnings(&current.manifest),
-        super::serving::warnings(current),
-        super::lifecycle::warnings(current),
-        super::periods::warnings(current),
-    ]
-    .concat()
 }
 
 fn phases_json(phases: &Phases) -> Value {

@@ -173,9 +173,6 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
         tested::report(&manifest);
     }
     genesis_keys::require_usable(global, &manifest)?;
-    for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
-        output::note(&format!("Warning: {warning}"));
-    }
     write(global, &manifest, args.out, args.force)?;
 
     if let Some((dir, params)) = args.package.zip(manifest.task.params.as_ref()) {
@@ -195,12 +192,9 @@ pub(super) fn build(
 ) -> Result<Manifest, Failure> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(no_randomness)?;
-    if !tracks.tracks.is_empty() {
-        args.periods.default_to(Rules::V4);
-    }
-    if let Some(base) = base {
-        args.periods.default_to(base.hyperparameters.extensions.rules);
-    }
+    let needed = if tracks.tracks.is_empty() { Rules::V1 } else { Rules::V4 };
+    let tested = base.map(|base| base.hyperparameters.extensions.rules);
+    args.periods.default_to(needed.max(tested.unwrap_or_default()));
 
     let extensions = args.payout.extensions(base.map(|base| &base.hyperparameters.extensions))?;
     let task = new_task(global, args, &extensions, base)?;

@@ -266,7 +266,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     let flood = (prunes && is_floodable(rules)).then(|| {
         format!(
             "immune newcomers can replace all but {} of the established miners. Raise \
-             min_non_immune_uids to {}, under rules = 2.",
+             min_non_immune_uids to {}, which needs rules 2 or later.",
             rules.min_non_immune_uids,
             rules.max_allowed_uids / 2
         )

@@ -6,12 +6,13 @@ use clap::Args;
 use ganglion_config::internal::HostArgs;
 use ganglion_config::package::{self, Consent};
 use ganglion_project::internal::Host;
+use ganglion_types::internal::{Rules, Tracks};
 use ganglion_types::package::{PARAM, PackageId};
-use ganglion_types::{Epoch, Manifest, Operation, TaskParams};
+use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, TaskParams};
 
 use super::diff::{self, Diff};
 use super::voter::{Voter, VoterArgs};
-use super::{public, revise, task_params};
+use super::{public, revise, task_params, tracks};
 use crate::cli::develop::worker::joined::Joined;
 use crate::cli::develop::worker::lineup::Project;
 use crate::cli::exit::Failure;
@@ -26,11 +27,11 @@ use crate::units::show_ms;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Packs the project, and takes the task params from its testnet.toml, or else keeps those in force.
-It plays exactly these as nodes will run them, with the subnet's limits and times. If that fails,
-nothing is signed. Your node must be running. It gets the package, and your consent to run it.
+It plays exactly these as nodes will run them, with the subnet's limits, times and tracks. If that
+fails, nothing is signed. Your node must run. It gets the package, and your consent to run it.
 
-The other validators then run `ganglion review`. `ganglion subnet revise` changes everything else,
-such as the times and the tracks.
+The other validators then run `ganglion review`. Tracks that differ in testnet.toml are named, and
+--tracks proposes them too. `ganglion subnet revise` changes everything else, such as the times.
 
 Examples:
   ganglion propose
@@ -49,6 +50,9 @@ pub(crate) struct ProposeArgs {
     /// Remove one task param; may be repeated
     #[arg(long = "unset-param", value_name = "KEY")]
     unset: Vec<String>,
+    /// Propose the tracks of testnet.toml; those that it lacks are retired for good
+    #[arg(long)]
+    tracks: bool,
     /// Propose without asking
     #[arg(long, short)]
     yes: bool,
@@ -69,9 +73,16 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
 
     // A missing key should fail now, and not after a long play.
     let voter = Voter::new(global, &args.sign)?;
-    let changes = describe(&voter, &project, &current, &params)?;
+    let (tracks, tracks_text) = tracks_of(args, &project, &voter)?;
+    let has_new_code = params != current;
+    let has_new_tracks = args.tracks && !tracks_text.is_empty();
+    let rules = node.manifest.hyperparameters.extensions.rules;
+    require_change(has_new_code, has_new_tracks, rules, &tracks_text)?;
+
+    let changes = describe(&voter, &project, &current, &params)? + &tracks_text;
     let mut manifest = node.manifest.clone();
     manifest.task.params = Some(params.clone());
+    manifest.extensions.tracks.tracks = tracks.clone();
     // The node's own test set is only for the scorer in force.
     let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
     Host::of(&node.config).check_published(&project.dir, &project.packed.selection.files)?;
@@ -92,7 +103,16 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
         pack::upload(&voter.sender.client, &project.packed)?;
     }
     let effective = Epoch::new(voter.report.pending.epoch.saturating_add(delay));
-    revise::send_proposal(&voter, Operation::ReviseTaskParams { effective, params })?;
+    if !has_new_code {
+        let operation = ExtensionOp::ReviseTracks { effective, tracks };
+        return revise::send_proposal(&voter, Operation::Extension(operation));
+    }
+    let operation = if has_new_tracks {
+        Operation::Extension(ExtensionOp::ReviseTask { effective, params, tracks })
+    } else {
+        Operation::ReviseTaskParams { effective, params }
+    };
+    revise::send_proposal(&voter, operation)?;
     if !send.dry_run && node.config.package_worker().is_some() {
         package::allow(&node.config.data_dir, Consent::Package(project.packed.id().digest))?;
         output::note(
@@ -136,14 +156,57 @@ fn params_of(
     task_params::edit(&mut params, &args.unset, &args.set)?;
     project.packed.id().put_into(&mut params);
     task_params::check_size(&params)?;
-
-    if params == *current {
-        let message = "nothing to propose: this code and these params are in force";
-        return Err(
-            Failure::input(Code::UPGRADE_CONFLICT, message).with_hint("Edit the project first.")
-        );
-    }
     Ok(params)
+}
+
+/// Returns the tracks that will be in force with this proposal, and how the project's differ from
+/// the subnet's.
+fn tracks_of(
+    args: &ProposeArgs,
+    project: &Project,
+    voter: &Voter<'_>,
+) -> Result<(Tracks, String), Failure> {
+    let decided = tracks::decided(&voter.sender.client, &voter.report)?;
+    let own = project.tested.as_ref().map(|tested| &tested.manifest.extensions.tracks.tracks);
+    let own = own.map(|own| tracks::of_project(&decided, own)).filter(|own| *own != decided);
+    let Some(own) = own else { return Ok((decided, String::new())) };
+
+    let text = tracks::describe(&decided, &own);
+    if !args.tracks {
+        let heading =
+            "testnet.toml has other tracks, which are NOT played or proposed without --tracks:";
+        return Ok((decided, format!("\ntracks   {heading}\n{}", text.trim_end())));
+    }
+    let revived = (!own.follows(&decided)).then_some("that are retired cannot return");
+    if let Some(rule) = revived.or(own.violation()) {
+        return Err(Failure::input(Code::CHANGE_VALUE, format!("tracks {rule}"))
+            .with_hint("Correct the tracks in testnet.toml."));
+    }
+    Ok((own, format!("\ntracks   those of testnet.toml:\n{}", text.trim_end())))
+}
+
+/// Fails unless there is something to propose, and one revision can hold it.
+fn require_change(
+    has_code: bool,
+    has_tracks: bool,
+    rules: Rules,
+    tracks_text: &str,
+) -> Result<(), Failure> {
+    let (message, hint) = match (has_code, has_tracks) {
+        (true, true) if rules < Rules::V5 => (
+            "one revision can change both the code and the tracks only under rules 5",
+            "Propose the code without --tracks. Once it is in force, repeat this command.",
+        ),
+        (false, false) => (
+            "nothing to propose: this code and these params are in force",
+            if tracks_text.is_empty() { "Edit the project first." } else { "Add --tracks." },
+        ),
+        _ => return Ok(()),
+    };
+    if !tracks_text.is_empty() {
+        output::note(tracks_text.trim_start());
+    }
+    Err(Failure::input(Code::UPGRADE_CONFLICT, message).with_hint(hint))
 }
 
 /// Lists the changes, and what the proposal leaves out or competes with.
@@ -154,7 +217,7 @@ fn describe(
     proposed: &TaskParams,
 ) -> Result<String, Failure> {
     let old = diff::download(&voter.sender.client, PackageId::of(current))?;
-    let code = Diff::of(&old, &diff::of_packed(&project.packed)?).summary();
+    let code = Diff::of(old, diff::of_packed(&project.packed)?).summary(9);
     let mut text = format!("code     {code}\nparams   {}", params_change(current, proposed, 9));
 
     for row in voter.report.pending.revisions.iter().filter(|row| row.task_params.is_some()) {

@@ -9,6 +9,7 @@ use ganglion_api::condition::StatusReport;
 use ganglion_api::internal::{LastUpgrade, RevisionsReport};
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent};
+use ganglion_types::package::PackageId;
 use ganglion_types::{ExtensionOp, Operation};
 use serde_json::json;
 
@@ -52,7 +53,7 @@ pub(crate) struct ReviewArgs {
     /// Show this revision's whole diff
     #[arg(long, value_name = "REVISION")]
     diff: Option<u64>,
-    /// Install this revision's code, confined, and play it with its params
+    /// Install this revision's code, confined, and play it with its params and tracks
     #[arg(long = "try", value_name = "REVISION")]
     play: Option<u64>,
     /// The entry with which --try plays a competition
@@ -125,7 +126,7 @@ impl Review<'_> {
         let is_interactive = terminal::is_interactive(self.global);
         let flags = self.args.sign.sign.send.api.flags(self.global);
         for matter in &matters.revisions {
-            output::print(&matter.text(&self.client, DIFF_LINES))?;
+            matter.print(&self.client, DIFF_LINES)?;
             let choices = choices(matter);
             if is_interactive {
                 self.ask(matter, &choices)?;
@@ -174,10 +175,14 @@ impl Review<'_> {
     fn act(&self, matter: &Matter, answer: Answer) -> Result<(), Failure> {
         match answer {
             Answer::Diff if self.global.json => output::print_json(&matter.json(&self.client)),
-            Answer::Diff => output::print(&matter.text(&self.client, usize::MAX)),
+            Answer::Diff => matter.print(&self.client, usize::MAX),
             Answer::Try => {
-                let node = Joined::running(self.global, &self.args.sign.sign.send.api)?;
-                let params = matter.params().cloned().unwrap_or_default();
+                let mut node = Joined::running(self.global, &self.args.sign.sign.send.api)?;
+                let (params, tracks) = matter.to_play().unzip();
+                if let Some(tracks) = tracks.flatten() {
+                    node.manifest.extensions.tracks.tracks = tracks.clone();
+                }
+                let params = params.cloned().unwrap_or_default();
                 if lineup::try_confined(&node, params, self.args.submission.as_deref())? {
                     return self.report(matter, "tried", "works on this machine");
                 }
@@ -188,6 +193,7 @@ impl Review<'_> {
             Answer::Approve if matter.stage == Stage::Proposed && !matter.has_voted => {
                 let voter = Voter::new(self.global, &self.args.sign)?;
                 upgrade::warn_voter(&voter, matter.id)?;
+                matter.warn_of_unread(&self.client);
                 revise::send_approval(&voter, matter.id)?;
                 self.allow(matter, answer).map(drop)
             }
@@ -274,11 +280,12 @@ impl Review<'_> {
 /// Returns the answers that make sense: each one's flag, and its label in a question.
 fn choices(matter: &Matter) -> Vec<(&'static str, &'static str, Answer)> {
     let has_code = matter.digest().is_some();
+    let can_play = matter.to_play().is_some_and(|(params, _)| PackageId::of(params).is_some());
     let may_approve = matter.may_vote && matter.stage == Stage::Proposed;
     let approve = if has_code && !matter.needs_care { "[a]pprove and allow" } else { "[a]pprove" };
     let all = [
         (has_code, ("diff", "[d]iff", Answer::Diff)),
-        (has_code, ("try", "[t]ry it confined", Answer::Try)),
+        (can_play, ("try", "[t]ry it confined", Answer::Try)),
         (may_approve, ("approve", approve, Answer::Approve)),
         (has_code && !may_approve && !matter.is_allowed, ("allow", "[a]llow", Answer::Allow)),
         (matter.may_vote && matter.stage != Stage::Proposed, ("undo", "[u]ndo", Answer::Undo)),

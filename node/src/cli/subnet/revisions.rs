@@ -81,7 +81,10 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     let mut text = String::new();
     for (revision, row) in all.revisions.iter().zip(&exact.pending.revisions) {
         let changes = match tracks::pending(&client, &exact, row.id)? {
-            Some(changes) => format!("tracks\n{changes}"),
+            Some(table) if row.task_params.is_some() => {
+                format!("{}  and tracks\n{table}", changes(&client, row)?)
+            }
+            Some(table) => format!("tracks\n{table}"),
             None => changes(&client, row)?,
         };
         let _ = write!(text, "revision {}  {changes}", revision.id);

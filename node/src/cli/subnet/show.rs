@@ -8,8 +8,7 @@ use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 use super::current::Current;
 use super::json::manifest_json;
 use super::{
-    ShowArgs, fields, genesis_keys, lifecycle, marking, payout, periods, relaunch, safety, serving,
-    task,
+    ShowArgs, fields, lifecycle, marking, payout, periods, relaunch, safety, serving, task,
 };
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
@@ -30,7 +29,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let current = Current::of(global, &args.api, &manifest);
     let when = current.when();
     if global.json {
-        safety::note(&current.manifest, &when);
+        safety::note_verdict(&current.manifest, &when);
         return output::print_json(&manifest_json(&manifest, &committee, &current));
     }
 
@@ -48,7 +47,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     periods::show(&mut text, &current);
     fields::show_fixed(&mut text, &manifest);
     output::print(&text)?;
-    safety::note(&current.manifest, &when);
+    safety::note_verdict(&current.manifest, &when);
     Ok(())
 }
 
@@ -128,7 +127,7 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     let _ = writeln!(text, "\nStake       {} units in the committee", committee.total());
     let _ = writeln!(text, "to certify  {certify} units ({})", holders(certify));
     let _ = writeln!(text, "to halt     {halt} units ({})", holders(halt));
-    for warning in warnings(manifest, committee) {
+    for warning in [large_holders(committee), safety::of_genesis(manifest)].concat() {
         let _ = writeln!(text, "WARNING: {warning}");
     }
 
@@ -140,17 +139,13 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     }
 }
 
-/// Returns warnings about concentrated stake, unusable keys and a model that cannot be downloaded.
-pub(super) fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String> {
-    let certify = committee.to_certify();
-    let halt = committee.to_halt();
-    let holders = committee.members.iter().filter(|(_, stake)| *stake >= halt);
+/// Returns warnings about concentrated stake.
+pub(super) fn large_holders(committee: &Committee) -> Vec<String> {
     let warning = |(uid, stake): &(usize, Rao)| {
-        let power = if *stake >= certify { "decides alone" } else { "can halt the subnet alone" };
-        format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake))
+        let power = safety::power(stake.get().into(), committee.total().get().into())?;
+        Some(format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake)))
     };
-    let model = Model::all_of(manifest).iter().find_map(Model::warning);
-    holders.map(warning).chain(genesis_keys::warnings(manifest)).chain(model).collect()
+    committee.members.iter().filter_map(warning).collect()
 }
 
 fn show_rules(text: &mut String, manifest: &Manifest) {

@@ -1,6 +1,8 @@
 //! Tracks in the commands of `ganglion subnet`.
 
-use ganglion_api::internal::{RevisionsReport, TrackRule, TracksReport, track_changes};
+use ganglion_api::internal::{
+    LastUpgrade, RevisionsReport, TrackRule, TracksReport, track_changes,
+};
 use ganglion_base::text::line;
 use ganglion_config::internal::{TrackChanges, list_shares, render_tracks};
 use ganglion_types::internal::{Track, TrackId, Tracks};
@@ -27,12 +29,11 @@ pub(crate) fn decided(client: &Client, report: &RevisionsReport) -> Result<Track
     rows.sort_by_key(|row| (row.effective, row.id));
 
     let mut tracks = in_force(client)?;
+    if let Some(last) = report.last_upgrade.as_ref().filter(|last| last.returns_at.is_some()) {
+        tracks = restored(&tracks, last)?;
+    }
     for row in rows.into_iter().filter(|row| row.decided_at.is_some()) {
-        let Some(own) = report.proposed_tracks.iter().find(|own| own.id == row.id) else {
-            continue;
-        };
-        let next = from_rules(own.tracks.iter())?;
-        if next.follows(&tracks) {
+        if let Some(next) = proposed(report, row.id)?.filter(|next| next.follows(&tracks)) {
             tracks = next;
         }
     }
@@ -86,17 +87,39 @@ pub(super) fn proposal(voter: &Voter<'_>, changes: &TrackChanges) -> Result<Trac
     Ok(proposed)
 }
 
+/// Returns the tracks that a pending revision proposes, if any.
+pub(super) fn proposed(report: &RevisionsReport, id: u64) -> Result<Option<Tracks>, Failure> {
+    let own = report.proposed_tracks.iter().find(|own| own.id == id);
+    own.map(|own| from_rules(own.tracks.iter())).transpose()
+}
+
+/// Returns the tracks in force, with the params that a return from `last` would give them.
+pub(super) fn restored(now: &Tracks, last: &LastUpgrade) -> Result<Tracks, Failure> {
+    Ok(now.with_params_of(&from_rules(last.former_tracks.iter())?))
+}
+
 /// Describes a pending revision, if it replaces the tracks.
 pub(super) fn pending(
     client: &Client,
     report: &RevisionsReport,
     id: u64,
 ) -> Result<Option<String>, Failure> {
-    let Some(own) = report.proposed_tracks.iter().find(|own| own.id == id) else { return Ok(None) };
-    Ok(Some(describe(&in_force(client)?, &from_rules(own.tracks.iter())?)))
+    let Some(tracks) = proposed(report, id)? else { return Ok(None) };
+    Ok(Some(describe(&in_force(client)?, &tracks)))
 }
 
-fn describe(from: &Tracks, to: &Tracks) -> String {
+/// Returns the subnet's table with a project's tracks in it. Those that the project lacks are retired.
+pub(super) fn of_project(current: &Tracks, project: &Tracks) -> Tracks {
+    let mut tracks = current.clone();
+    for track in &mut tracks.0 {
+        let own = project.0.iter().find(|own| own.name == track.name);
+        *track = own.cloned().unwrap_or(Track { share: 0, ..track.clone() });
+    }
+    tracks.0.extend(project.0.iter().filter(|own| current.id_of(&own.name).is_none()).cloned());
+    tracks
+}
+
+pub(super) fn describe(from: &Tracks, to: &Tracks) -> String {
     if !to.follows(from) {
         return "    (no effect: a track was added or retired since it was proposed)\n".into();
     }

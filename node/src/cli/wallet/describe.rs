@@ -73,6 +73,9 @@ fn extension_text(operation: &ExtensionOp) -> String {
         ExtensionOp::ReviseTracks { effective, .. } => {
             format!("propose a change of tracks from epoch {effective} on")
         }
+        ExtensionOp::ReviseTask { effective, .. } => {
+            format!("propose task params and tracks from epoch {effective} on")
+        }
         other => other.name().replace('_', " "),
     }
 }

@@ -75,6 +75,10 @@ fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
             Operation::Extension(ExtensionOp::ReviseTracks { tracks: first, .. }),
             Operation::Extension(ExtensionOp::ReviseTracks { tracks: other, .. }),
         ) => first == other,
+        (
+            Operation::Extension(ExtensionOp::ReviseTask { params, tracks, .. }),
+            Operation::Extension(ExtensionOp::ReviseTask { params: other, tracks: table, .. }),
+        ) => params == other && tracks == table,
         // The draft has no proof of work yet.
         (
             Operation::Extension(ExtensionOp::Submit { commitment: first, .. }),

@@ -391,6 +391,9 @@ impl<'a> Rehearsal<'a> {
         {
             assignment.apply(&mut params).map_err(|error| invalid(error.to_string()))?;
         }
+        if let Some(rule) = params.violation() {
+            return Err(invalid(format!("task params {rule}")));
+        }
 
         // The approvals follow one epoch after the proposal.
         self.revised_from = self.epoch() + 1 + before.revision_delay;

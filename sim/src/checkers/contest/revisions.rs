@@ -49,8 +49,9 @@ pub(super) fn check(step: &Step) -> Check {
         let approving =
             view.participants.iter().filter(|(_, row)| revision.approvals.contains(&row.coldkey));
         let support: u64 = approving.map(|(uid, _)| view.stake(*uid)).sum();
-        let is_alone =
-            is_of_owner(step, revision) && revision.task_params.is_some() && !has_leader_rule;
+        let has_tracks = view.layout.proposals.iter().any(|it| it.revision == *revision);
+        let is_code = revision.task_params.is_some() && !has_tracks;
+        let is_alone = is_of_owner(step, revision) && is_code && !has_leader_rule;
         require(is_alone || support * 3 > total * 2, || {
             format!("a revision is approved by {support} of {total} rao of stake")
         })

@@ -72,6 +72,7 @@ pub(super) fn check(step: &Step) -> Check {
     header(step)?;
     proposals(step)?;
     table(step)?;
+    way_back(step)?;
     step.after.participants.keys().try_for_each(|uid| placement(step, *uid))?;
 
     let layout = &step.after.layout;
@@ -144,12 +145,41 @@ fn proposals(step: &Step) -> Check {
     Ok(())
 }
 
+/// Returns the tracks whose params a return restores at the end of this epoch.
+fn due_return(step: &Step) -> Option<&[proto::Track]> {
+    let upgrade = step.before.upgrade.as_ref().filter(|it| it.returns_at == step.epoch + 1)?;
+    Some(&upgrade.former_tracks.as_ref()?.tracks)
+}
+
+/// Checks that under rules 5 the committee can return from every change of a track's params.
+fn way_back(step: &Step) -> Check {
+    let before = &step.before.layout.table;
+    let mut pairs = before.iter().zip(&step.after.layout.table);
+    let is_revised = pairs.any(|(old, new)| old.params != new.params) && due_return(step).is_none();
+    let former = step.after.upgrade.as_ref().and_then(|upgrade| upgrade.former_tracks.as_ref());
+    let is_recorded = former.is_some_and(|former| former.tracks == *before);
+    require(!is_revised || is_recorded == (step.after.extensions().rules >= 5), || {
+        format!("a return would restore {former:?}, and not {before:?}")
+    })
+}
+
 fn table(step: &Step) -> Check {
     let before = &step.before.layout;
     let after = &step.after.layout;
     let mut expected = &before.table;
     let mut is_proposed = after.table == before.table;
-    for proposal in &before.proposals {
+
+    // Under rules 5, tracks wait for a decided return, which restores their params.
+    let returns = |view: &View| view.upgrade.clone().filter(|it| it.returns_at > 0);
+    let decided = returns(&step.before).or(returns(&step.after));
+    let waits = decided.is_some() && step.after.extensions().rules >= 5;
+    let mut restored = before.table.clone();
+    if let Some(former) = due_return(step) {
+        restored.iter_mut().zip(former).for_each(|(own, old)| own.params.clone_from(&old.params));
+        expected = &restored;
+    }
+
+    for proposal in before.proposals.iter().filter(|_| !waits) {
         if proposal.revision.approved_at > 0 && proposal.revision.effective <= step.epoch + 1 {
             is_proposed |= after.table == proposal.table && extends(&after.table, &before.table);
             if extends(&proposal.table, expected) && fits(&step.after, &proposal.table) {
@@ -226,6 +256,7 @@ pub(super) fn count(step: &Step, tracks: &[Step], events: &mut Contests) {
         events.count("tracks reweighed", usize::from(new.share > 0 && new.share != old.share));
         events.count("tracks with new params", usize::from(new.params != old.params));
     }
+    events.count("returns of tracks' params", due_return(step).is_some().into());
     let waiting = after.proposals.iter().map(|proposal| &proposal.revision).filter(|revision| {
         revision.proposed_at == step.epoch && super::revisions::is_of_owner(step, revision)
     });

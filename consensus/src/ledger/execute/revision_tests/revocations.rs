@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::Rules;
+use ganglion_types::internal::{Rules, Track, Tracks};
 use ganglion_types::manifest::CarriedRow;
 use ganglion_types::{Canonical as _, ExtensionOp, Operation, TaskParams};
 use proptest::prelude::*;
@@ -12,6 +12,7 @@ use super::*;
 use crate::ledger::fixture::model;
 use crate::ledger::receipt::ExtensionRefusal;
 use crate::ledger::revocation::{RETURN_DELAY, last_upgrade};
+use crate::ledger::tracks::tracks;
 
 const OWNER: u16 = 3;
 const TOO_LATE: Outcome = Outcome::Failed(Failure::Extension(ExtensionRefusal::NotRevocable));
@@ -208,6 +209,105 @@ fn only_members_revoke_only_decided_revisions_and_only_under_rules_4() {
     assert_eq!(refusal(&net.state, &net.vote(OWNER, 1)), "no_voice");
     net.close(&[net.subnet.revise_model(0, 0, 0, "third")]);
     assert_eq!(net.revoke(&[1], 2), TOO_LATE);
+}
+
+/// Two tracks, of which the first has `share` percent and the params of the model `name`.
+fn table(name: &str, share: u32) -> Tracks {
+    let track = |name: &str, percent: u32, params| Track {
+        name: name.into(),
+        share: percent * 10_000,
+        least_score: 0,
+        params,
+    };
+    Tracks(vec![track("a", share, model(name)), track("b", 100 - share, TaskParams::default())])
+}
+
+fn revise_task(params: Option<&str>, tracks: Tracks) -> Operation {
+    let effective = Epoch::GENESIS;
+    Operation::Extension(match params.map(model) {
+        Some(params) => ExtensionOp::ReviseTask { effective, params, tracks },
+        None => ExtensionOp::ReviseTracks { effective, tracks },
+    })
+}
+
+impl Net {
+    fn with_tracks(rules: Rules, params: Option<&str>) -> Self {
+        let subnet = Subnet::with(&[40, 30, 30], 2, |manifest| {
+            owned(manifest);
+            manifest.task.params = params.map(model);
+            manifest.hyperparameters.extensions.rules = rules;
+            manifest.extensions.tracks.tracks = table("good", 50);
+        });
+        Self { state: genesis(&subnet), subnet }
+    }
+
+    /// Proposes and approves a revision in two epochs. It takes effect 10 epochs after the second.
+    fn decide(&mut self, operation: Operation) {
+        let revision = self.state.chain().next_revision;
+        assert_eq!(self.close(&[self.item(0, operation)]), [Outcome::Applied]);
+        self.close(&[self.item(1, Operation::Approve { revision })]);
+    }
+
+    fn open_tracks(&mut self, epoch: u64) -> Tracks {
+        while self.state.next_epoch().get() < epoch {
+            self.close(&[]);
+        }
+        tracks(&self.state).clone()
+    }
+}
+
+#[test]
+fn under_rules_5_a_return_restores_the_params_of_tracks_but_not_their_shares() {
+    for params in [Some("first"), None] {
+        let mut net = Net::with_tracks(Rules::V5, params);
+        net.decide(revise_task(None, table("bad", 70)));
+        assert_eq!(net.open_tracks(12), table("bad", 70));
+
+        assert_eq!(net.revoke(&[0, 1], 1), Outcome::Applied);
+        assert_eq!(net.open_tracks(12 + RETURN_DELAY), table("good", 70));
+        assert_eq!(net.state.task_params().cloned(), params.map(model));
+        assert_eq!(net.state.revocations, Default::default());
+    }
+
+    let mut old = Net::with_tracks(Rules::V4, Some("first"));
+    old.decide(revise_task(None, table("bad", 70)));
+    old.open(12);
+    assert_eq!(old.revoke(&[0, 1], 1), TOO_LATE);
+    let both = old.item(0, revise_task(Some("second"), table("bad", 70)));
+    assert_eq!(refusal(&old.state, &both), "old_rules");
+}
+
+#[test]
+fn code_and_tracks_take_effect_and_are_undone_together() {
+    let mut net = Net::with_tracks(Rules::V5, Some("first"));
+    net.decide(revise_task(Some("second"), table("bad", 50)));
+    assert_eq!((net.open(11), net.open_tracks(11)), (model("first"), table("good", 50)));
+    assert_eq!((net.open(12), net.open_tracks(12)), (model("second"), table("bad", 50)));
+
+    net.revoke(&[0, 1], 1);
+    assert_eq!((net.open(15), net.open_tracks(15)), (model("first"), table("good", 50)));
+}
+
+#[test]
+fn an_owner_cannot_change_the_shares_by_adding_code() {
+    let mut net = Net::with_tracks(Rules::V5, Some("first"));
+    net.close(&[net.item(OWNER, revise_task(Some("second"), table("good", 99)))]);
+    assert_eq!((net.open(30), net.open_tracks(30)), (model("first"), table("good", 50)));
+}
+
+#[test]
+fn new_shares_neither_use_up_a_return_nor_overrule_it() {
+    let mut net = Net::with_tracks(Rules::V5, Some("first"));
+    net.decide(revise_task(None, table("bad", 50)));
+    net.decide(revise_task(None, table("bad", 60)));
+    net.decide(revise_task(None, table("bad", 70)));
+    net.decide(revise_task(None, table("better", 80)));
+    assert_eq!(net.open_tracks(14), table("bad", 60));
+
+    // Revision 3 would bring the revoked params back, so the return drops it.
+    assert_eq!(net.revoke(&[0, 1], 1), Outcome::Applied);
+    assert_eq!(net.open_tracks(17), table("good", 60));
+    assert_eq!(net.open_tracks(18), table("better", 80));
 }
 
 proptest! {

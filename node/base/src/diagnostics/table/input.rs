@@ -122,7 +122,8 @@ area! { HISTORY "Slashing-protection data"
         "Start the node with `ganglion run`.";
     REINSTATE_UNSURE "reinstate-unsure"
         "Re-enabling signing after an export requires confirmation that the key signs nowhere else."
-        "If the key was never started elsewhere, or never will be again, repeat the command with --yes.";
+        "If the key was never started elsewhere, repeat the command with --yes. If it was, move \
+         it back, or treat that machine as a lost disk: see docs/recovery/move-a-node.md.";
     RESUME_UNSURE "resume-unsure" "Signing in an epoch whose record is lost requires confirmation."
         "Wait if the other validators can close the epoch. Otherwise check that no other process has this key, \
          and repeat the command with --yes.";

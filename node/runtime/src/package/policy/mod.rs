@@ -394,8 +394,8 @@ impl PolicyInputs<'_> {
         let (number, why) = approved
             .find_map(|(number, _)| Some((number, self.trials.get(number)?.as_ref().err()?)))?;
         let text = format!(
-            "Revision {number} failed a trial round on this validator: {why}. It still takes effect. \
-             `ganglion review{}` tries it again and, under rules 4, votes to cancel it.",
+            "Revision {number} {why}. It still takes effect. `ganglion review{}` tries it and, from \
+             rules 4 on, votes to cancel it.",
             self.node_flag
         );
         Some((Level::Warning, text))

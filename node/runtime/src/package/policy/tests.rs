@@ -237,6 +237,6 @@ fn with_marking_an_own_scorer_gets_no_set_that_nothing_pins() {
     own.schedule.current = None;
     assert!(matches!(own.launch(), Launch::Run(program) if program.data.is_some()));
 
-    own.rules.marking = Some(ganglion_types::Marking::default());
+    own.rules.marking = Some(ganglion_types::Marking::for_batch(4));
     assert!(matches!(own.launch(), Launch::Refuse(why) if why.contains("remove `test_data`")));
 }

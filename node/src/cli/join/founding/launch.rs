@@ -104,10 +104,15 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
 
     let local = local_nodes::all(global);
     join.config.node = nodes::name(global, &join.config, &local, manifest.subnet_id());
+    // After a relaunch, the project still has the parent's manifest.
+    let node = super::super::existing_node(global, &join)?;
+    let node = node.filter(|node| node.has_joined(manifest.subnet_id()));
+    let manifest = node.and_then(|node| node.manifest).unwrap_or(manifest);
+
     let own = super::own_hotkey(global, &mut join, &manifest)?;
     let invitation = invite(&mut join, &endpoint, &manifest, &own)?;
     listen(global, &mut join, &invitation)?;
-    let is_confirmed = super::confirm(global, &mut join, &manifest, "Launch?")?;
+    let is_confirmed = super::confirm(global, &mut join, (&invitation, &manifest), "Launch?")?;
 
     if let Some((project, _)) = &project {
         // The package comes first, because the manifest's file marks the launch as decided.

@@ -4,23 +4,18 @@
 //! ganglion-founder:HOTKEY,COLDKEY,SEED_TAIL,CHECKSUM
 //! ```
 
-use ganglion_types::sign::tagged_hash;
+use ganglion_config::internal::LineForm;
 use ganglion_types::{Digest, GenesisParticipant, Rao, Role};
 
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
+use crate::invitation::InvitationError;
 
-const PREFIX: &str = "ganglion-founder:";
-const CHECKSUM_DIGITS: usize = 8;
-
-fn checksum(body: &str) -> String {
-    tagged_hash("ganglion/founder", &[body.as_bytes()]).to_hex()[..CHECKSUM_DIGITS].into()
-}
+const FORM: LineForm = LineForm { prefix: "ganglion-founder:", tag: "ganglion/founder" };
 
 pub(super) fn write(founder: &GenesisParticipant) -> String {
     let tail = founder.seed_tail.unwrap_or(Digest::ZERO).to_hex();
-    let body = format!("{},{},{tail}", founder.hotkey, founder.coldkey);
-    format!("{PREFIX}{body},{}", checksum(&body))
+    FORM.write(&format!("{},{},{tail}", founder.hotkey, founder.coldkey))
 }
 
 /// Reads the line of the `number`-th founder, who gets no stake yet.
@@ -28,22 +23,19 @@ pub(super) fn read(number: usize, text: &str) -> Result<GenesisParticipant, Fail
     let invalid = |why| {
         Failure::input(Code::FOUNDER_LINE, format!("invalid line of founder {number}: {why}"))
     };
-    // Mail wraps and quotes lines, and phones capitalise their first word.
+    // Mail wraps and quotes lines.
     let text: String =
         text.chars().filter(|c| c.is_ascii_alphanumeric() || "-:,".contains(*c)).collect();
-    let start = text.to_ascii_lowercase().find(PREFIX);
-    let rest = &text
-        [start.ok_or_else(|| invalid("it must begin with `ganglion-founder:`"))? + PREFIX.len()..];
-
     let damaged = || invalid("its checksum does not match, so a character is wrong or missing");
-    let [hotkey, coldkey, tail, sum] =
-        rest.trim_end_matches(',').split(',').collect::<Vec<_>>()[..]
-    else {
+    let body = FORM.find_body(&text).map_err(|error| match error {
+        InvitationError::Prefix => invalid("it must begin with `ganglion-founder:`"),
+        InvitationError::Checksum => damaged(),
+        _ => invalid("it has two founders' lines; give each as an argument of its own"),
+    })?;
+
+    let [hotkey, coldkey, tail] = body.split(',').collect::<Vec<_>>()[..] else {
         return Err(damaged());
     };
-    if sum != checksum(&format!("{hotkey},{coldkey},{tail}")) {
-        return Err(damaged());
-    }
     Ok(GenesisParticipant {
         hotkey: hotkey.parse().map_err(|_| damaged())?,
         coldkey: coldkey.parse().map_err(|_| damaged())?,
@@ -69,7 +61,7 @@ mod tests {
             seed_tail: Some(Digest::new([3; 32])),
         };
         let line = write(&founder);
-        let mailed = format!("> G{}\r\n> {}.", &line[1..70], &line[70..]);
+        let mailed = format!("> G{}\r\n> {} Thanks, and bye.", &line[1..70], &line[70..]);
         assert_eq!(read(1, &mailed).ok(), Some(founder));
 
         for at in 0..line.len() {

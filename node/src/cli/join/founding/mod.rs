@@ -16,7 +16,7 @@ use std::path::PathBuf;
 use clap::Args;
 use ganglion_api::package::PackageStatus;
 use ganglion_config::internal::waits_if_empty;
-use ganglion_config::package::Consent;
+use ganglion_config::package::{Consent, Consents};
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
 use serde_json::json;
@@ -123,7 +123,7 @@ pub(crate) fn run(global: &Global, args: FounderArgs) -> Result<(), Failure> {
         let Some(manifest) = super::locate(global, &mut join, &mut invitation)? else {
             return Ok(());
         };
-        let is_confirmed = confirm(global, &mut join, &manifest, "Found it?")?;
+        let is_confirmed = confirm(global, &mut join, (&invitation, &manifest), "Found it?")?;
         return start(global, join, (&invitation, manifest), is_confirmed);
     }
 
@@ -159,10 +159,17 @@ fn own_keys(global: &Global, args: &mut JoinArgs) -> Result<GenesisParticipant, 
         Some(name) => global.home().find_key(KeyKind::Hotkey, name)?,
         None => unused_hotkey(global)?,
     };
-    let is_new = !path.exists();
-    let pair = keys::hotkey(&path, &password, true)?;
-    if is_new {
+    let (pair, phrase) = keys::hotkey_with_phrase(&path, &password, true)?;
+    if let Some(phrase) = phrase {
         first_start::remember(global, &path, &pair.hotkey())?;
+        // Without a terminal, standard error is a log file, which must not hold the phrase.
+        if terminal::is_interactive(global) {
+            output::note(&format!(
+                "\nRecovery phrase of your hotkey, for `ganglion keys import`. It is shown only once, and \
+                 is\nnot the coldkey's. Write it down too.\n\n  {}\n",
+                phrase.words().as_str()
+            ));
+        }
         output::note(&format!(
             "Copy {} to another machine. If a founder loses its hotkey, the subnet may halt.",
             global.home().keys().display()
@@ -287,7 +294,7 @@ fn require_unchanged(
 fn confirm(
     global: &Global,
     args: &mut JoinArgs,
-    manifest: &Manifest,
+    (invitation, manifest): (&Invitation, &Manifest),
     question: &str,
 ) -> Result<bool, Failure> {
     let hotkey = own_hotkey(global, args, manifest)?;
@@ -314,7 +321,7 @@ fn confirm(
     if !has_founded {
         require_unchanged(global, args, &config, (manifest, own))?;
     }
-    overview::confirm(global, args, (manifest, own), question)?;
+    overview::confirm(global, args, invitation, (manifest, own), question)?;
     if nodes::source(&config, "archive") == Source::Default {
         args.config.archive = Some("true".into());
     }
@@ -364,7 +371,31 @@ fn start(
     }
     // A service starts the node without this home, so the mark must go now.
     first_start::forget(global, &hotkey.hotkey());
+    if is_confirmed && args.no_run {
+        warn_if_not_allowed(global, &args, &manifest)?;
+    }
     super::start(global, args, manifest, (hotkey, Some(Role::Validator)))
+}
+
+/// The confirmation covers only a confined package, and a node that has not run lacks it.
+fn warn_if_not_allowed(
+    global: &Global,
+    args: &JoinArgs,
+    manifest: &Manifest,
+) -> Result<(), Failure> {
+    let config = super::resolve(global, args)?;
+    if let Some(id) = manifest.task.params.as_ref().and_then(PackageId::of)
+        && config.package_worker().is_some()
+        && !Consents::read(&config.data_dir)?.allows(&id.digest)
+    {
+        output::note(&format!(
+            "Warning: this validator will not score until its package is allowed. Repeat this command \
+             with --yes and without --no-run, or run `ganglion package allow {}{}`.",
+            id.digest.to_hex(),
+            summary::flags(global, args)
+        ));
+    }
+    Ok(())
 }
 
 impl Enrollment {
@@ -394,6 +425,13 @@ impl Enrollment {
         package::obtain_consent(self, package.as_ref())?;
 
         let epoch = self.wait_for_epoch(client)?;
+        if client.get::<Status>("/v1/status")?.role != Role::Validator.name() {
+            output::note(
+                "Warning: this node's hotkey is no longer a validator's, as after a rotation or a \
+                 standby's takeover. The node only follows the subnet.",
+            );
+            return Ok(());
+        }
         let not_scoring =
             |_: &Failure| output::note("The subnet runs, but this validator cannot score:");
         self.wait_for_worker(client).and_then(|()| self.test_sandbox()).inspect_err(not_scoring)?;
@@ -411,8 +449,8 @@ impl Enrollment {
 
     /// Waits until an epoch is certified after this start, and returns it.
     fn wait_for_epoch(&self, client: &Client) -> Result<u64, Failure> {
-        let founders =
-            self.manifest.participants.iter().filter(|entry| entry.role == Role::Validator);
+        // A successor lists the validators that it left out, without stake.
+        let founders = self.manifest.participants.iter().filter(|entry| !entry.stake.is_zero());
         let founders: Vec<String> = founders.map(|entry| entry.hotkey.to_string()).collect();
         let mut first = None;
         poll(client, |report| {

@@ -1,8 +1,7 @@
 //! The summary that each founder confirms. All of it comes from the manifest, so each founder sees
 //! the same, and need not trust whoever launches.
 
-use ganglion_api::competition::describe_payout;
-use ganglion_config::internal::{declared_in, list_shares};
+use ganglion_config::internal::{address_warning, declared_in, list_shares};
 use ganglion_config::package::Consent;
 use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{GenesisParticipant, Manifest, Parameter, Parameters, Role};
@@ -14,6 +13,7 @@ use crate::cli::exit::Failure;
 use crate::cli::model::Model;
 use crate::cli::subnet::{periods, propose, safety};
 use crate::cli::{Global, output};
+use crate::invitation::Invitation;
 use crate::manifest::Committee;
 use crate::units::{now_ms, show_bytes, show_ms, show_time};
 
@@ -28,25 +28,34 @@ const PARAMS_CHARS: usize = 200;
 pub(super) fn confirm(
     global: &Global,
     args: &JoinArgs,
+    invitation: &Invitation,
     (manifest, own): (&Manifest, &GenesisParticipant),
     question: &str,
 ) -> Result<(), Failure> {
     let committee = Committee::at_genesis(manifest);
     let mut rows = task_rows(manifest, args.allow_code);
+    rows.extend(invitation.addresses.iter().map(|it| ("address", endpoint(it.as_str()))));
     rows.extend(stake_rows(manifest, own));
     rows.extend(rule_rows(manifest, &committee));
     rows.extend(unusual(manifest).map(|text| ("unusual", text)));
     rows.push(("archive", archive(manifest, args)));
+    rows.push(("anchors", "in the founders' own logs, unless they set up a chain".into()));
     rows.push(("the rest", "`ganglion subnet show` takes subnet.toml or the invitation".into()));
     output::note(&format!("\n{}", summary::columns(&rows)));
     safety::note(manifest, "");
 
-    let warning = match committee.members.len() {
-        _ if committee.fewest_holding(committee.to_halt()) > 1 => "",
-        1 => "Warning: while you are offline, the subnet stops. Four equal founders can lose one.",
-        _ => "Warning: one offline founder can stop the subnet. Four equal founders can lose one.",
-    };
-    terminal::confirm(global, args.yes, warning, question)
+    for warning in invitation.addresses.iter().filter_map(address_warning) {
+        output::note(&format!("Warning: {warning}"));
+    }
+    terminal::confirm(global, args.yes, "", question)
+}
+
+/// Shows a multiaddr without its peer id.
+fn endpoint(address: &str) -> String {
+    match address.split('/').collect::<Vec<_>>()[..] {
+        [_, _, host, _, port, ..] => format!("{host}, port {port}"),
+        _ => address.into(),
+    }
 }
 
 fn task_rows(manifest: &Manifest, consent: Option<Consent>) -> Vec<(&'static str, String)> {
@@ -97,10 +106,11 @@ fn stake_rows(manifest: &Manifest, own: &GenesisParticipant) -> Vec<(&'static st
     }
     for (coldkey, balance) in &manifest.accounts {
         let who = if *coldkey == own.coldkey { " (you)" } else { "" };
-        rows.push((
-            "reserve",
-            format!("{balance} units of {}{who}, for new validators", short(&coldkey.to_string())),
-        ));
+        let amount = format!("{balance} units of {}{who}", short(&coldkey.to_string()));
+        rows.push(match manifest.succession() {
+            Some(_) => ("balance", amount),
+            None => ("reserve", amount + ", for new validators"),
+        });
     }
     rows
 }
@@ -110,9 +120,6 @@ fn rule_rows(manifest: &Manifest, committee: &Committee) -> Vec<(&'static str, S
     let rules = &manifest.hyperparameters;
     let tables = &rules.extensions;
     let mut rows = vec![("emission", format!("{} units per epoch", rules.emission))];
-    if tables.payout.is_some() {
-        rows.extend(describe_payout(tables).into_iter().map(|text| ("pay", text)));
-    }
     let approval = if tables.committee.approval { "approval and " } else { "" };
     let validating = format!("validating needs {approval}{} units", rules.stake_threshold);
     let calling = if tables.least_stake > 0 { "; calls need a validator's gateway" } else { "" };

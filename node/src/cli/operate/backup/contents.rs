@@ -6,16 +6,14 @@ use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
 
+use ganglion_storage::internal::{Backup, Part, is_parent_dir};
 use rustix::fs::{Mode, OFlags, openat};
 
+use crate::config::{FILE_NAME, MANIFEST_NAME};
 use crate::files::FileError;
 
-/// The history, besides the certificate log and the proofs of forks.
-const HISTORY: [&str; 5] = ["snapshots", "results", "eras", "milestones", "backfill"];
-const OTHERS: &str = "node.toml last-run.json role track python working-directory coldkey \
-    joined.json relaunched.json relaunched-as package-consent.json api-keys.json api-key-usage.json \
-    service-factors.json local-retention local-scores local-weights submissions worker \
-    packages/archives packages/memory.json audit.token scorer-records.json scorer-records";
+/// What a parent's directory needs besides its history, in order to be read but never run.
+const OF_PARENT: [&str; 3] = [MANIFEST_NAME, FILE_NAME, "relaunched-as"];
 
 /// The sets of files that are copied together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,12 +26,10 @@ pub(super) enum Group {
 
 impl Group {
     pub(super) fn of(name: &Path) -> Self {
-        if is_history(name) {
-            Self::History
-        } else if name.starts_with("worker") {
-            Self::Worker
-        } else {
-            Self::Others
+        match column(name) {
+            Backup::History => Self::History,
+            Backup::Worker => Self::Worker,
+            Backup::Alone | Backup::Never => Self::Others,
         }
     }
 }
@@ -45,11 +41,17 @@ pub(super) struct Stamp {
     pub(super) length: u64,
     /// Seconds and nanoseconds of the last change. Unlike the modification time, no program sets it.
     pub(super) changed: (i64, i64),
+    pub(super) is_executable: bool,
 }
 
 impl Stamp {
     fn of(meta: &Metadata) -> Self {
-        Self { inode: meta.ino(), length: meta.len(), changed: (meta.ctime(), meta.ctime_nsec()) }
+        Self {
+            inode: meta.ino(),
+            length: meta.len(),
+            changed: (meta.ctime(), meta.ctime_nsec()),
+            is_executable: meta.mode() & 0o100 != 0,
+        }
     }
 }
 
@@ -68,47 +70,86 @@ pub(super) fn is_log(name: &Path) -> bool {
         && name.components().count() == 1
 }
 
-fn is_history(name: &Path) -> bool {
-    is_log(name)
-        || name.to_string_lossy().starts_with("fork-")
-        || HISTORY.iter().any(|part| name.starts_with(part))
+fn column(name: &Path) -> Backup {
+    Part::of(name).map_or(Backup::Never, |part| part.backup)
+}
+
+/// Splits a path within a parent subnet's directory into that directory and the rest.
+pub(super) fn in_parent(name: &Path) -> Option<(&Path, &Path)> {
+    let parent = name.iter().next()?.to_str().filter(|first| is_parent_dir(first))?;
+    Some((parent.as_ref(), name.strip_prefix(parent).ok()?))
 }
 
 /// Whether a backup may contain this path of the data directory.
 pub(super) fn is_included(name: &Path) -> bool {
-    let is_listed = is_history(name) || OTHERS.split(' ').any(|part| name.starts_with(part));
-    is_listed
-        && !name.starts_with("submissions/unpacked")
-        && name.components().all(|part| matches!(part, Component::Normal(_)))
+    let is_listed = match in_parent(name) {
+        Some((_, rest)) => {
+            column(rest) == Backup::History || OF_PARENT.iter().any(|it| rest == Path::new(it))
+        }
+        None => column(name) != Backup::Never,
+    };
+    is_listed && name.components().all(|part| matches!(part, Component::Normal(_)))
 }
 
-/// Lists a group's regular files. Only links at the top are followed.
-pub(super) fn list(dir: &Path, group: Group) -> Result<Listing, FileError> {
-    let mut files = Listing::new();
+/// Visits a group's files, links and directories. Only links at the top are followed.
+fn walk(
+    dir: &Path,
+    group: Group,
+    mut visit: impl FnMut(&Path, &Metadata),
+) -> Result<(), FileError> {
     let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
         let path = dir.join(&folder);
         let entries = fs::read_dir(&path).and_then(Iterator::collect::<io::Result<Vec<_>>>);
         for entry in unless_gone(entries, &path)?.unwrap_or_default() {
             let name = folder.join(entry.file_name());
-            let is_wanted = is_included(&name) || name == Path::new("packages");
+            let has_parts = name.to_str().is_some_and(|it| it == "packages" || is_parent_dir(it));
+            let is_wanted = is_included(&name) || has_parts;
             if !is_wanted || Group::of(&name) != group || is_unfinished(&name) {
                 continue;
             }
+
             let kind = if path == dir { entry.path().metadata() } else { entry.metadata() };
             let Some(kind) = unless_gone(kind, &entry.path())? else { continue };
+            if !has_parts {
+                visit(&name, &kind);
+            }
             if kind.is_dir() {
                 folders.push(name);
-            } else if kind.is_file() && is_included(&name) {
-                files.insert(name, Stamp::of(&kind));
             }
         }
     }
+    Ok(())
+}
+
+/// Lists a group's regular files.
+pub(super) fn list(dir: &Path, group: Group) -> Result<Listing, FileError> {
+    let mut files = Listing::new();
+    walk(dir, group, |name, kind| {
+        files.extend(kind.is_file().then(|| (name.into(), Stamp::of(kind))));
+    })?;
     Ok(files)
 }
 
+/// Lists a group's links, and its directories that have nothing in them.
+pub(super) fn links_and_empty_dirs(
+    dir: &Path,
+    group: Group,
+) -> Result<(Vec<PathBuf>, BTreeSet<PathBuf>), FileError> {
+    let mut links = Vec::new();
+    let mut empty = BTreeSet::new();
+    walk(dir, group, |name, kind| {
+        empty.remove(name.parent().unwrap_or(name));
+        links.extend(kind.is_symlink().then(|| name.to_owned()));
+        empty.extend(kind.is_dir().then(|| name.to_owned()));
+    })?;
+    Ok((links, empty))
+}
+
 fn is_unfinished(name: &Path) -> bool {
-    is_history(name) && (name.ends_with("joining") || name.extension() == Some("new".as_ref()))
+    let name = in_parent(name).map_or(name, |(_, rest)| rest);
+    column(name) == Backup::History
+        && (name.ends_with("joining") || name.extension() == Some("new".as_ref()))
 }
 
 /// The files that were added, changed or deleted between two listings.
@@ -165,9 +206,16 @@ mod tests {
     #[test]
     fn a_backup_never_has_signing_history_tokens_or_outside_paths() {
         let excluded = "watermark signer retired agreement-1.log local-sealed local-voted local-resumed \
-            api.token anchors/witness.log state/db worker/../watermark /etc/passwd submissions/unpacked/a";
+            api.token anchors/witness.log state/db worker/../watermark /etc/passwd submissions/unpacked/a \
+            local-restored packages/home";
         assert_eq!(excluded.split(' ').find(|name| is_included(name.as_ref())), None);
         let included = "certificates-00000001.log eras packages/archives/a/index fork-7 node.toml";
         assert!(included.split(' ').all(|name| is_included(name.as_ref())));
+
+        let of_parent = |name: &str| is_included(&Path::new("parent-0123456789ab").join(name));
+        assert_eq!(excluded.split(' ').find(|name| of_parent(name)), None);
+        assert!(
+            ["certificates-00000001.log", "results/a", "subnet.toml"].into_iter().all(of_parent)
+        );
     }
 }

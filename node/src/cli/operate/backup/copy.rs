@@ -150,16 +150,18 @@ impl Copier<'_, '_> {
         let checked = check_open_file(file, stamp.length, name, self.subnet).map_err(&failed)?;
         let reason = match checked.damage {
             Some(damage) => Some(damage.to_string()),
-            None => damage::outside_store(self.dir, source).map_err(&failed)?.map(String::from),
+            None => damage::outside_store(self.dir, source).map_err(&failed)?,
         };
 
         self.copied.damaged.extend(reason.map(|reason| (name.clone(), reason)));
-        self.copied.checked.insert(name.clone(), checked);
+        if contents::in_parent(name).is_none() {
+            self.copied.checked.insert(name.clone(), checked);
+        }
         Ok(())
     }
 
     fn append(&mut self, name: &Path, stamp: Stamp, content: impl Read) -> Result<(), Failure> {
-        let appended = self.writer.append(name, stamp.length, content);
+        let appended = self.writer.append(name, (stamp.length, stamp.is_executable), content);
         if appended.map_err(io_error("back up", &self.dir.join(name)))? {
             self.copied.damaged.remove(name);
         } else {

@@ -1,17 +1,20 @@
 //! Lists the damage in a backup, and keeps the last backup that has none.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufReader, Read as _, Seek as _};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use ganglion_storage::internal::{EpochSet, Expected, check_history};
+use ganglion_storage::internal::{self, Check, EpochSet, Expected, check_history, check_open_file};
 use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 
 use super::contents::{self, Group, Source};
 use super::copy::Copied;
 use super::format::{self, Header, Part, Trailer};
-use super::warn;
+use super::{io_error, warn};
+use crate::config::MANIFEST_NAME;
+use crate::files::FileError;
 
 /// How many findings of one kind are listed.
 pub(super) const LISTED_MAX: usize = 20;
@@ -33,26 +36,45 @@ pub(super) fn shortened(mut findings: impl Iterator<Item = String>) -> Vec<Strin
     listed
 }
 
-/// Checks a JSON file of the node, or the archive of a package or submission. Returns its damage.
-pub(super) fn outside_store(dir: &Path, source: &Source) -> io::Result<Option<&'static str>> {
+/// Checks the files that the node's store does not know. Returns each damaged one with the reason.
+pub(in crate::cli) fn beside_store(dir: &Path) -> Result<Vec<(PathBuf, String)>, FileError> {
+    let mut damaged = Vec::new();
+    for name in contents::list(dir, Group::Others)?.into_keys() {
+        let Some(source) = contents::open(dir, &name)? else { continue };
+        let reason = outside_store(dir, &source).map_err(io_error("read", &dir.join(&name)))?;
+        damaged.extend(reason.map(|reason| (name, reason)));
+    }
+    Ok(damaged)
+}
+
+/// Checks a JSON file of the node, the archive of a package or submission, or a file of a parent's
+/// history. Returns its damage.
+pub(super) fn outside_store(dir: &Path, source: &Source) -> io::Result<Option<String>> {
     let Source { name, file, stamp } = source;
-    if Group::of(name) != Group::Others {
+    if let Some((parent, name)) = contents::in_parent(name) {
+        let parent = dir.join(parent);
+        let Ok(manifest) = crate::manifest::load(&parent.join(MANIFEST_NAME)) else {
+            return Ok(Some("the manifest beside it is unreadable".into()));
+        };
+        let checked = check_open_file(file, stamp.length, name, *manifest.subnet_id().as_bytes())?;
+        let remedy = "replace that directory from an earlier backup, or from another node";
+        return Ok(checked.damage.map(|damage| format!("{damage}; {remedy}")));
+    }
+    if internal::Part::of(name).is_none_or(|part| part.check != Check::Content) {
         return Ok(None);
     }
 
-    if name.ends_with("archive.tar") {
-        return Ok((!matches_index(dir, source)?).then_some(
-            "it does not match its index; delete its directory, and the node fetches it again",
-        ));
+    if name.ends_with("archive.tar") && !matches_index(dir, source)? {
+        let why = "it does not match its index; the node fetches it again if a peer has it";
+        return Ok(Some(why.into()));
     }
     if name.extension().is_some_and(|extension| extension == "json") {
         let mut file = file;
         file.rewind()?;
         let parsed: Result<serde::de::IgnoredAny, _> =
             serde_json::from_reader(BufReader::new(file.take(stamp.length)));
-        return Ok(parsed.is_err().then_some(
-            "it is not valid JSON; replace it from an earlier backup, since `recover` cannot",
-        ));
+        let why = "it is not valid JSON; replace it from an earlier backup, since `recover` cannot";
+        return Ok(parsed.is_err().then(|| why.into()));
     }
     Ok(None)
 }
@@ -79,15 +101,15 @@ fn matches_index(dir: &Path, archive: &Source) -> io::Result<bool> {
 }
 
 /// Sets the backup at `path` aside if the new one would lose any of it, and returns its new name.
-/// Retention has removed the epochs before `kept_from`.
+/// The new one has the directories `parents`. Retention has removed the epochs before `kept_from`.
 pub(super) fn keep_earlier(
     path: &Path,
-    header: &Header,
-    trailer: &Trailer,
+    (header, trailer): (&Header, &Trailer),
+    parents: &BTreeSet<&Path>,
     kept_from: u64,
 ) -> io::Result<Option<PathBuf>> {
     let undamaged = if trailer.damage.is_empty() { None } else { keep_undamaged(path, kept_from)? };
-    Ok(keep_fuller(path, header, trailer, kept_from)?.or(undamaged))
+    Ok(keep_fuller(path, (header, trailer), parents, kept_from)?.or(undamaged))
 }
 
 /// Renames the backup at `path` to `PATH.undamaged` unless it is damaged, before a damaged one
@@ -108,7 +130,7 @@ fn keep_undamaged(path: &Path, kept_from: u64) -> io::Result<Option<PathBuf>> {
         if let Some(better) = better
             && path.metadata().is_ok_and(|meta| meta.ino() == inode)
         {
-            keep_fuller(&kept, &better.header, &better.trailer, kept_from)?;
+            keep_fuller(&kept, (&better.header, &better.trailer), &BTreeSet::new(), kept_from)?;
             fs::rename(path, &kept)?;
         }
     }
@@ -119,8 +141,8 @@ fn keep_undamaged(path: &Path, kept_from: u64) -> io::Result<Option<PathBuf>> {
 /// with its disk or in a repair. Returns that name. `header` and `trailer` describe its replacement.
 fn keep_fuller(
     path: &Path,
-    header: &Header,
-    trailer: &Trailer,
+    (header, trailer): (&Header, &Trailer),
+    parents: &BTreeSet<&Path>,
     kept_from: u64,
 ) -> io::Result<Option<PathBuf>> {
     let file = match open_readable(path) {
@@ -134,13 +156,20 @@ fn keep_fuller(
 
     let mut newest_results = None;
     let mut visit = |part: Part<'_>| {
-        if let Part::File(name, _) = part {
+        if let Part::File(name, ..) = part {
             newest_results = newest_results.max(first_result(name));
         }
         Ok(())
     };
-    let old = format::read(&file, &mut visit).ok();
-    let Some(old) = old.filter(|old| old.header.subnet == header.subnet) else { return Ok(None) };
+    let Ok(old) = format::read(&file, &mut visit) else { return Ok(None) };
+    if old.header.subnet != header.subnet {
+        let id = format!("{:.12}", old.header.subnet);
+        if parents.contains(Path::new(&format!("parent-{id}"))) {
+            return Ok(None);
+        }
+        let reason = "the earlier backup is of another subnet, whose history this one lacks";
+        return set_aside(path, &format!("subnet-{id}"), reason).map(Some);
+    }
 
     let held: EpochSet = trailer.epochs.iter().map(|(first, last)| *first..=*last).collect();
     let expired = 0..=kept_from.saturating_sub(1);
@@ -198,7 +227,9 @@ mod tests {
             peers: Vec::new(),
         };
 
-        let kept = keep_earlier(&path, &header, &Trailer::default(), 0).unwrap().unwrap();
+        let kept = keep_earlier(&path, (&header, &Trailer::default()), &BTreeSet::new(), 0)
+            .unwrap()
+            .unwrap();
         assert!(kept.ends_with("nightly.unreadable") && kept.is_dir());
     }
 }

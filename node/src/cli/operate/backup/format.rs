@@ -53,6 +53,10 @@ pub(super) struct Trailer {
     pub(super) peer_records: Vec<String>,
     /// The paths, in hex, of files that were deleted after they had been copied.
     pub(super) removed: Vec<String>,
+    /// The worker's links, each with its target, in hex.
+    pub(super) links: Vec<(String, String)>,
+    /// The worker's empty directories, in hex.
+    pub(super) directories: Vec<String>,
 }
 
 impl Trailer {
@@ -60,11 +64,19 @@ impl Trailer {
         hex::encode(path.as_os_str().as_bytes())
     }
 
+    pub(super) fn decode_path(text: &str) -> Option<PathBuf> {
+        Some(OsString::from_vec(hex::decode(text).ok()?).into())
+    }
+
     pub(super) fn removed_paths(&self) -> impl Iterator<Item = PathBuf> {
-        let names = self.removed.iter().filter_map(|name| hex::decode(name).ok());
-        let paths = names.map(|name| PathBuf::from(OsString::from_vec(name)));
+        let paths = self.removed.iter().filter_map(|name| Self::decode_path(name));
         paths.filter(|path| contents::is_included(path))
     }
+}
+
+/// Only the node's user may use a restored file.
+const fn mode(is_executable: bool) -> u32 {
+    if is_executable { 0o700 } else { 0o600 }
 }
 
 pub(super) struct Writer<'a>(tar::Builder<GzEncoder<BufWriter<&'a mut dyn Write>>>);
@@ -87,12 +99,12 @@ impl<'a> Writer<'a> {
     pub(super) fn append(
         &mut self,
         name: &Path,
-        length: u64,
+        (length, is_executable): (u64, bool),
         content: impl Read,
     ) -> io::Result<bool> {
         let mut header = tar::Header::new_gnu();
         header.set_size(length);
-        header.set_mode(0o600);
+        header.set_mode(mode(is_executable));
 
         let mut content = content.take(length);
         let padded = content.by_ref().chain(io::repeat(0)).take(length);
@@ -101,14 +113,16 @@ impl<'a> Writer<'a> {
     }
 
     fn append_text(&mut self, name: &str, text: &str) -> io::Result<()> {
-        self.append(name.as_ref(), text.len() as u64, text.as_bytes()).map(drop)
+        self.append(name.as_ref(), (text.len() as u64, false), text.as_bytes()).map(drop)
     }
 
     /// The archive is also terminated after an error, so only the trailer shows that it is complete.
     pub(super) fn finish(mut self, trailer: &Trailer) -> io::Result<()> {
         let text = serde_json::to_string(trailer)?;
         if text.len() as u64 > TRAILER_BYTES {
-            return Err(io::Error::other("too many files were deleted during the backup"));
+            return Err(io::Error::other(
+                "the worker has too many links, or too many files were deleted",
+            ));
         }
         self.append_text(TRAILER_NAME, &text)?;
         self.0.into_inner()?.finish()?.flush()
@@ -119,8 +133,8 @@ impl<'a> Writer<'a> {
 pub(super) enum Part<'a> {
     /// The header is valid, and names this subnet.
     Begin(SubnetId),
-    /// A file of the data directory.
-    File(&'a Path, &'a mut dyn Read),
+    /// A file of the data directory, with its mode.
+    File(&'a Path, u32, &'a mut dyn Read),
 }
 
 /// A backup that was read to its end.
@@ -188,7 +202,8 @@ pub(super) fn read(
             trailer = Some(read_trailer(&mut entry)?);
         } else if is_expected && (name == Path::new(MANIFEST_NAME) || contents::is_included(&name))
         {
-            visit(Part::File(&name, &mut entry))?;
+            let is_executable = entry.header().mode().is_ok_and(|mode| mode & 0o100 != 0);
+            visit(Part::File(&name, mode(is_executable), &mut entry))?;
         } else {
             return Err(damaged(format!("it contains {}", name.display())));
         }

@@ -2,8 +2,9 @@
 
 mod contents;
 mod copy;
-mod damage;
+pub(super) mod damage;
 mod format;
+mod links;
 mod peers;
 pub(crate) mod restore;
 mod worker;
@@ -32,8 +33,8 @@ use crate::units::show_bytes;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The file has the manifest, settings, history, known peers, package, submissions and the worker's
-saved state. It has no keys and no signing history. Keep it private: settings can contain
-credentials.
+saved state, and after a relaunch the parent's history. It has no keys and no signing history.
+Keep it private: settings can contain credentials.
 
 The node's data is checked as it is copied. If it is damaged, this warns and still writes the
 backup; --force then keeps the last undamaged one as FILE.undamaged. It also warns of a worker's
@@ -103,13 +104,18 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
     let mut writer = Writer::begin(&mut file, &header, &text).map_err(|error| out.error(error))?;
     let copied = copy::all(dir, *subnet.as_bytes(), &mut writer)?;
     let held = held_epochs(&copied.checked);
-    let trailer = Trailer {
+    let mut trailer = Trailer {
         epochs: held.ranges().iter().map(|run| (*run.start(), *run.end())).collect(),
         checked: true,
         damage: damage::describe(&copied, &expected),
         peer_records: records.iter().map(hex::encode).collect(),
         removed: copied.removed.iter().map(|name| Trailer::encode_path(name)).collect(),
+        ..Trailer::default()
     };
+    let skipped = links::record(dir, &mut trailer)?;
+    for name in damage::shortened(skipped.iter().map(|name| name.display().to_string())) {
+        warn(&format!("the backup lacks {name}, because it does not follow links"));
+    }
     writer.finish(&trailer).map_err(|error| out.error(error))?;
 
     let kept = out.replaces().map_or(Ok(None), |path| {
@@ -117,7 +123,9 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
         let (later, _) = Expected::read(dir, *subnet.as_bytes());
         let least = least_history(&config, *subnet.as_bytes());
         let kept_from = later.expired_before(least).max(expected.expired_before(least));
-        damage::keep_earlier(path, &header, &trailer, kept_from)
+        let parents = copied.files.keys().filter_map(|name| contents::in_parent(name));
+        let parents = parents.map(|(dir, _)| dir).collect();
+        damage::keep_earlier(path, (&header, &trailer), &parents, kept_from)
     });
     let kept = kept.map_err(io_error("keep the earlier backup", &args.out))?;
     out.commit()?;

@@ -2,21 +2,21 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
 use ganglion_config::internal::{node_flag, remote_worker_files};
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::write_local;
-use ganglion_storage::{DirectoryLock, Store};
+use ganglion_storage::internal::{is_parent_dir, write_local};
+use ganglion_storage::{DirectoryLock, OpenError, Store};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::Hotkey;
 use serde_json::json;
 
 use super::format::{self, Header, Part, Summary, damaged};
-use super::{io_error, peers, warn, warn_of_damage};
+use super::{io_error, links, peers, warn, warn_of_damage};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
@@ -122,6 +122,7 @@ fn stage(
     let Summary { header, trailer, .. } = unpack(input, dir, &mut progress)?;
     output::note("Checking the history and rebuilding the ledger.");
     let state = rebuild(dir)?;
+    rebuild_parents(dir);
     peers::store(dir, *state.subnet(), &trailer.peer_records)?;
     progress.show("looking for peers");
     let settings = ConfigArgs { data_dir: Some(dir.into()), ..args.node.settings() };
@@ -167,9 +168,9 @@ fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<S
     let backup = format::read(input, |part| match part {
         // This writes the watermark of a node that has never signed, and an empty log to replace.
         Part::Begin(subnet) => Ok(Store::init(dir, *subnet.as_bytes()).map_err(NodeError::from)?),
-        Part::File(name, content) => {
+        Part::File(name, mode, content) => {
             clear_way(dir, name).map_err(damaged)?;
-            bytes += write_file(&dir.join(name), content).map_err(damaged)?;
+            bytes += write_file(&dir.join(name), mode, content).map_err(damaged)?;
             progress.show(&format!("unpacked {}", show_bytes(bytes)));
             Ok(())
         }
@@ -182,6 +183,8 @@ fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<S
             File::open(path.with_file_name(".")).and_then(|dir| dir.sync_all()).map_err(damaged)?;
         }
     }
+
+    links::create(dir, &backup.trailer).map_err(damaged)?;
 
     if !backup.is_compressed {
         warn("this backup was decompressed, which removed its checksum");
@@ -202,11 +205,12 @@ fn clear_way(dir: &Path, name: &Path) -> io::Result<()> {
     above.find(|path| path.is_file()).map_or(Ok(()), fs::remove_file)
 }
 
-fn write_file(path: &Path, content: &mut dyn Read) -> io::Result<u64> {
+fn write_file(path: &Path, mode: u32, content: &mut dyn Read) -> io::Result<u64> {
     let parent = path.parent().unwrap_or(path);
     fs::create_dir_all(parent)?;
-    let mut file =
-        File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    let mut file = File::options().write(true).create(true).truncate(true).mode(mode).open(path)?;
+    // An earlier entry of this name may have had another mode.
+    file.set_permissions(fs::Permissions::from_mode(mode))?;
     let bytes = io::copy(content, &mut file)?;
     file.sync_all()?;
     File::open(parent)?.sync_all()?;
@@ -222,6 +226,27 @@ fn rebuild(dir: &Path) -> Result<State, Failure> {
         open_store(dir, *manifest.subnet_id().as_bytes()).map_err(NodeError::from)?;
     Ok(ganglion_persist::restart::recover(&mut store, &found, &manifest)
         .map_err(NodeError::from)?)
+}
+
+/// Damage to a parent's history must not keep the node from running.
+fn rebuild_parents(dir: &Path) {
+    for entry in dir.read_dir().into_iter().flatten().flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if is_parent_dir(&name)
+            && let Err(failure) = rebuild_parent(&entry.path())
+        {
+            output::note(&format!("Warning: {name} is unusable.\n{}", failure.render().trim_end()));
+        }
+    }
+}
+
+fn rebuild_parent(dir: &Path) -> Result<(), Failure> {
+    // A parent without epochs has no file that marks its store.
+    let subnet = crate::manifest::load(&dir.join(MANIFEST_NAME))?.subnet_id();
+    match Store::init(dir, *subnet.as_bytes()) {
+        Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => rebuild(dir).map(drop),
+        Err(error) => Err(NodeError::from(error).into()),
+    }
 }
 
 fn move_files(from: &Path, to: &Path) -> io::Result<()> {
@@ -291,7 +316,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         ""
     };
     output::print(&format!(
-        "Restored {} up to epoch {epoch}.{signing}\nStart it as before, or with `ganglion run{}`.\n",
+        "Restored {} up to epoch {epoch}.{signing}\nIf no other node runs with its hotkey, start it as before, or with `ganglion run{}`.\n",
         config.data_dir.display(),
         node_flag(&config)
     ))

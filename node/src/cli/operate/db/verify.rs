@@ -12,7 +12,9 @@ use serde_json::json;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
+use crate::cli::operate::backup::damage::beside_store;
 use crate::cli::operate::recover::damaged_files;
+use crate::cli::subnet::relaunch::handover;
 use crate::cli::{Global, output};
 use crate::diagnostics::{Code, Diagnostic};
 use crate::node::NodeError;
@@ -61,7 +63,15 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let mut faults: Vec<Diagnostic> = wrong.map(damaged).collect();
     let files = damaged_files(&config.data_dir, &manifest).map_err(NodeError::from)?;
     faults.extend(files.iter().map(|(name, damage)| damaged(format!("{name}: {damage}"))));
-    faults.extend(signing_fault(&found));
+    // A parent never signs again, and a backup has left out its record.
+    if !config.data_dir.join(handover::MARK).exists() {
+        faults.extend(signing_fault(&found));
+    }
+    for (name, reason) in beside_store(&config.data_dir)? {
+        let hint =
+            "`ganglion recover` does not repair this file; see docs/recovery/damaged-data.md.";
+        faults.push(damaged(format!("{}: {reason}", name.display())).with_hint(hint));
+    }
     let forks = store.forks().map_err(NodeError::from)?;
     faults.extend(forks.into_iter().filter(|(_, proof)| proof.is_none()).map(|(epoch, _)| {
         damaged(format!("forks, epoch {epoch}: the proof of its two cuts is damaged"))

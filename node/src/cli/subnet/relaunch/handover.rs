@@ -7,15 +7,17 @@
 //! relocate   the store into parent-ID.moving/        renamed to parent-ID/ once complete
 //! begin      a new store, relaunched.json            successor.toml becomes subnet.toml
 //! ```
-//! Settings, the API token and keys, the worker's files, submissions and packages stay where they are.
+//! `ganglion_storage::internal::Part` says which files stay with the node.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
 use ganglion_base::internal::lock_settings;
+use ganglion_config::internal::waits_if_empty;
 use ganglion_consensus::ledger::{State, SuccessorError};
-use ganglion_storage::internal::{read_local, write_local};
+use ganglion_persist::internal::{is_unproven, waits_for_peer};
+use ganglion_storage::internal::{Part, read_local, write_local};
 use ganglion_storage::{OpenError, SigningHistory, Store, StoreError, relocate_store};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
@@ -36,7 +38,7 @@ const SUCCESSOR: &str = "successor.toml";
 const REQUEST: &str = "successor.json";
 const REJECTED: &str = "successor.rejected";
 /// Marker file in the parent's archived directory. It contains the successor's id.
-const MARK: &str = "relaunched-as";
+pub(crate) const MARK: &str = "relaunched-as";
 const SMALL_BYTES_MAX: u64 = 64 * 1024;
 
 /// An operator's request to switch the node to a successor, stored as `successor.json`.
@@ -46,6 +48,9 @@ pub(crate) struct Request {
     pub(crate) subnet: String,
     /// Whether to move even if the node's last cut is not the one that the successor continues.
     pub(crate) unverified: bool,
+    /// Whether only an invitation vouches for the successor.
+    #[serde(default)]
+    pub(crate) is_untrusted: bool,
     /// Addresses to dial before those of the parent's peers.
     pub(crate) peers: Vec<String>,
 }
@@ -167,25 +172,40 @@ pub(super) fn complete(config: &Config) -> Result<(), Failure> {
         Err(error) => return Err(NodeError::from(error).into()),
     }
     carry_weights(config, &archived, &successor)?;
-    carry_wait(dir, &archived, &parent, &successor).map_err(NodeError::from)?;
+    carry_wait(config, &archived, &parent, &successor).map_err(NodeError::from)?;
+    if request.is_untrusted {
+        withhold(dir, &archived)?;
+    }
     rename(&dir.join(SUCCESSOR), &dir.join(MANIFEST_NAME))?;
     withdraw(dir)
 }
 
-/// Keeps a restored node waiting, because its lost disk may have made the same move and signed on.
+/// Makes a restored node wait, because its lost disk may have made the same move and signed on. A
+/// peer that stayed with the parent cannot rule that out.
 fn carry_wait(
-    dir: &Path,
+    config: &Config,
     archived: &Path,
     parent: &SubnetId,
     successor: &Manifest,
 ) -> Result<(), StoreError> {
-    if ganglion_persist::internal::waits_for_peer(archived, *parent.as_bytes())? {
+    let parent = *parent.as_bytes();
+    if waits_for_peer(archived, parent)?
+        || (waits_if_empty(config) && is_unproven(archived, parent)?)
+    {
         let subnet = *successor.subnet_id().as_bytes();
-        write_local(dir, subnet, LOCAL_RESTORED, &Doubt::Restored.to_bytes())?;
+        write_local(&config.data_dir, subnet, LOCAL_RESTORED, &Doubt::Restored.to_bytes())?;
         output::note(
-            "No peer has confirmed this node's data, so a validator keeps waiting. If the successor \
-             has no epochs anywhere, run `ganglion keys history resume`.",
+            "This node cannot know how far its key has signed, so a validator waits for a \
+             peer. If the successor has no epochs anywhere, run `ganglion keys history resume`.",
         );
+    }
+    Ok(())
+}
+
+/// Leaves the consent and the entries with the parent, since anybody can write a successor.
+fn withhold(dir: &Path, archived: &Path) -> Result<(), Failure> {
+    for name in Part::entrusted().filter(|name| dir.join(name).exists()) {
+        rename(&dir.join(name), &archived.join(name.replace('/', "-")))?;
     }
     Ok(())
 }

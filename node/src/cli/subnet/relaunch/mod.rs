@@ -15,6 +15,7 @@ use ganglion_types::{Hotkey, Manifest, Uid};
 use serde_json::json;
 
 use self::parent::Parent;
+pub(crate) use self::parent::role_of;
 pub(super) use self::report::{show, show_json};
 use crate::cli::common::address;
 use crate::cli::common::stopped_node::NodeArgs;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use ganglion_consensus::ledger::{RowKey, State, Table};
 use ganglion_persist::restart;
 use ganglion_storage::{DirectoryLock, Holder};
-use ganglion_types::{Body, Canonical as _, CutId, Item, Manifest, PeerRecord, limits};
+use ganglion_types::{Body, Canonical as _, CutId, Item, Manifest, PeerRecord, Role, limits};
 
 use crate::api::condition::{MissingValidator, StatusReport};
 use crate::api::types::StageRows;
@@ -47,6 +47,13 @@ pub(super) fn client(dir: &Path) -> Result<Client, Failure> {
         Failure::environment(Code::NODE_NOT_STARTED, message)
     })?;
     Ok(Client::new(&reachable(address).to_string())?)
+}
+
+/// Returns the role of a running or stopped node by its own ledger, if that can be read.
+pub(crate) fn role_of(config: &Config, manifest: &Manifest) -> Option<Role> {
+    let state = Parent::read(config, &Arc::new(manifest.clone())).ok()?.state;
+    let uid = state.uid_of(&crate::cli::keys::history::hotkey(config).ok()?)?;
+    Some(state.participant(uid)?.role)
 }
 
 impl Parent {

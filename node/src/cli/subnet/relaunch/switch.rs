@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use ganglion_base::internal::pause;
-use ganglion_types::Manifest;
+use ganglion_types::{Manifest, Role};
 use serde_json::json;
 
 use super::handover::{self, Request};
@@ -85,6 +85,31 @@ impl<'a> Plan<'a> {
                 .into()
         };
         Ok(Self { config, successor, request, summary })
+    }
+
+    /// Like [`Self::check`], for a successor that only an invitation names. A node that does not
+    /// validate may follow it although it was away at the parent's end, but entrusts nothing to it.
+    pub(crate) fn check_invited(
+        config: &'a Config,
+        (parent, successor): (&Arc<Manifest>, &'a Manifest),
+        peers: Vec<String>,
+    ) -> Result<Self, Failure> {
+        let state = Parent::read(config, parent)?.state;
+        let hotkey = crate::cli::keys::history::hotkey(config)?;
+        let before = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
+        let after = successor.participants.iter().find(|entry| entry.hotkey == hotkey);
+        let roles = [before.map(|it| it.role), after.map(|it| it.role)];
+
+        let is_behind = successor.succession().is_some_and(|it| it.epoch > state.epoch());
+        let is_untrusted = is_behind && !roles.contains(&Some(Role::Validator));
+        let request =
+            Request { peers, unverified: is_untrusted, is_untrusted, ..Request::default() };
+        Self::check(config, (parent, successor), request, false)
+    }
+
+    /// Whether the node could not verify the successor.
+    pub(crate) const fn is_untrusted(&self) -> bool {
+        self.request.is_untrusted
     }
 
     /// Executes the switch. Returns whether the node was running, in which case it has restarted.

@@ -1,12 +1,15 @@
 //! What `ganglion review` shows: revisions, and validators that ask to be admitted.
 
+use std::convert::Infallible;
 use std::fmt::Write as _;
+use std::mem::take;
 
 use ganglion_api::condition::StatusReport;
 use ganglion_api::internal::RevisionsReport;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::seats::{SeatRow, Seats};
 use ganglion_base::text::line;
+use ganglion_types::internal::Tracks;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Hotkey, TaskParams};
 use serde_json::{Value, json};
@@ -22,9 +25,14 @@ use crate::cli::common::api::short;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
+use crate::cli::output;
 use crate::diagnostics::Code;
 
 const UNCONFINED: &str = "unconfined";
+/// A diff is printed in pieces of this size.
+const PRINTED_BYTES: usize = 64 << 10;
+/// The most lines of a diff in JSON, all of which are in memory at once.
+const JSON_LINES: usize = 500_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -37,7 +45,9 @@ pub(super) enum Stage {
 enum Change {
     /// The task params before and after, which name the packages.
     Upgrade(TaskParams, TaskParams),
-    /// Parameters or tracks, as text.
+    /// Only the tracks change, under these task params.
+    Tracks(TaskParams),
+    /// Parameters, as text.
     Other(String),
 }
 
@@ -56,6 +66,8 @@ pub(super) struct Matter {
     pub(super) needs_care: bool,
     heading: String,
     change: Change,
+    /// The tracks that it sets, and their difference as text.
+    tracks: Option<(Tracks, String)>,
 }
 
 pub(super) struct Matters {
@@ -71,28 +83,38 @@ impl Matters {
         let current = client.get::<InForce>("/v1/parameters")?.task_params;
         let current = current.as_ref().map(from_json).transpose()?.unwrap_or_default();
 
+        let table = tracks::in_force(client)?;
+        let between = |from: &Tracks, to: Tracks| {
+            let text = tracks::describe(from, &to);
+            (to, text)
+        };
+
         let mut all = Vec::new();
         if let Some(last) = &report.last_upgrade {
             let former = from_json(&last.former_task_params)?;
+            let restored = Some(tracks::restored(&table, last)?).filter(|it| *it != table);
+            let tracks = restored.map(|restored| match last.returns_at {
+                Some(_) => between(&table, restored),
+                None => between(&restored, table.clone()),
+            });
             let change = match last.returns_at {
+                _ if former == current => Change::Tracks(former),
                 Some(_) => Change::Upgrade(current.clone(), former),
                 None => Change::Upgrade(former, current.clone()),
             };
-            all.push(Matter::new(
-                last.id,
-                Stage::InForce,
-                super::last_upgrade(last, clock),
-                change,
-            ));
+            let heading = super::last_upgrade(last, clock);
+            all.push(Matter { tracks, ..Matter::new(last.id, Stage::InForce, heading, change) });
         }
         for row in &report.pending.revisions {
-            let change = match (&row.task_params, tracks::pending(client, &report, row.id)?) {
+            let tracks = tracks::proposed(&report, row.id)?.map(|to| between(&table, to));
+            let change = match (&row.task_params, &tracks) {
                 (Some(params), _) => Change::Upgrade(current.clone(), from_json(params)?),
-                (_, Some(tracks)) => Change::Other(format!("tracks\n{tracks}")),
+                (None, Some(_)) => Change::Tracks(current.clone()),
                 (None, None) => Change::Other(revisions::changes(client, row)?),
             };
             let stage = if row.decided_at.is_some() { Stage::Decided } else { Stage::Proposed };
-            all.push(Matter::new(row.id, stage, heading(row, &report, clock), change));
+            let heading = heading(row, &report, clock);
+            all.push(Matter { tracks, ..Matter::new(row.id, stage, heading, change) });
         }
 
         let rows = client.get::<Metagraph>("/v1/metagraph")?.rows;
@@ -180,6 +202,7 @@ impl Matter {
             needs_care: false,
             heading,
             change,
+            tracks: None,
         }
     }
 
@@ -220,6 +243,16 @@ impl Matter {
     pub(super) const fn params(&self) -> Option<&TaskParams> {
         match &self.change {
             Change::Upgrade(_, to) => Some(to),
+            Change::Tracks(..) | Change::Other(_) => None,
+        }
+    }
+
+    /// Returns the params, and any new tracks, with which the revision can be played.
+    pub(super) fn to_play(&self) -> Option<(&TaskParams, Option<&Tracks>)> {
+        match &self.change {
+            Change::Upgrade(_, params) | Change::Tracks(params) => {
+                Some((params, self.tracks.as_ref().map(|(tracks, _)| tracks)))
+            }
             Change::Other(_) => None,
         }
     }
@@ -228,30 +261,42 @@ impl Matter {
         Some(PackageId::of(self.params()?)?.digest)
     }
 
+    fn tracks_text(&self) -> String {
+        self.tracks.as_ref().map(|(_, text)| format!("tracks\n{text}")).unwrap_or_default()
+    }
+
     fn diff(&self, client: &Client) -> Result<Diff, Failure> {
         let Change::Upgrade(from, to) = &self.change else { return Ok(Diff::default()) };
         let [old, new] = [from, to].map(PackageId::of);
         if old == new {
             return Ok(Diff::default());
         }
-        Ok(Diff::of(&diff::download(client, old)?, &diff::download(client, new)?))
+        Ok(Diff::of(diff::download(client, old)?, diff::download(client, new)?))
     }
 
-    /// Describes the revision, with at most `limit` lines of its diff.
-    pub(super) fn text(&self, client: &Client, limit: usize) -> String {
+    /// Prints the revision, with at most `limit` lines of its diff.
+    pub(super) fn print(&self, client: &Client, limit: usize) -> Result<(), Failure> {
         let mut text = format!("{}\n", line(&self.heading));
+        if self.tracks.is_some() {
+            let _ = write!(text, "  changes  {}", self.tracks_text());
+        }
         let (from, to) = match &self.change {
             Change::Upgrade(from, to) => (from, to),
-            Change::Other(changes) => return format!("{text}  changes  {changes}"),
+            Change::Tracks(_) => return output::print(&text),
+            Change::Other(changes) => return output::print(&format!("{text}  changes  {changes}")),
         };
 
         let _ = writeln!(text, "  params   {}", propose::params_change(from, to, 11));
         let Ok(diff) = self.diff(client) else {
-            return text
-                + "  code     CANNOT BE READ: this node lacks the package, or it is invalid. Do not \
-                   approve it yet;\n           `ganglion package show` says why.\n";
+            text += "  code     CANNOT BE READ: this node lacks the package, or it is invalid. Do not \
+                     approve it yet;\n           `ganglion package show` says why.\n";
+            return output::print(&text);
         };
-        let _ = writeln!(text, "  code     {}", diff.summary());
+        let _ = writeln!(text, "  code     {}", diff.summary(11));
+        if let unread @ [_, ..] = &diff.unread()[..] {
+            let names = unread.join(", ");
+            let _ = writeln!(text, "  UNREAD   {names}: binary or large, and could be code");
+        }
         text += match self.confinement.as_deref() {
             Some(UNCONFINED) if self.needs_care => {
                 "  runs     UNCONFINED, which is new: it could read this node's keys\n"
@@ -261,20 +306,37 @@ impl Matter {
             Some(_) => "  runs     confined\n",
             None => "",
         };
-        for shown in diff.lines.iter().take(limit) {
+
+        diff.show(limit, |shown| {
             let _ = writeln!(text, "    {shown}");
+            if text.len() < PRINTED_BYTES { Ok(()) } else { output::print(&take(&mut text)) }
+        })?;
+        output::print(&text)
+    }
+
+    /// Warns of what no diff could show, for a voter who has asked for none.
+    pub(super) fn warn_of_unread(&self, client: &Client) {
+        if let unread @ [_, ..] = &self.diff(client).unwrap_or_default().unread()[..] {
+            let names = unread.join(", ");
+            output::note(&format!("Warning: `review` cannot show {names}, which could be code."));
         }
-        if diff.lines.len() > limit {
-            let _ = writeln!(text, "    ... and {} more lines", diff.lines.len() - limit);
-        }
-        text
     }
 
     pub(super) fn json(&self, client: &Client) -> Value {
         let changes = match &self.change {
-            Change::Upgrade(from, to) => propose::params_change(from, to, 0),
-            Change::Other(changes) => changes.trim_end().into(),
-        };
+            Change::Upgrade(from, to) => propose::params_change(from, to, 0) + "\n",
+            Change::Tracks(_) => String::new(),
+            Change::Other(changes) => changes.clone(),
+        } + &self.tracks_text();
+        let diff = self.diff(client).ok();
+        let lines = diff.as_ref().map(|diff| {
+            let mut lines = Vec::new();
+            let Ok(()) = diff.show(JSON_LINES, |shown| {
+                lines.push(shown.to_owned());
+                Ok::<_, Infallible>(())
+            });
+            lines
+        });
         json!({
             "id": self.id,
             "stage": self.stage,
@@ -283,8 +345,9 @@ impl Matter {
             "package": self.digest().map(|digest| digest.to_hex()),
             "allowed": self.is_allowed,
             "confinement": self.confinement,
-            "changes": changes,
-            "diff": self.diff(client).ok().map(|diff| diff.lines),
+            "changes": changes.trim_end(),
+            "diff": lines,
+            "unread": diff.map(|diff| diff.unread()),
         })
     }
 }
