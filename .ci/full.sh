@@ -164,6 +164,13 @@ step_operator() {
     need_binary
     run cargo build --release --bin ganglion --bin ganglion-soak
     limited 2400 "$CARGO_TARGET_DIR/release/ganglion-soak" operator --seed 1 --steps 12 --binary "$binary"
+    need bwrap bubblewrap
+    need nft nftables
+    need ip iproute2
+    local seed
+    for seed in 1 2; do
+        limited 1800 "$CARGO_TARGET_DIR/release/ganglion-soak" operator --launched --seed "$seed" --steps 12 --binary "$binary"
+    done
 }
 
 # Each file with events passes, and fails an assertion without them.

@@ -23,6 +23,20 @@ const SEGMENT_EPOCHS: u64 = 64;
 /// the log depend on each other, and each comes every 16 epochs.
 const PRUNING_EPOCHS: u64 = 64;
 
+/// The first epoch from `from` on in which one of these validators gave a miner a score.
+pub(super) fn first_score(
+    reports: impl IntoIterator<Item = Rounds>,
+    hotkey: &str,
+    from: u64,
+) -> Option<u64> {
+    let scored = reports.into_iter().flat_map(|report| report.rounds).filter_map(|round| {
+        let outcome = round.validator.filter(|outcome| !outcome.void)?;
+        let score = outcome.miners.iter().find(|miner| miner.hotkey == hotkey)?.score?;
+        (score > 0.0 && round.epoch >= from).then_some(round.epoch)
+    });
+    scored.min()
+}
+
 impl Operator {
     pub(super) fn check(&mut self) -> anyhow::Result<()> {
         self.settle()?;
@@ -75,7 +89,7 @@ impl Operator {
             let hotkey = self.cluster.nodes[miner].record.hotkey.clone();
             let mut scored = None;
             self.eventually(Invariant::Paid, |operator| {
-                scored = scored.or_else(|| operator.first_score(&hotkey, from));
+                scored = scored.or_else(|| first_score(operator.rounds(), &hotkey, from));
                 let scored =
                     scored.with_context(|| format!("{name} has no score since epoch {from}"))?;
 
@@ -93,15 +107,8 @@ impl Operator {
         Ok(())
     }
 
-    fn first_score(&self, hotkey: &str, from: u64) -> Option<u64> {
-        let reports = (0..self.shape.validators)
-            .filter_map(|node| self.get::<Rounds>(node, "/v1/rounds").ok());
-        let scored = reports.flat_map(|report| report.rounds).filter_map(|round| {
-            let outcome = round.validator.filter(|outcome| !outcome.void)?;
-            let score = outcome.miners.iter().find(|miner| miner.hotkey == hotkey)?.score?;
-            (score > 0.0 && round.epoch >= from).then_some(round.epoch)
-        });
-        scored.min()
+    fn rounds(&self) -> impl Iterator<Item = Rounds> {
+        (0..self.shape.validators).filter_map(|node| self.get(node, "/v1/rounds").ok())
     }
 
     /// Requires that each node has all that it had, and an archive also all that its peers have.

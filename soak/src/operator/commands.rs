@@ -2,12 +2,12 @@
 
 use std::fs::File;
 use std::io::{Read as _, Seek as _, Write as _};
-use std::path::PathBuf;
-use std::process::Stdio;
-use std::time::Instant;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use ganglion::testnet::process;
+use ganglion::testnet::internal::set_home;
 use ganglion::testnet::spec::Role;
 use ganglion::{config, keys, units};
 use serde::de::DeserializeOwned;
@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::plan::FOUNDER;
 use super::{HISTORY_EPOCHS, Operator};
-use crate::cluster::{POLL_INTERVAL, note, pause};
+use crate::cluster::{Cluster, POLL_INTERVAL, note, pause};
 
 /// A command that has ended.
 #[derive(Debug)]
@@ -41,6 +41,49 @@ fn text_of(mut file: File) -> anyhow::Result<String> {
     Ok(text)
 }
 
+pub(super) fn transcribe(cluster: &Cluster, text: &str) {
+    let log = File::options().create(true).append(true).open(cluster.log("operator"));
+    let entry = format!("{} {}\n", units::show_time(units::now_ms()), text.trim_end());
+    // No check depends on this log.
+    let _ = log.and_then(|mut log| log.write_all(entry.as_bytes()));
+}
+
+/// Runs a command with the words of `line` as its arguments. Its output goes to `pipe`, if any.
+pub(super) fn attempt_in(
+    cluster: &Cluster,
+    home: &Path,
+    line: &str,
+    limit: Duration,
+    pipe: Option<Stdio>,
+) -> anyhow::Result<Ended> {
+    transcribe(cluster, &format!("$ ganglion {line}"));
+    let stdout = tempfile::tempfile()?;
+    let stderr = tempfile::tempfile()?;
+    let mut command = Command::new(&cluster.binary);
+    set_home(&mut command, home);
+    let mut child = command
+        .args(line.split_whitespace())
+        .current_dir(cluster.layout.dir())
+        .stdin(Stdio::null())
+        .stdout(pipe.unwrap_or(stdout.try_clone()?.into()))
+        .stderr(stderr.try_clone()?)
+        .spawn()?;
+
+    let began = Instant::now();
+    while child.try_wait()?.is_none() && began.elapsed() < limit {
+        pause(POLL_INTERVAL);
+    }
+    child.kill()?;
+    let status = child.wait()?;
+
+    let stdout = text_of(stdout)?;
+    let stderr = text_of(stderr)?;
+    transcribe(cluster, &format!("{status}\n{stdout:.1500}{stderr}"));
+    ensure!(status.code().is_some(), "`ganglion {line}` timed out or crashed: {status}");
+    ensure!(status.code() != Some(101), "`ganglion {line}` panicked: {stderr}");
+    Ok(Ended { line: line.into(), succeeded: status.success(), stdout, stderr })
+}
+
 impl Operator {
     pub(super) fn path(&self, name: &str) -> PathBuf {
         self.cluster.layout.dir().join(name)
@@ -49,43 +92,11 @@ impl Operator {
     /// Prints a progress line, and logs it.
     pub(super) fn log(&self, line: &str) {
         note(line);
-        self.transcribe(line);
+        transcribe(&self.cluster, line);
     }
 
-    fn transcribe(&self, text: &str) {
-        let log = File::options().create(true).append(true).open(self.cluster.log("operator"));
-        let entry = format!("{} {}\n", units::show_time(units::now_ms()), text.trim_end());
-        // No check depends on this log.
-        let _ = log.and_then(|mut log| log.write_all(entry.as_bytes()));
-    }
-
-    /// Runs a command with the words of `line` as its arguments. Its output goes to `pipe`, if any.
     pub(super) fn attempt(&self, line: &str, pipe: Option<Stdio>) -> anyhow::Result<Ended> {
-        self.transcribe(&format!("$ ganglion {line}"));
-        let stdout = tempfile::tempfile()?;
-        let stderr = tempfile::tempfile()?;
-        let mut child = process::command(&self.cluster.binary, &self.cluster.layout)
-            .into_std()
-            .args(line.split_whitespace())
-            .current_dir(self.cluster.layout.dir())
-            .stdin(Stdio::null())
-            .stdout(pipe.unwrap_or(stdout.try_clone()?.into()))
-            .stderr(stderr.try_clone()?)
-            .spawn()?;
-
-        let began = Instant::now();
-        while child.try_wait()?.is_none() && began.elapsed() < self.timeout {
-            pause(POLL_INTERVAL);
-        }
-        child.kill()?;
-        let status = child.wait()?;
-
-        let stdout = text_of(stdout)?;
-        let stderr = text_of(stderr)?;
-        self.transcribe(&format!("{status}\n{stdout:.1500}{stderr}"));
-        ensure!(status.code().is_some(), "`ganglion {line}` timed out or crashed: {status}");
-        ensure!(status.code() != Some(101), "`ganglion {line}` panicked: {stderr}");
-        Ok(Ended { line: line.into(), succeeded: status.success(), stdout, stderr })
+        attempt_in(&self.cluster, self.cluster.layout.dir(), line, self.timeout, pipe)
     }
 
     /// Runs a command that must succeed, and returns its output.
@@ -166,7 +177,7 @@ impl Operator {
         };
         flags += &self.sites[node].flags;
 
-        self.transcribe(&format!("$ ganglion run --node {} {flags}", self.name(node)));
+        transcribe(&self.cluster, &format!("$ ganglion run --node {} {flags}", self.name(node)));
         let home = self.path("");
         self.cluster.start_with(node, |command| {
             command.args(flags.split_whitespace()).current_dir(home);

@@ -2,7 +2,7 @@
 //!
 //! [`plan`] draws the steps, and [`launch`] starts the nodes on a generated history. After each of
 //! the [`steps`], [`settling`] applies the remedies that the nodes name, and [`checks`] compares
-//! the subnet with a model of the [`copies`] that must be left.
+//! the subnet with a model of the [`copies`] that must be left. [`launched`] has other subnets and steps.
 
 mod backups;
 mod checks;
@@ -10,6 +10,7 @@ mod commands;
 mod copies;
 mod damage;
 mod launch;
+mod launched;
 mod plan;
 mod settling;
 mod steps;
@@ -40,6 +41,12 @@ pub(crate) struct Arguments {
     /// Number of steps [default: 8, or 50 with --long]
     #[arg(long, value_name = "K")]
     steps: Option<usize>,
+    /// Use a subnet that `launch` made, with a package; needs python3, bubblewrap and nft
+    #[arg(long, conflicts_with_all = ["keep_going", "only"])]
+    launched: bool,
+    /// With --launched, draw only steps of this kind
+    #[arg(long, value_name = "KIND", requires = "launched")]
+    only_launched: Option<launched::Kind>,
     /// Continue after a violation, unless the subnet has forked or a node is stuck
     #[arg(long)]
     keep_going: bool,
@@ -52,6 +59,12 @@ pub(crate) struct Arguments {
     /// Time limit of each command and each wait
     #[arg(long, value_name = "SECONDS", default_value_t = 180)]
     timeout: u32,
+}
+
+impl Arguments {
+    fn steps(self, options: &Options) -> usize {
+        self.steps.unwrap_or_else(|| options.rounds(8, 50))
+    }
 }
 
 /// The invariants after whose violation a run can continue. Any other ends it with an error.
@@ -121,8 +134,12 @@ struct Operator {
 }
 
 pub(crate) fn run(options: &Options, arguments: Arguments) -> anyhow::Result<Report> {
+    if arguments.launched {
+        return launched::run(options, arguments);
+    }
+
     let mut plan = Plan::new(options.seed, arguments.only);
-    let steps = arguments.steps.unwrap_or_else(|| options.rounds(8, 50));
+    let steps = arguments.steps(options);
     let title = if arguments.dry_run {
         "The plan of a random operator, not run"
     } else {

@@ -29,7 +29,7 @@ impl Seen {
         self.notices.iter().any(|notice| notice.code == code)
     }
 
-    fn is_mute(&self) -> bool {
+    pub(super) fn is_mute(&self) -> bool {
         self.status.signing_reason.contains("may have voted")
     }
 
@@ -52,7 +52,7 @@ impl fmt::Display for Seen {
 
 /// Two certified cuts of one epoch. No wait can repair that.
 #[derive(Debug)]
-pub(super) struct Fork(String);
+pub(super) struct Fork(pub(super) String);
 
 impl fmt::Display for Fork {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
