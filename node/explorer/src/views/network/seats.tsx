@@ -100,7 +100,7 @@ export function SeatsCard() {
   const rules = [
     `As of epoch ${all.epoch}.`,
     all.absence_epochs > 0 &&
-      `A validator loses its seat after ${plural(all.absence_epochs, "epoch")} without a heartbeat, and regains it with the next one.`,
+      `A validator can lose its seat after ${plural(all.absence_epochs, "epoch")} without a heartbeat, and regains it with the next one.`,
     all.approval && "A new validator needs the approval of over two thirds of the committee’s stake.",
   ];
   return (

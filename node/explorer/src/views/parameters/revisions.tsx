@@ -118,7 +118,7 @@ function Revision({ revision, all }: RevisionProps) {
       </div>
       <div class="grid-2">
         <div>
-          {proposed ? (
+          {proposed && (
             <>
               {proposed.changes.map((change) => (
                 <p class="hint">
@@ -127,14 +127,16 @@ function Revision({ revision, all }: RevisionProps) {
               ))}
               <TrackRulesTable label={`Tracks of revision ${id}`} tracks={proposed.tracks} />
             </>
-          ) : changes.length > 0 ? (
+          )}
+          {changes.length > 0 && (
             <Table
               label={`Changes of revision ${id}`}
               columns={CHANGES}
               rows={changes}
               rowKey={({ number }) => number}
             />
-          ) : (
+          )}
+          {task_params != null && (
             <>
               <p class="hint">Replaces the task params with:</p>
               <Code label={`Task params of revision ${id}`}>{JSON.stringify(task_params, null, 2)}</Code>
