@@ -137,7 +137,11 @@ impl State {
             former_tracks = Tracks::default();
         }
         // A revision that changes nothing must not use up the return from the one before it.
-        if self.rules() < Rules::V4 || (self.task_params == former && former_tracks.is_empty()) {
+        // Nor may tracks that did not wait for it, in the epoch in which the rules rise to 5.
+        if self.rules() < Rules::V4
+            || self.returns_at().is_some()
+            || (self.task_params == former && former_tracks.is_empty())
+        {
             return;
         }
 

@@ -34,16 +34,20 @@ pub struct Seat {
 
 /// Whether overdue members lose their seats, supposing that `absent` is overdue too.
 ///
-/// Under `rules = 5` they do only if the others could then lose one of their own. Otherwise no
-/// further failure is survived, and an unseated member that returns could not end the halt.
+/// Under `rules = 5` that must buy tolerance, because an unseated member that returns cannot end a
+/// halt. Four present members can always lose one. Fewer must be able to, and none of them may
+/// become indispensable, or else one rao would decide it among four equal founders.
 #[must_use]
 pub fn unseats(state: &State, absent: Option<Uid>) -> bool {
     let members = state.participants().filter(|(_, participant)| participant.is_member());
     let present = members.filter(|(uid, _)| !state.is_overdue(*uid) && Some(*uid) != absent);
     let stakes: Vec<Rao> = present.map(|(_, member)| member.stake).collect();
 
-    let total = sum(stakes.iter().copied()).get();
-    state.rules() < Rules::V5 || stakes.iter().any(|stake| stake.get().saturating_mul(3) < total)
+    let can_spare = |stake: &Rao, total: Rao| stake.get().saturating_mul(3) < total.get();
+    let (before, after) = (state.committee_stake(), sum(stakes.iter().copied()));
+    let is_gain = stakes.iter().any(|stake| can_spare(stake, after))
+        && stakes.iter().all(|stake| can_spare(stake, after) == can_spare(stake, before));
+    state.rules() < Rules::V5 || stakes.len() >= 4 || is_gain
 }
 
 impl State {

@@ -111,6 +111,27 @@ pub const RECENT: usize = 4;
 /// Number of epochs kept in [`Snapshot::latencies`].
 pub const LATENCIES: usize = 1_000;
 
+/// Makes every test fail on a nested [`View::read`], which otherwise hangs only rarely.
+#[cfg(debug_assertions)]
+struct Reading;
+
+#[cfg(debug_assertions)]
+impl Reading {
+    thread_local!(static IS_ACTIVE: std::cell::Cell<bool> = const { std::cell::Cell::new(false) });
+
+    fn begin() -> Self {
+        assert!(!Self::IS_ACTIVE.replace(true), "a nested read of the view can deadlock");
+        Self
+    }
+}
+
+#[cfg(debug_assertions)]
+impl Drop for Reading {
+    fn drop(&mut self) {
+        Self::IS_ACTIVE.set(false);
+    }
+}
+
 impl View {
     /// Creates the view of a node whose driver has not started.
     #[must_use]
@@ -222,8 +243,11 @@ impl View {
         self.read(Snapshot::clone)
     }
 
-    /// Calls `read` on the snapshot under the read lock, without copying it.
+    /// Calls `read` on the snapshot under the read lock, without copying it. `read` must not use
+    /// the view again: that deadlocks if the driver begins to wait for the lock in between.
     pub fn read<T>(&self, read: impl FnOnce(&Snapshot) -> T) -> T {
+        #[cfg(debug_assertions)]
+        let _reading = Reading::begin();
         read(&self.inner.read().unwrap_or_else(PoisonError::into_inner))
     }
 

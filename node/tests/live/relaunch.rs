@@ -288,6 +288,11 @@ fn a_backup_holds_the_history_of_a_parent_but_not_its_signing_record() {
         let kept = home.path(&format!("home/nodes/b/{name}")).display().to_string();
         assert_eq!(home.json(&["db", "verify", "--data-dir", &kept])["epochs"], epochs);
         assert_fails(&home, &["run", "--data-dir", &kept, "--hotkey", "h0"], 3, &["relaunched"]);
+
+        // A scheduled backup must not replace the last copy.
+        fs::remove_dir_all(&kept).unwrap();
+        home.ok(&["backup", "--node", "b", "--out", "backup", "--force"]);
+        assert_eq!(fs::read(home.path(&format!("backup.{name}"))).unwrap(), backup);
     }
 }
 

@@ -211,10 +211,13 @@ impl Seats {
         // the limit on unseating.
         let stay = |id| self.view.participants.get(id).is_some_and(is_staked);
         if before.participants.iter().all(|(id, row)| !is_member(row) || stay(id)) {
+            let spare = |total: u64| present.iter().filter(|stake| *stake * 3 < total).count();
+            let left = spare(present.iter().sum());
             let is_useful = before.rules.extensions.is_none_or(|all| all.rules < 5)
-                || present.iter().any(|stake| stake * 3 < present.iter().sum());
+                || present.len() > 3
+                || (left > 0 && left == spare(before.committee_stake()));
             if !is_useful && unseated > 0 {
-                facts.push("a member is unseated, although the others can lose none".into());
+                facts.push("a member is unseated, although that buys no tolerance".into());
             }
             let fits = |stake: u64| is_useful && (unseated + stake) * 3 < before.committee_stake();
             let kept = spared.into_iter().filter(|(stake, _)| fits(*stake));

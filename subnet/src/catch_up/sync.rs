@@ -184,16 +184,22 @@ impl SyncState {
             && (self.highest_claim <= Some(state.epoch()) || self.all_members_vouch(ctx))
     }
 
-    /// Whether every other member vouches for the last epoch, and a later one would have needed
-    /// one of them. A miner's claim then cannot prolong a halt.
+    /// Whether every other member vouches for the last epoch, so that a miner's claim cannot prolong
+    /// a halt. One of them may have voted for a later cut without seeing its certificate. This
+    /// therefore holds only if any two quorums share another member, who remembers such a vote.
     fn all_members_vouch(&self, ctx: &Context) -> bool {
         let committee = ctx.committee();
+        let total = committee.total_stake();
         let own = ctx.me().and_then(|me| committee.stake_of(&me)).unwrap_or(0);
         let mut others = committee.members().iter().filter(|it| Some(it.hotkey) != ctx.me());
+        let is_needed = |stake: u64| !committee.is_quorum(total.saturating_sub(stake));
+        let is_shared =
+            own.saturating_mul(3) <= total || others.clone().any(|it| is_needed(it.stake));
+
         let vouches = |peer| {
             self.claims.get(peer).is_some_and(|claim| claim.vouches_for == Some(ctx.state().head()))
         };
-        !committee.is_quorum(own) && others.all(|member| vouches(&member.hotkey))
+        is_shared && others.all(|member| vouches(&member.hotkey))
     }
 
     /// Returns the later epoch that a peer claims, unless it was recently asked to prove one.

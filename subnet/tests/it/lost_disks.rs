@@ -149,20 +149,23 @@ fn claims_and_false_certificates_delay_only_a_waiting_node() {
 
 #[test]
 fn a_miners_false_claim_ends_once_all_other_members_vouch() {
-    let mut cluster = stopped(9, &[34, 33, 33]);
-    let disk = cluster.disk(3);
-    disk.items_from = LAST;
-    let forged = disk.bundles[&1].certificate.signatures.clone();
-    for bundle in disk.bundles.values_mut() {
-        bundle.certificate.signatures.clone_from(&forged);
-    }
-    cluster.start(3);
-    start_from(&mut cluster, 0, 2, Some(Doubt::Restored));
-    start_from(&mut cluster, 1, 2, None);
-    assert!(!signs(&mut cluster, 0), "the third member may have the claimed epochs");
+    // With 50 %, either other member could have completed a quorum that the third knows nothing of.
+    for (stakes, ends) in [([33, 33, 33], true), ([40, 35, 25], true), ([50, 25, 25], false)] {
+        let mut cluster = stopped(9, &stakes);
+        let disk = cluster.disk(3);
+        disk.items_from = LAST;
+        let forged = disk.bundles[&1].certificate.signatures.clone();
+        for bundle in disk.bundles.values_mut() {
+            bundle.certificate.signatures.clone_from(&forged);
+        }
+        cluster.start(3);
+        start_from(&mut cluster, 0, 2, Some(Doubt::Restored));
+        start_from(&mut cluster, 1, 2, None);
+        assert!(!signs(&mut cluster, 0), "the third member may have the claimed epochs");
 
-    start_from(&mut cluster, 2, 2, None);
-    assert!(signs(&mut cluster, 0));
+        start_from(&mut cluster, 2, 2, None);
+        assert_eq!(signs(&mut cluster, 0), ends, "{stakes:?}");
+    }
 }
 
 #[test]

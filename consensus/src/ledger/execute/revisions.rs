@@ -166,22 +166,26 @@ impl Execution {
         let pending: Vec<_> =
             pending.map(|(id, revision)| (*id, lapses_at(&self.state, revision))).collect();
 
-        let mut due_tracks = Vec::new();
+        let mut due_tracks: Vec<(u64, Tracks)> = Vec::new();
         let former = self.state.task_params.clone();
-        let mut newest_params = None;
+        let mut upgrade = None;
         for (number, lapses) in pending {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             self.decide(number, &mut revision, voters);
 
             let due = revision.effective <= epoch.next();
             match (revision.approved_at, self.state.revised(&revision.changes)) {
-                (Some(_), _) if due && self.state.tracks.proposed.contains_key(&number) => {
-                    let table = self.state.tracks.proposed.remove(&number);
-                    due_tracks.extend(table.map(|table| (number, table, revision.task_params)));
-                }
                 (Some(_), _) if due && revision.task_params.is_some() => {
-                    newest_params = Some(number);
-                    self.adopt_task_params(revision.task_params);
+                    // Task params were tested with their tracks, so they are dropped with them.
+                    let table = self.state.tracks.proposed.remove(&number);
+                    if table.as_ref().is_none_or(|table| self.may_follow(&due_tracks, table)) {
+                        due_tracks.extend(table.map(|table| (number, table)));
+                        upgrade = Some(number);
+                        self.adopt_task_params(revision.task_params);
+                    }
+                }
+                (Some(_), _) if due && self.state.tracks.proposed.contains_key(&number) => {
+                    due_tracks.extend(self.state.tracks.proposed.remove_entry(&number));
                 }
                 // A due revision that would now break a manifest rule is dropped without effect.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
@@ -195,26 +199,23 @@ impl Execution {
 
         // Tracks come last, so that they cannot invalidate parameters that are due with them.
         let former_tracks = (!due_tracks.is_empty()).then(|| tracks(&self.state).clone());
-        let mut upgrade = newest_params;
-        for (number, table, params) in due_tracks {
-            // Task params were tested with their tracks, so they are dropped with them.
-            if !self.state.allows_tracks(&table) {
-                continue;
-            }
-            // Of several task params, those with the highest number stay.
-            let params = params.filter(|_| newest_params < Some(number));
+        for (number, table) in due_tracks {
             let changes_params = table.with_params_of(tracks(&self.state)) != table;
-            if params.is_some() || (changes_params && self.state.rules() >= Rules::V5) {
+            if changes_params && self.state.rules() >= Rules::V5 && self.state.allows_tracks(&table)
+            {
                 upgrade = upgrade.max(Some(number));
-            }
-            if params.is_some() {
-                self.adopt_task_params(params);
             }
             self.state.adopt_tracks(table);
         }
         if let Some(number) = upgrade {
             self.state.record_upgrade(number, former, former_tracks.unwrap_or_default());
         }
+    }
+
+    /// Whether `table` may replace the tracks in force, and also those that are due before it.
+    fn may_follow(&self, due: &[(u64, Tracks)], table: &Tracks) -> bool {
+        let mut valid = due.iter().filter(|(_, earlier)| self.state.allows_tracks(earlier));
+        self.state.allows_tracks(table) && valid.all(|(_, earlier)| table.follows(earlier))
     }
 
     /// Approves a revision that has enough support, and settles its first epoch.
@@ -248,11 +249,13 @@ impl Execution {
             return;
         }
         inject!(RuleBug::StaleApprovalsKept, return);
-        self.state.revisions.retain(|_, revision| {
+        self.state.revisions.retain(|number, revision| {
             let Some(named) = revision.task_params.as_ref().map(PackageId::of) else { return true };
             if revision.approved_at.is_some() {
-                // A later upgrade that is already approved still takes effect.
-                return named != replaced;
+                // A later upgrade that is already approved still takes effect. So do tracks, which
+                // an owner could otherwise overrule.
+                revision.task_params.take_if(|_| named == replaced);
+                return named != replaced || self.state.tracks.proposed.contains_key(number);
             }
             if named != package {
                 revision.approvals.clear();

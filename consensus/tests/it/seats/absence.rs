@@ -38,9 +38,12 @@ fn under_rules_5_a_member_is_unseated_only_if_the_others_could_then_lose_one() {
     net.run(2, &[0, 1, 2, 4]);
     assert_eq!(net.members(), [0, 1, 2, 4]);
 
-    let mut unequal = under_rules_5(&[11, 11, 8, 10]);
-    unequal.run(ABSENCE, &[0, 1, 2]);
-    assert_eq!(unequal.members(), [0, 1, 2], "they can now lose the smallest");
+    // Beside a member that is indispensable anyway, the other two can then be lost in turn.
+    for (stakes, members) in [([11, 10, 10, 10], 4), ([11, 11, 8, 10], 4), ([20, 10, 10, 10], 3)] {
+        let mut net = under_rules_5(&stakes);
+        net.run(2 * ABSENCE, &[0, 1, 2]);
+        assert_eq!(net.members().len(), members, "{stakes:?}");
+    }
 }
 
 #[test]

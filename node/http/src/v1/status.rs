@@ -31,9 +31,15 @@ pub(super) fn status(app: &App, access: Access) -> StatusReport {
     let condition = app.context.view.condition();
     let notices = app.context.view.notices();
     let worker = (app.context.worker)();
+    // The last line of a scorer that crashed can quote a private submission or input.
+    let shows_log = worker == WorkerHealth::Starting
+        && !access.is_public()
+        && !crate::privacy::has_private_texts(app);
+    let log = app.context.view.worker().filter(|_| shows_log).and_then(WorkerHandle::last_line);
+
     // Borrow the view instead of copying it: it has thousands of receipts, and clients poll this
     // route.
-    let mut report = StatusReport::new(app.context.view.read(|now| node(app, access, now, worker)));
+    let mut report = StatusReport::new(app.context.view.read(|now| node(app, now, worker, log)));
     report.current = condition.current;
     report.presence = condition.presence;
     report.scoring = condition.scoring;
@@ -43,7 +49,7 @@ pub(super) fn status(app: &App, access: Access) -> StatusReport {
     report
 }
 
-fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Status {
+fn node(app: &App, now: &Snapshot, worker: WorkerHealth, worker_log: Option<String>) -> Status {
     let network = &app.context.network;
     let manifest = now.state.manifest();
     let peer_id = network.peer_id();
@@ -55,12 +61,6 @@ fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Stat
     } else {
         (false, "not in the committee")
     };
-
-    // The last line of a scorer that crashed can quote a private submission or input.
-    let shows_log = worker == WorkerHealth::Starting
-        && !access.is_public()
-        && !crate::privacy::has_private_texts(app);
-    let loading = if shows_log { app.context.view.worker() } else { None };
 
     Status {
         version: env!("CARGO_PKG_VERSION").into(),
@@ -96,7 +96,7 @@ fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Stat
         difficulty: now.state.chain().difficulty,
         task: manifest.task.task_type.clone(),
         worker: worker.name().into(),
-        worker_log: loading.and_then(WorkerHandle::last_line),
+        worker_log,
         forks: now.forks.iter().map(|(epoch, fork)| fork_seen(*epoch, fork.as_deref())).collect(),
         halted: now.halted.clone(),
     }

@@ -229,6 +229,9 @@ pub fn with_package_hint(failure: Failure) -> Failure {
     let hint = match StartFailure::of(reason) {
         _ if !is_in_code => return failure,
         StartFailure::OldPython | StartFailure::CudaAsRoot => start_hint(reason),
+        _ if reason.contains("Connection refused") => {
+            "Start the server that it connects to, or correct that address."
+        }
         _ if reason.contains("Permission denied") => {
             "A confined package can write only to its worker's `dir`, HOME and TMPDIR. Give it your \
              models with --package-path, and its scorer a private test set with --test-data."
@@ -247,6 +250,12 @@ pub fn with_package_hint(failure: Failure) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_missing_server_is_not_blamed_on_the_packages_files() {
+        let failure = Failure::check(Code::WORKER_FAILED, "[Errno 111] Connection refused");
+        assert!(with_package_hint(failure).render().contains("Start the server"));
+    }
 
     #[test]
     fn a_python_error_is_not_blamed_on_the_reference_server() {

@@ -160,7 +160,8 @@ impl Submissions {
     /// Deletes submissions that are no longer needed, and returns the jobs keyed by `reports::key`.
     /// Blocks on disk I/O.
     pub(super) fn plan(&self) -> BTreeMap<String, Job> {
-        let state = self.0.view.state();
+        let (state, is_behind) =
+            self.0.view.read(|now| (now.state.clone(), may_be_behind(now, now_ms())));
         self.0.reports.update(&state, &self.0.me);
         let Some(rules) = state.hyperparameters().extensions.competition else {
             return BTreeMap::new();
@@ -193,7 +194,7 @@ impl Submissions {
             entry.is_by(&self.0.me) && self.recent_uploads(&state).contains(&entry.commitment)
         };
         // An old state does not list the newer entries.
-        if !self.0.view.read(|now| may_be_behind(now, now_ms())) {
+        if !is_behind {
             self.0.store.retain(|entry| kept.contains(&entry.commitment) || is_upload(entry));
         }
         for entry in &entries {

@@ -1,7 +1,7 @@
 //! `ganglion task`: sends external tasks to miners through a node's API.
 
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
@@ -124,16 +124,19 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
         "track": args.track,
     });
     let timeout = Duration::from_millis(args.timeout) + TIMEOUT_MARGIN;
+    let began = Instant::now();
     let answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
         if error.status() == Some(400) {
             return with_hint(error, 400, "Compare the input with a valid one, which --sample shows.");
         }
-        with_hint(
-            error,
-            504,
-            "Ask more miners with --miners or wait longer with --timeout. --sample shows a valid input, \
-             and `ganglion peers` shows who is connected.",
-        )
+        // Miners that failed early would not have used more time.
+        let hint = if began.elapsed() < Duration::from_millis(args.timeout) {
+            "Compare the input with a valid one, which --sample shows. `ganglion peers` shows who is \
+             connected."
+        } else {
+            "Ask more miners with --miners, or wait longer with --timeout."
+        };
+        with_hint(error, 504, hint)
     })?;
 
     if let Some(submission) = answers["answers"][0]["submission"].as_str() {

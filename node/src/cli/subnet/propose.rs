@@ -166,6 +166,13 @@ fn tracks_of(
     project: &Project,
     voter: &Voter<'_>,
 ) -> Result<(Tracks, String), Failure> {
+    if args.tracks && project.tested.is_none() {
+        return Err(Failure::input(
+            Code::UPGRADE_CONFLICT,
+            "--tracks needs the project's testnet.toml",
+        )
+        .with_hint("Omit it, or change tracks with `ganglion subnet revise --track`."));
+    }
     let decided = tracks::decided(&voter.sender.client, &voter.report)?;
     let own = project.tested.as_ref().map(|tested| &tested.manifest.extensions.tracks.tracks);
     let own = own.map(|own| tracks::of_project(&decided, own)).filter(|own| *own != decided);
@@ -222,7 +229,7 @@ fn describe(
 
     for row in voter.report.pending.revisions.iter().filter(|row| row.task_params.is_some()) {
         text += &format!(
-            "\nNote: revision {} also replaces the code and params. The later one to take effect stays.",
+            "\nNote: revision {} also replaces the code and params, so one of the two will be lost.",
             row.id
         );
     }

@@ -145,6 +145,10 @@ fn proposals(step: &Step) -> Check {
     Ok(())
 }
 
+fn decided_return(step: &Step) -> Option<&proto::UpgradeRow> {
+    step.before.upgrade.iter().chain(&step.after.upgrade).find(|upgrade| upgrade.returns_at > 0)
+}
+
 /// Returns the tracks whose params a return restores at the end of this epoch.
 fn due_return(step: &Step) -> Option<&[proto::Track]> {
     let upgrade = step.before.upgrade.as_ref().filter(|it| it.returns_at == step.epoch + 1)?;
@@ -155,7 +159,8 @@ fn due_return(step: &Step) -> Option<&[proto::Track]> {
 fn way_back(step: &Step) -> Check {
     let before = &step.before.layout.table;
     let mut pairs = before.iter().zip(&step.after.layout.table);
-    let is_revised = pairs.any(|(old, new)| old.params != new.params) && due_return(step).is_none();
+    let is_revised =
+        pairs.any(|(old, new)| old.params != new.params) && decided_return(step).is_none();
     let former = step.after.upgrade.as_ref().and_then(|upgrade| upgrade.former_tracks.as_ref());
     let is_recorded = former.is_some_and(|former| former.tracks == *before);
     require(!is_revised || is_recorded == (step.after.extensions().rules >= 5), || {
@@ -170,9 +175,7 @@ fn table(step: &Step) -> Check {
     let mut is_proposed = after.table == before.table;
 
     // Under rules 5, tracks wait for a decided return, which restores their params.
-    let returns = |view: &View| view.upgrade.clone().filter(|it| it.returns_at > 0);
-    let decided = returns(&step.before).or(returns(&step.after));
-    let waits = decided.is_some() && step.after.extensions().rules >= 5;
+    let waits = decided_return(step).is_some() && step.before.extensions().rules >= 5;
     let mut restored = before.table.clone();
     if let Some(former) = due_return(step) {
         restored.iter_mut().zip(former).for_each(|(own, old)| own.params.clone_from(&old.params));

@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{Rules, Track, Tracks};
+use ganglion_types::internal::{Declaration, Rules, Track, Tracks};
 use ganglion_types::manifest::CarriedRow;
-use ganglion_types::{Canonical as _, ExtensionOp, Operation, TaskParams};
+use ganglion_types::package::PARAM;
+use ganglion_types::{
+    Canonical as _, Change, Digest, ExtensionOp, Operation, ParamValue, TaskParams,
+};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 
@@ -286,6 +289,56 @@ fn code_and_tracks_take_effect_and_are_undone_together() {
 
     net.revoke(&[0, 1], 1);
     assert_eq!((net.open(15), net.open_tracks(15)), (model("first"), table("good", 50)));
+}
+
+#[test]
+fn code_is_dropped_with_tracks_that_an_earlier_revision_has_outdated() {
+    let mut net = Net::with_tracks(Rules::V5, Some("first"));
+    let effective = Epoch::new(20);
+    let retired = table("good", 100);
+    let tracks = ExtensionOp::ReviseTracks { effective, tracks: retired.clone() };
+    net.decide(Operation::Extension(tracks));
+    let both =
+        ExtensionOp::ReviseTask { effective, params: model("second"), tracks: table("new", 50) };
+    net.decide(Operation::Extension(both));
+    assert_eq!((net.open(20), net.open_tracks(20)), (model("first"), retired));
+}
+
+#[test]
+fn an_owners_package_does_not_remove_approved_tracks() {
+    let with_package = |byte| {
+        let digest = ParamValue::Text(Digest::new([byte; 32]).to_hex());
+        let entry = [("digest".into(), digest), ("size".into(), ParamValue::Integer(1))];
+        TaskParams([(PARAM.into(), ParamValue::Table(TaskParams(entry.into())))].into())
+    };
+    let mut net = Net::with_tracks(Rules::V5, Some("first"));
+    net.state.task_params = Some(with_package(1));
+    let effective = Epoch::GENESIS;
+    net.close(&[
+        net.item(OWNER, Operation::ReviseTaskParams { effective, params: with_package(2) })
+    ]);
+    let both =
+        ExtensionOp::ReviseTask { effective, params: with_package(1), tracks: table("good", 20) };
+    net.decide(Operation::Extension(both));
+    assert_eq!((net.open(15), net.open_tracks(15)), (with_package(2), table("good", 20)));
+}
+
+#[test]
+fn raising_the_rules_does_not_erase_a_decided_return() {
+    let mut net = Net::with_tracks(Rules::V4, Some("first"));
+    net.propose("second");
+    let effective = Epoch::new(14);
+    let tracks = ExtensionOp::ReviseTracks { effective, tracks: table("new", 50) };
+    let changes = vec![Change { parameter: Declaration::known("rules").number, value: 5 }];
+    let raise = net.item(2, Operation::Revise { effective, changes });
+    net.close(&[net.item(0, Operation::Extension(tracks))]);
+    net.close(&[raise, net.item(1, Operation::Approve { revision: 2 })]);
+    net.close(&[net.item(0, Operation::Approve { revision: 3 })]);
+
+    net.open(12);
+    assert_eq!(net.revoke(&[0, 1], 1), Outcome::Applied);
+    assert_eq!((net.open(16), net.open_tracks(16)), (model("first"), table("new", 50)));
+    assert_eq!(net.state.rules(), Rules::V5);
 }
 
 #[test]

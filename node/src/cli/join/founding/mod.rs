@@ -411,8 +411,8 @@ impl Enrollment {
     pub(super) fn found(&self, client: &Client) -> Result<(), Failure> {
         if client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch == 0) {
             output::note(
-                "Until this node has its first epoch, its log may report a halt or missing consent. \
-                 That is normal.",
+                "This node has no epoch yet. The subnet is halted until founders with over 2/3 of \
+                 the stake run their nodes, and this one scores once it has your consent.",
             );
         }
 

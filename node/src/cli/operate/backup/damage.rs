@@ -108,13 +108,18 @@ pub(super) fn keep_earlier(
     parents: &BTreeSet<&Path>,
     kept_from: u64,
 ) -> io::Result<Option<PathBuf>> {
-    let undamaged = if trailer.damage.is_empty() { None } else { keep_undamaged(path, kept_from)? };
+    let undamaged =
+        if trailer.damage.is_empty() { None } else { keep_undamaged(path, parents, kept_from)? };
     Ok(keep_fuller(path, (header, trailer), parents, kept_from)?.or(undamaged))
 }
 
 /// Renames the backup at `path` to `PATH.undamaged` unless it is damaged, before a damaged one
 /// replaces it. Returns that name if a backup has it.
-fn keep_undamaged(path: &Path, kept_from: u64) -> io::Result<Option<PathBuf>> {
+fn keep_undamaged(
+    path: &Path,
+    parents: &BTreeSet<&Path>,
+    kept_from: u64,
+) -> io::Result<Option<PathBuf>> {
     let kept = path.with_added_extension("undamaged");
 
     // `keep_fuller` handles a file that cannot be read.
@@ -130,7 +135,7 @@ fn keep_undamaged(path: &Path, kept_from: u64) -> io::Result<Option<PathBuf>> {
         if let Some(better) = better
             && path.metadata().is_ok_and(|meta| meta.ino() == inode)
         {
-            keep_fuller(&kept, (&better.header, &better.trailer), &BTreeSet::new(), kept_from)?;
+            keep_fuller(&kept, (&better.header, &better.trailer), parents, kept_from)?;
             fs::rename(path, &kept)?;
         }
     }
@@ -155,13 +160,23 @@ fn keep_fuller(
     };
 
     let mut newest_results = None;
+    let mut lost_parent = None;
     let mut visit = |part: Part<'_>| {
         if let Part::File(name, ..) = part {
             newest_results = newest_results.max(first_result(name));
+            if let Some((dir, _)) =
+                contents::in_parent(name).filter(|(dir, _)| !parents.contains(dir))
+            {
+                lost_parent = Some(dir.display().to_string());
+            }
         }
         Ok(())
     };
     let Ok(old) = format::read(&file, &mut visit) else { return Ok(None) };
+    if let Some(dir) = lost_parent {
+        let reason = format!("the node lacks {dir}, which the earlier backup has");
+        return set_aside(path, &dir, &reason).map(Some);
+    }
     if old.header.subnet != header.subnet {
         let id = format!("{:.12}", old.header.subnet);
         if parents.contains(Path::new(&format!("parent-{id}"))) {
