@@ -10,7 +10,7 @@ use ganglion_types::{Change, Coldkey, Epoch, Rao, TaskParams};
 use super::super::receipt::{ExtensionRefusal, Failure};
 use super::super::revision::{REVISIONS_MAX, Revision, lapses_at};
 use super::super::revocation::Upgrade;
-use super::super::tracks::tracks;
+use super::super::tracks::{tracks, violations};
 use super::Execution;
 
 impl Execution {
@@ -168,10 +168,20 @@ impl Execution {
 
         let mut due_tracks: Vec<(u64, Tracks)> = Vec::new();
         let former = self.state.task_params.clone();
+        let tracks_wait = self.state.rules() >= Rules::V5;
         let mut upgrade = None;
         for (number, lapses) in pending {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             self.decide(number, &mut revision, voters);
+
+            // Other upgrades wait for a decided return. Otherwise an owner could overrule it.
+            let has_tracks = self.state.tracks.proposed.contains_key(&number);
+            if (revision.task_params.is_some() || (has_tracks && tracks_wait))
+                && revision.approved_at.is_some()
+                && let Some(returns_at) = self.state.returns_at()
+            {
+                revision.effective = revision.effective.max(returns_at.next());
+            }
 
             let due = revision.effective <= epoch.next();
             match (revision.approved_at, self.state.revised(&revision.changes)) {
@@ -184,7 +194,7 @@ impl Execution {
                         self.adopt_task_params(revision.task_params);
                     }
                 }
-                (Some(_), _) if due && self.state.tracks.proposed.contains_key(&number) => {
+                (Some(_), _) if due && has_tracks => {
                     due_tracks.extend(self.state.tracks.proposed.remove_entry(&number));
                 }
                 // A due revision that would now break a manifest rule is dropped without effect.
@@ -212,13 +222,23 @@ impl Execution {
         }
     }
 
-    /// Whether `table` may replace the tracks in force, and also those that are due before it.
+    /// Whether `table` will still be valid after the parameters that are due, and after `due`.
     fn may_follow(&self, due: &[(u64, Tracks)], table: &Tracks) -> bool {
-        let mut valid = due.iter().filter(|(_, earlier)| self.state.allows_tracks(earlier));
-        self.state.allows_tracks(table) && valid.all(|(_, earlier)| table.follows(earlier))
+        let parameters = self.state.parameters_to_come();
+        let may_replace = |old: &Tracks, new: &Tracks| {
+            new.follows(old) && violations(&self.state, &parameters, new).is_empty()
+        };
+        let last =
+            due.iter().fold(
+                tracks(&self.state),
+                |last, (_, next)| {
+                    if may_replace(last, next) { next } else { last }
+                },
+            );
+        may_replace(last, table)
     }
 
-    /// Approves a revision that has enough support, and settles its first epoch.
+    /// Approves a revision that has enough support, and gives it its notice.
     fn decide(&self, number: u64, revision: &mut Revision, voters: &BTreeSet<Coldkey>) {
         if revision.approved_at.is_none() {
             revision.approvals.retain(|coldkey| voters.contains(coldkey));
@@ -227,14 +247,6 @@ impl Execution {
             };
             revision.effective = revision.effective.max(earliest);
             revision.approved_at = Some(self.epoch);
-        }
-
-        // Other upgrades wait for a decided return. Otherwise an owner could overrule it.
-        let has_tracks = self.state.tracks.proposed.contains_key(&number);
-        if (revision.task_params.is_some() || (has_tracks && self.state.rules() >= Rules::V5))
-            && let Some(returns_at) = self.state.returns_at()
-        {
-            revision.effective = revision.effective.max(returns_at.next());
         }
     }
 

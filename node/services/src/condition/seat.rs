@@ -30,7 +30,7 @@ pub(super) fn report(notices: &Notices, state: &State, me: &Hotkey, current: boo
             if unseats(state, Some(uid)) {
                 format!("This validator's heartbeat is overdue: it loses its seat in epoch {end}. {check}.")
             } else {
-                format!("This validator's heartbeat is overdue, and the subnet can lose no other member. {check}.")
+                format!("This validator's heartbeat is overdue. It keeps its seat, but the subnet tolerates fewer failures. {check}.")
             }
         };
         (participant.is_member() && is_near).then(|| (Level::Warning, text()))

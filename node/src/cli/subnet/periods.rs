@@ -257,9 +257,8 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     let short = too_short(&current.manifest);
     let short = (!short.is_empty()).then(|| {
         format!(
-            "periods are too short for operators who check once a day: {}. For a real launch use \
-             `subnet new --public --rules 4` with its default periods; in a running subnet, revise \
-             them.",
+            "periods are too short for operators who check once a day: {}. For a real launch, keep \
+             the defaults of launch.toml or of `subnet new --public`; in a running subnet, revise them.",
             short.join(", ")
         )
     });

@@ -166,7 +166,9 @@ fn flaws(manifest: &Manifest) -> Vec<Flaw> {
         flaws.push(("a founder's reserve gives it more power than its stake shows", ""));
     }
     if !periods::too_short(manifest).is_empty() {
-        flaws.push(("periods are too short for operators to react", PUBLIC));
+        // With approval, the manifest has the public values, and its author shortened these.
+        let flag = if tables.committee.approval { "" } else { PUBLIC };
+        flaws.push(("periods are too short for operators to react", flag));
     }
     if tables.has_live_rounds() && tables.least_stake == 0 {
         flaws.push(("miners can pass their tasks to others", PUBLIC));

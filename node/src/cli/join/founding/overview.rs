@@ -88,6 +88,11 @@ fn task_rows(manifest: &Manifest, consent: Option<Consent>) -> Vec<(&'static str
     }
     let tracks = &manifest.extensions.tracks.tracks;
     rows.extend((!tracks.is_empty()).then(|| ("tracks", list_shares(tracks))));
+    for (_, track) in tracks.active().filter(|(_, track)| !track.params.0.is_empty()) {
+        let own = propose::params_change(&Default::default(), &track.params, 0).replace("\n+", ",");
+        let own = ganglion_worker::printable(&own.as_bytes()[2..], PARAMS_CHARS);
+        rows.push(("", format!("{} has its own params: {own}", track.name)));
+    }
     rows
 }
 

@@ -316,7 +316,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         ""
     };
     output::print(&format!(
-        "Restored {} up to epoch {epoch}.{signing}\nIf no other node runs with its hotkey, start it as before, or with `ganglion run{}`.\n",
+        "Restored {} up to epoch {epoch}.{signing}\nIn a move, import the signing history first. Unless this is only a test of the backup, start the node as before, or with `ganglion run{}`.\n",
         config.data_dir.display(),
         node_flag(&config)
     ))
