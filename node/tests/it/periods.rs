@@ -86,7 +86,7 @@ fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"), "0.2.0 reads it");
     let with = |line: &str| manifest::parse("m.toml", &format!("{line}\n{text}"));
     assert_eq!(with("rules = 1").unwrap().subnet_id(), with("").unwrap().subnet_id());
-    assert!(with("rules = 5").unwrap_err().list[0].cure.contains("newer release"));
+    assert!(with("rules = 6").unwrap_err().list[0].cure.contains("newer release"));
 }
 
 #[test]

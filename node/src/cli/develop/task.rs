@@ -127,12 +127,16 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
     let began = Instant::now();
     let answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
         if error.status() == Some(400) {
-            return with_hint(error, 400, "Compare the input with a valid one, which --sample shows.");
+            return with_hint(
+                error,
+                400,
+                "Compare the input with a valid one, which --sample shows.",
+            );
         }
         // Miners that failed early would not have used more time.
         let hint = if began.elapsed() < Duration::from_millis(args.timeout) {
-            "Compare the input with a valid one, which --sample shows. `ganglion peers` shows who is \
-             connected."
+            "Ask more miners with --miners, or compare the input with a valid one, which --sample \
+             shows. `ganglion peers` shows who is connected."
         } else {
             "Ask more miners with --miners, or wait longer with --timeout."
         };
