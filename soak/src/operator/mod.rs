@@ -42,7 +42,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "K")]
     steps: Option<usize>,
     /// Use a subnet that `launch` made, with a package; needs python3, bubblewrap and nft
-    #[arg(long, conflicts_with_all = ["keep_going", "only"])]
+    #[arg(long, conflicts_with = "only")]
     launched: bool,
     /// With --launched, draw only steps of this kind
     #[arg(long, value_name = "KIND", requires = "launched")]

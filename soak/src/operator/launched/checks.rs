@@ -27,7 +27,8 @@ impl Operator {
 
         let ledger: Value = self.get(LAUNCHER, "/v1/ledger")?;
         ensure!(ledger["slashed_rao"] == 0, "a validator was slashed");
-        self.check_backups().context("a backup is unreliable")
+        let outcome = self.check_backups();
+        self.judge_backup(outcome)
     }
 
     pub(super) fn status(&self, at: usize) -> anyhow::Result<Seen> {

@@ -48,6 +48,8 @@ struct Operator {
     cuts: BTreeMap<(String, u64), String>,
     step: usize,
     resumed: usize,
+    /// With `--keep-going`, the faults of backups so far.
+    tolerated: Option<Vec<String>>,
 }
 
 pub(super) fn run(options: &Options, arguments: Arguments) -> anyhow::Result<Report> {
@@ -83,6 +85,7 @@ pub(super) fn run(options: &Options, arguments: Arguments) -> anyhow::Result<Rep
         cuts: BTreeMap::new(),
         step: 0,
         resumed: 0,
+        tolerated: arguments.keep_going.then(Vec::new),
     };
 
     let began = Instant::now();
@@ -99,6 +102,7 @@ pub(super) fn run(options: &Options, arguments: Arguments) -> anyhow::Result<Rep
     report.figure("steps", format!("{step} of {}", steps.len()));
     report.figure("seconds per step", began.elapsed().as_secs() / (step as u64 + 1));
     report.figure("remedy: resume a mute validator", operator.resumed);
+    operator.tolerated.iter().flatten().for_each(|fault| report.failure(fault));
     if let Err(error) = outcome {
         operator.log(&format!("  VIOLATED {error:#}"));
         report.failure(format!("step {step}: {error:#}"));
@@ -113,6 +117,14 @@ impl Operator {
     fn log(&self, line: &str) {
         note(line);
         transcribe(&self.cluster, line);
+    }
+
+    /// Passes a backup's fault on, unless the run is to continue after it.
+    fn judge_backup(&mut self, outcome: anyhow::Result<()>) -> anyhow::Result<()> {
+        let outcome = outcome.map_err(|error| error.context("a backup is unreliable"));
+        let (Err(error), Some(faults)) = (&outcome, &mut self.tolerated) else { return outcome };
+        faults.push(format!("step {}: {error:#}", self.step));
+        Ok(())
     }
 
     /// The registered miner that stays online, and so can vouch for a sole founder.

@@ -84,7 +84,7 @@ impl Operator {
         machine.start = "run".into();
 
         self.on(at, &format!("restore {backup} --wait-for-peer"))?;
-        require_workers_files(&self.machines[at].dir())
+        self.judge_backup(require_workers_files(&self.machines[at].dir()))
     }
 
     fn move_node(&mut self, at: usize) -> anyhow::Result<()> {
