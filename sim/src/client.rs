@@ -181,7 +181,7 @@ impl Simulation {
     }
 
     /// Returns some voters' votes to cancel a revision or to return from it, if there is one.
-    fn draw_revocation(&mut self, state: &State) -> Option<Vec<(usize, Operation)>> {
+    pub(crate) fn draw_revocation(&mut self, state: &State) -> Option<Vec<(usize, Operation)>> {
         let upgrade = last_upgrade(state).map(|upgrade| upgrade.revision);
         let mut numbers = upgrade.into_iter().chain(state.revisions().keys().copied());
         let revision = numbers.find(|number| is_revocable(state, *number))?;

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_consensus::internal::{TrackState, last_upgrade, tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Input, InputExtension, Job, Response};
 use ganglion_types::internal::{Rules, TRACKS_MAX, Track, TrackId, Tracks};
@@ -51,6 +51,12 @@ impl Simulation {
     /// Proposes other tracks or approves a revision. Proposals may overlap, so that one can
     /// invalidate the next.
     fn revise_tracks(&mut self, state: &State) -> Operations {
+        // The time for an undo is short, and other users seldom vote within it.
+        let has_new_params = last_upgrade(state).is_some_and(|last| !last.former_tracks.is_empty());
+        if has_new_params && let Some(votes) = self.draw_revocation(state) {
+            return votes;
+        }
+
         let Some(plan) = &self.tracks else { return Vec::new() };
         let is_overdue = tracks(state).is_empty()
             && state.hyperparameters().extensions.rules >= Rules::V4

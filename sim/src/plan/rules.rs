@@ -38,7 +38,7 @@ impl Plan {
     pub(crate) fn revokes(&self) -> bool {
         !self.has_tracks()
             || self.seed % 10 == 9
-            || (self.rules >= Rules::V5 && self.seed % 10 == 4)
+            || (self.rules >= Rules::V5 && self.seed % 10 % 3 == 1)
     }
 
     /// Sets the rules. The optional rules depend on them, so the plan is fitted to those afterwards.

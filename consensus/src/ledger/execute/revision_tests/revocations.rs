@@ -305,6 +305,32 @@ fn code_is_dropped_with_tracks_that_an_earlier_revision_has_outdated() {
 }
 
 #[test]
+fn code_is_dropped_with_tracks_that_parameters_of_the_same_epoch_forbid() {
+    let mut net = Net::new(Rules::V5);
+    let effective = Epoch::new(20);
+    let both =
+        ExtensionOp::ReviseTask { effective, params: model("second"), tracks: table("new", 50) };
+    net.decide(Operation::Extension(both));
+    let limit = Change { parameter: Declaration::known("max_weights_limit").number, value: 60_000 };
+    net.decide(Operation::Revise { effective, changes: vec![limit] });
+
+    assert_eq!((net.open(20), net.open_tracks(20)), (model("first"), Tracks::default()));
+    assert_eq!(net.state.hyperparameters().max_weights_limit, 60_000);
+}
+
+#[test]
+fn code_is_kept_with_tracks_that_follow_those_of_the_same_epoch() {
+    let mut net = Net::with_tracks(Rules::V5, Some("first"));
+    let effective = Epoch::new(20);
+    let shares = ExtensionOp::ReviseTracks { effective, tracks: table("good", 70) };
+    net.decide(Operation::Extension(shares));
+    let both =
+        ExtensionOp::ReviseTask { effective, params: model("second"), tracks: table("new", 60) };
+    net.decide(Operation::Extension(both));
+    assert_eq!((net.open(20), net.open_tracks(20)), (model("second"), table("new", 60)));
+}
+
+#[test]
 fn an_owners_package_does_not_remove_approved_tracks() {
     let with_package = |byte| {
         let digest = ParamValue::Text(Digest::new([byte; 32]).to_hex());
