@@ -1,5 +1,6 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use crate::agreement::engine::set_longest_wait;
 pub use crate::agreement::wal::logged_signature;
 pub use crate::ledger::contest::outage::Outage;
 pub use crate::ledger::contest::{

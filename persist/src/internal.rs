@@ -20,6 +20,7 @@ pub use crate::snapshots::join::jump::{
     AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OwnCuts, adopt,
 };
 use crate::snapshots::join::{Fetched, JoinError, Joiner, Surroundings};
+pub use crate::store_writer::{defer_writes, finish_writes};
 
 /// Joins from a snapshot near the checkpoint. `None` if the peers' snapshots are far from it, or
 /// they lack the cuts in between. The node then starts at genesis, and jumps.

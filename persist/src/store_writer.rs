@@ -9,7 +9,7 @@ use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::certificate_log::BUNDLE_BYTES_MAX;
-use ganglion_storage::internal::begin_signing;
+use ganglion_storage::internal::{begin_signing, commit_unflushed, flush_tables, has_log_before};
 use ganglion_storage::{
     EpochCommit, GROUP_EPOCHS_MAX, Position, Reader, RoundCut, StateChange, Store, StoreError,
 };
@@ -57,6 +57,28 @@ pub struct StoreWriter {
     last_committee_root: Option<[u8; 32]>,
     /// The epochs of the last group commit.
     group: Range<u64>,
+    may_defer: bool,
+    /// Whether the last epoch is not yet durable in the tables.
+    owes_flush: bool,
+    /// The height whose agreement log has yet to be started.
+    owed_log: Option<Epoch>,
+}
+
+/// Lets the writes of a decision wait for [`finish_writes`], except the certificate log and the
+/// results. They also happen before anything that needs them.
+pub const fn defer_writes(writer: &mut StoreWriter, may_wait: bool) {
+    writer.may_defer = may_wait;
+}
+
+/// Performs the writes that have waited.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn finish_writes(writer: &mut StoreWriter) -> Result<(), StoreError> {
+    if std::mem::take(&mut writer.owes_flush) {
+        flush_tables(&mut writer.store)?;
+    }
+    writer.owed_log.take().map_or(Ok(()), |epoch| writer.reset_log(epoch))
 }
 
 impl StoreWriter {
@@ -70,6 +92,9 @@ impl StoreWriter {
             epoch_bytes: 0,
             last_committee_root: None,
             group: 0..0,
+            may_defer: false,
+            owes_flush: false,
+            owed_log: None,
         }
     }
 
@@ -95,6 +120,7 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn log(&mut self, record: &[u8]) -> Result<(), StoreError> {
+        finish_writes(self)?;
         self.store.record(RECORD, record).map(|_| ())
     }
 
@@ -103,6 +129,7 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn sync(&mut self, watermark: &Watermark) -> Result<(), StoreError> {
+        finish_writes(self)?;
         self.store.persist(Position {
             round: watermark.round.get(),
             step: watermark.step.number(),
@@ -116,6 +143,11 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn reset_log(&mut self, epoch: Epoch) -> Result<(), StoreError> {
+        if self.owes_flush && has_log_before(&self.store, epoch.get()) {
+            self.owed_log = Some(epoch);
+            return Ok(());
+        }
+
         let is_resumed = self.store.mute_through().is_some()
             && self.reader().local(LOCAL_RESUMED)?.is_some_and(|mark| marks_epoch(&mark, epoch));
         match begin_signing(&mut self.store, epoch.get(), is_resumed) {
@@ -144,8 +176,16 @@ impl StoreWriter {
         if self.group.contains(&commit.bundle.cut.epoch.get()) {
             return Ok(());
         }
+        finish_writes(self)?;
         eras::keep_complete(self.reader(), &commit.state)?;
-        self.store.commit_epoch(EpochCommit { state: changes(&[commit]), ..logged_parts(commit) })
+
+        let commit = EpochCommit { state: changes(&[commit]), ..logged_parts(commit) };
+        self.owes_flush = self.may_defer;
+        if self.may_defer {
+            commit_unflushed(&mut self.store, commit)
+        } else {
+            self.store.commit_epoch(commit)
+        }
     }
 
     const fn measure(&mut self, bytes: u64) {
@@ -157,6 +197,7 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
+        finish_writes(self)?;
         commits.iter().try_for_each(|commit| eras::keep_complete(self.reader(), &commit.state))?;
         for group in commits.chunks(GROUP_EPOCHS_MAX) {
             let mut epochs: Vec<_> = group.iter().map(|commit| logged_parts(commit)).collect();

@@ -150,11 +150,7 @@ impl Simulation {
                     self.kill(at, crash);
                 }
             }
-            Fault::Pause => {
-                let node = &mut self.nodes[at];
-                node.paused = until;
-                node.set_due(self.now);
-            }
+            Fault::Pause => self.nodes[at].pause(self.now, until),
             Fault::Jump => {
                 let by = i64::try_from(self.random.between(1, 4 * EPOCH_MS)).unwrap_or(0);
                 let by = if soon.is_multiple_of(2) { by } else { -by };

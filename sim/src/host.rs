@@ -20,6 +20,7 @@ use crate::catch_up::SyncReports;
 use crate::checkers::durability::Durability;
 use crate::checkers::rounds::Step;
 use crate::checkers::tracks::RoundStep;
+use crate::pace::Stopwatch;
 
 /// A node's data directory on its simulated disk.
 pub(crate) const HOME: &str = "/node";
@@ -73,6 +74,8 @@ pub(crate) enum Note {
     Line(String),
     /// The process emitted a message or a worker job.
     Out(Out),
+    /// The same, after its step has taken this many milliseconds.
+    Delayed(u64, Out),
 }
 
 /// An epoch as it was stored.
@@ -97,6 +100,7 @@ pub(crate) struct SimHost {
     pub(crate) writer: StoreWriter,
     pub(crate) sync: SyncReports,
     durability: Durability,
+    pub(crate) watch: Stopwatch,
     pub(crate) notes: Vec<Note>,
     snapshot_every: u64,
     with_lines: bool,
@@ -129,6 +133,7 @@ impl SimHost {
             oldest: snapshots::serve::oldest(writer.reader()),
             writer,
             sync: SyncReports::default(),
+            watch: Stopwatch::new(disk.clone()),
             durability: Durability::new(disk, home(), me),
             notes: Vec::new(),
             snapshot_every,
@@ -147,6 +152,13 @@ impl SimHost {
 
     pub(crate) fn reader(&self) -> &Reader {
         self.writer.reader()
+    }
+
+    fn emit(&mut self, out: Out) {
+        self.notes.push(match self.watch.elapsed() {
+            0 => Note::Out(out),
+            after => Note::Delayed(after, out),
+        });
     }
 
     fn line(&mut self, text: impl FnOnce() -> String) {
@@ -262,11 +274,11 @@ impl Host for SimHost {
             _ => self.durability.check_encoded_item(&bytes),
         };
         self.notes.extend(early.map(Note::Early));
-        self.notes.push(Note::Out(Out::Publish(channel, bytes)));
+        self.emit(Out::Publish(channel, bytes));
     }
 
     fn forward(&mut self, channel: Channel, bytes: Vec<u8>) {
-        self.notes.push(Note::Out(Out::Publish(channel, bytes)));
+        self.emit(Out::Publish(channel, bytes));
     }
 
     fn verdict(&mut self, token: GossipToken, verdict: Verdict) {
@@ -292,20 +304,19 @@ impl Host for SimHost {
             }
             _ => {}
         }
-        self.notes.push(Note::Out(Out::Ask(id, peer, request)));
+        self.emit(Out::Ask(id, peer, request));
     }
 
     fn answer(&mut self, token: AnswerToken, response: proto::Response) {
         if let Some(proto::response::Response::Trade(trade)) = &response.response {
             self.check_exchange(&trade.messages, &trade.items);
         }
-        self.notes.push(Note::Out(Out::Answer(token, response)));
+        self.emit(Out::Answer(token, response));
     }
 
     fn answer_from_store(&mut self, token: AnswerToken, request: proto::Request) {
         let response = stored_answer(self.writer.reader(), request);
-        self.notes
-            .push(Note::Out(Out::Answer(token, proto::Response { response: Some(response) })));
+        self.emit(Out::Answer(token, proto::Response { response: Some(response) }));
     }
 
     fn penalize(&mut self, peer: Hotkey, rejection: Rejection) {
@@ -313,7 +324,7 @@ impl Host for SimHost {
     }
 
     fn work(&mut self, job: Job) {
-        self.notes.push(Note::Out(Out::Work(job)));
+        self.emit(Out::Work(job));
     }
 
     fn submitted(&mut self, _: Ticket, result: Result<ItemId, String>) {

@@ -31,6 +31,8 @@ mod host;
 #[cfg(feature = "planted-bugs")]
 pub mod injected;
 mod joining;
+#[doc(hidden)]
+pub mod lag;
 pub mod leader;
 mod markers;
 pub mod marking;
@@ -38,6 +40,7 @@ mod net;
 mod node;
 mod notes;
 mod operators;
+mod pace;
 pub mod plan;
 mod random;
 pub mod report;

@@ -141,6 +141,13 @@ enum Command {
         #[arg(long)]
         trace: bool,
     },
+    /// Give validators slow disks and pauses, beside a miner that copies. Exits with 1 if a miner pays
+    /// for their lag, or epochs stop
+    Lag {
+        /// Run every seed from A up to but excluding B
+        #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..100")]
+        seeds: Range<u64>,
+    },
     /// Let four of seven validators disappear and return, and a cartel try to evict one. Exits with
     /// 1 if the subnet halts or a validator is wrongly removed from the committee
     Seats {
@@ -193,7 +200,14 @@ fn main() -> ExitCode {
         let report: Result<_, String> = Ok(strangers::measure(options, progress));
         conclude(report, *json, |report| report.rows.iter().all(|row| row.passed))
     } else if let Some(Command::Scoring { seeds, trace }) = &arguments.command {
-        search_scoring(seeds.clone(), *trace)
+        search(seeds.clone(), |seed| {
+            if *trace {
+                println!("{}", scoring::trace(seed));
+            }
+            scoring::check(seed)
+        })
+    } else if let Some(Command::Lag { seeds }) = &arguments.command {
+        search(seeds.clone(), ganglion_sim::lag::check)
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if arguments.trace {
@@ -203,13 +217,10 @@ fn main() -> ExitCode {
     }
 }
 
-fn search_scoring(seeds: Range<u64>, with_trace: bool) -> ExitCode {
+fn search(seeds: Range<u64>, check: impl Fn(u64) -> Result<(), String>) -> ExitCode {
     let mut violations = 0;
     for seed in seeds.clone() {
-        if with_trace {
-            println!("{}", scoring::trace(seed));
-        }
-        if let Err(violation) = scoring::check(seed) {
+        if let Err(violation) = check(seed) {
             println!("VIOLATION seed {seed}: {violation}");
             violations += 1;
         }

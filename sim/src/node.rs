@@ -22,6 +22,7 @@ use crate::catch_up::Returning;
 use crate::clock::Clock;
 use crate::host::{SimHost, home};
 use crate::joining::Joining;
+use crate::pace::{Backlog, Pace};
 use crate::plan::{Keeping, Trick};
 
 /// The journal file of a node's tables.
@@ -63,6 +64,8 @@ pub(crate) struct Node {
     pub(crate) pending_crash: Option<Crash>,
     /// The simulation time until which the process is paused.
     pub(crate) paused: u64,
+    pub(crate) pace: Option<Pace>,
+    pub(crate) backlog: Backlog,
     /// The node's misbehaviour, or `None` if it is honest.
     pub(crate) byzantine: Option<ByzantineNode>,
     /// A cheating behaviour that the production code implements itself.
@@ -124,6 +127,8 @@ impl Node {
             clock: Clock::new(0, 0, 1_000, 0),
             pending_crash: None,
             paused: 0,
+            pace: None,
+            backlog: Backlog::default(),
             byzantine: None,
             behaviour: Behaviour::Honest,
             due: None,
@@ -177,7 +182,17 @@ impl Node {
             None => self.runner.as_ref().and_then(Runner::next_timer),
         };
         let timer = timer.into_iter().chain(self.returning.next_timer()).min();
-        self.due = timer.map(|mono| self.clock.simulation_time(mono, time).max(self.paused));
+        let timer = timer.map(|mono| self.clock.simulation_time(mono, time));
+        let earliest = time.max(self.paused).max(self.backlog.busy_until);
+        self.due = self.backlog.due().or(timer).map(|due| due.max(earliest));
+    }
+
+    /// Stops the process from `time` until `until`.
+    pub(crate) fn pause(&mut self, time: u64, until: u64) {
+        let from = self.backlog.pause.map_or(time, |(from, _)| from);
+        self.backlog.pause = Some((from, until));
+        self.paused = until;
+        self.set_due(time);
     }
 
     /// Creates the data directory of a new node.
@@ -288,6 +303,7 @@ impl Node {
     /// Ends the process and drops its in-memory state.
     pub(crate) fn end(&mut self) {
         self.runner = None;
+        self.backlog = Backlog::default();
         self.joining = None;
         self.returning = Returning::new();
         self.due = None;

@@ -14,6 +14,10 @@ impl Simulation {
         for note in notes {
             match note {
                 Note::Out(out) => self.dispatch(at, out),
+                Note::Delayed(after, out) => {
+                    let incarnation = self.nodes.get(at).map_or(0, |node| node.incarnation);
+                    self.push(after, Event::Emit { at, incarnation, out: Box::new(out) });
+                }
                 Note::Compaction(compaction) => {
                     let incarnation = self.nodes.get(at).map_or(0, |node| node.incarnation);
                     let after = self.random.below(EPOCH_MS / 10);
@@ -77,6 +81,7 @@ impl Simulation {
             | Note::Early(_)
             | Note::Blamed(..)
             | Note::Compaction(_)
+            | Note::Delayed(..)
             | Note::Out(_) => {}
         }
         if honest {

@@ -31,10 +31,12 @@ use crate::event_queue::EventQueue;
 use crate::extras::Users;
 use crate::faults::Flapping;
 use crate::genesis;
+use crate::host::Out;
 use crate::markers::Markers;
 use crate::net::Net;
 use crate::node::Node;
 use crate::operators::departed::Forger;
+use crate::pace::Pace;
 use crate::plan::contest::Contest;
 use crate::plan::seats::SeatRules;
 use crate::plan::tracks::TrackPlan;
@@ -99,6 +101,12 @@ pub(crate) enum Event {
         to: u64,
         channel: Channel,
         bytes: Vec<u8>,
+    },
+    /// Emits what a process produced after a sync, unless it has ended since.
+    Emit {
+        at: usize,
+        incarnation: u64,
+        out: Box<Out>,
     },
     /// Kills a process.
     Kill {
@@ -247,6 +255,7 @@ impl Simulation {
         }
         node.archive &= !self.plan.long_absences;
         node.is_guided = self.plan.long_absences;
+        node.pace = self.plan.pace(at).filter(|_| self.has_faults);
         node.with_lines = self.trace.has_lines();
         self.by_hotkey.entry(node.hotkey).or_insert(at);
         self.nodes.push(node);
@@ -321,11 +330,11 @@ impl Simulation {
             self.trace.note(now, at, "timer", &[]);
             return self.after_joining(at, result);
         }
-        let Some(runner) = node.runner.as_mut() else {
+        if node.runner.is_none() {
             node.due = None;
             return;
-        };
-        let result = runner.fire(clock);
+        }
+        let result = node.step(now, None);
         self.trace.note(now, at, "timer", &[]);
         self.after(at, result);
     }
@@ -342,7 +351,7 @@ impl Simulation {
             Event::Kill { at, incarnation, crash } => {
                 return self.kill_process((*at, *incarnation), *crash);
             }
-            Event::Late { at, .. } | Event::Compact { at, .. } => *at,
+            Event::Late { at, .. } | Event::Compact { at, .. } | Event::Emit { at, .. } => *at,
             Event::Transfer(transfer) => transfer.to,
         };
         let paused = self.nodes.get(to).map_or(0, |node| node.paused);
@@ -383,6 +392,11 @@ impl Simulation {
                     self.feed(to, Input::Response { id, from: hotkey, response });
                 }
             }
+            Event::Emit { at, incarnation, out } => {
+                if self.nodes[at].incarnation == incarnation && self.is_running(at) {
+                    self.dispatch(at, *out);
+                }
+            }
             Event::Late { at, to, channel, bytes } => self.send(at, (to, channel, bytes)),
             Event::Start(_) | Event::Faults | Event::Mistimed(_) | Event::Kill { .. } => {}
         }
@@ -416,9 +430,11 @@ impl Simulation {
             let result = joining.feed(now, input);
             return self.after_joining(at, result);
         }
-        let Some(runner) = node.runner.as_mut() else { return };
+        if node.runner.is_none() {
+            return;
+        }
         let input = node.returning.env.receive(input);
-        let result = input.map_or(Ok(()), |input| runner.handle(now, input));
+        let result = input.map_or(Ok(()), |input| node.step(self.now, Some(input)));
         self.after(at, result);
     }
 
@@ -497,6 +513,7 @@ impl Simulation {
         for at in 0..self.nodes.len() {
             let node = &mut self.nodes[at];
             node.paused = 0;
+            node.pace = node.pace.map(|_| Pace::default());
             node.clock.heal();
             node.set_due(self.now);
             self.push(0, Event::Start(at));

@@ -11,6 +11,8 @@ use std::{
     sync::Arc,
 };
 
+use crate::sync_time::measured;
+
 /// An open file. It has no cursor: reads and writes take an offset, so all methods take `&self`.
 pub trait DiskFile: fmt::Debug + Send + Sync {
     /// The size of the file in bytes, including unsynced writes.
@@ -151,7 +153,7 @@ impl DiskFile for RealFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.0.sync_data()
+        measured(|| self.0.sync_data())
     }
 }
 
@@ -197,7 +199,7 @@ impl Disk for RealDisk {
     }
 
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
-        fs::File::open(dir)?.sync_all()
+        measured(|| fs::File::open(dir)?.sync_all())
     }
 }
 

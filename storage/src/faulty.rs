@@ -107,6 +107,12 @@ impl FaultyDisk {
         self.state().operations
     }
 
+    /// The number of syncs so far.
+    #[must_use]
+    pub fn syncs(&self) -> u64 {
+        self.state().syncs
+    }
+
     /// Schedules an interruption in the middle of the mutating operation with this zero-based
     /// number, counted from the disk's creation. All later operations fail until
     /// [`FaultyDisk::crash`], whose argument decides whether it was a power loss or a killed

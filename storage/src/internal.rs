@@ -6,6 +6,7 @@ pub use crate::certificate_log::patch::LogRepair;
 pub use crate::certificate_log::prune::{inspect_pruned, is_log_pruned, prune_backfill, prune_log};
 pub use crate::check::history::{Expected, Missing, check_history, held_epochs};
 pub use crate::check::{CheckedFile, FileDamage, check_file, check_open_file, checked_files};
+pub use crate::deferred::{commit_unflushed, flush_tables, has_log_before};
 pub use crate::epoch_set::EpochSet;
 pub use crate::history::pruned_before;
 pub use crate::jump::{
@@ -20,3 +21,4 @@ pub use crate::results::refill::{missing_results, refill_results};
 pub use crate::salvage::Salvage;
 pub use crate::signing::moving::{export_log, open_history_on};
 pub use crate::sled_backend::system_error;
+pub use crate::sync_time::take_sync_time;

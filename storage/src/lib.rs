@@ -48,6 +48,7 @@ mod check;
 mod codec;
 mod compat;
 mod database;
+mod deferred;
 pub mod disk;
 mod epoch_set;
 mod error;
@@ -83,6 +84,7 @@ mod sled_backend;
 mod small_file;
 pub mod snapshots;
 mod store;
+mod sync_time;
 mod table;
 pub mod watermark;
 

@@ -318,6 +318,7 @@ pub(crate) fn open_and_recover(
         poisoned: None,
         grouping: grouped,
         logs_listed: false,
+        defers_flush: false,
         history_epochs: None,
     };
     Ok((store, recovered))

@@ -205,10 +205,12 @@ impl Backend for SledBackend {
 
     fn flush(&self) -> Result<(), BackendError> {
         self.call(|db| db.flush().map(drop))?;
-        self.file.sync_data().and_then(|()| self.sync_blobs()).map_err(|error| BackendError {
-            full: takes_no_writes(&error),
-            reason: error.to_string(),
-        })
+        crate::sync_time::measured(|| self.file.sync_data())
+            .and_then(|()| self.sync_blobs())
+            .map_err(|error| BackendError {
+                full: takes_no_writes(&error),
+                reason: error.to_string(),
+            })
     }
 }
 

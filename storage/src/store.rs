@@ -198,6 +198,8 @@ pub struct Store {
     pub(crate) grouping: bool,
     /// Whether this process has scanned for agreement logs left by earlier processes.
     pub(crate) logs_listed: bool,
+    /// Whether the epoch being committed leaves the tables unflushed.
+    pub(crate) defers_flush: bool,
     /// See [`Store::keep_history`].
     pub(crate) history_epochs: Option<u64>,
     // Declared last, so that the directory lock is released after everything else is closed.
@@ -387,7 +389,7 @@ impl Store {
         // A replay can flush in batches: the node signs nothing until the log's last epoch is
         // applied.
         let last = self.log.last().is_none_or(|last| epoch >= last);
-        if last || epoch.is_multiple_of(REPLAY_FLUSH_EPOCHS) {
+        if !self.defers_flush && (last || epoch.is_multiple_of(REPLAY_FLUSH_EPOCHS)) {
             self.flush_tables()?;
         }
         inject!(Bug::TablesBeforeLog, {

@@ -5,6 +5,7 @@ use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 use crate::catch_up::guard::Guidance;
 use crate::context::Routes;
 use crate::effect::Timer;
+use crate::round::means::Unmeasured;
 use crate::round::supplied::Supplied;
 
 #[allow(deprecated, reason = "released name")]
@@ -189,6 +190,14 @@ pub enum InputExtension {
     TracksSkipped {
         /// Those tracks.
         tracks: Vec<ganglion_types::internal::TrackId>,
+    },
+    /// The validator did not get to score some answers; comes before [`Input::Scored`].
+    #[doc(hidden)]
+    Unmeasured {
+        /// The scoring job.
+        job: JobId,
+        /// The positions of those tasks, by miner.
+        tasks: Unmeasured,
     },
 }
 

@@ -27,6 +27,7 @@ mod exchange;
 pub mod input;
 #[doc(hidden)]
 pub mod internal;
+mod lag;
 pub mod participant;
 mod round;
 pub mod runner;

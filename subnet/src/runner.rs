@@ -9,6 +9,8 @@
 //! The host is either the real node or the simulator. If a durable effect fails, the runner
 //! performs no later effect and accepts no further input, so that nothing unrecorded is sent.
 
+pub(crate) mod timed;
+
 use std::collections::BTreeMap;
 
 use ganglion_consensus::agreement::Watermark;
@@ -187,13 +189,21 @@ impl<H: Host> Runner<H> {
     /// # Errors
     /// A durable effect failed or the participant halted; see [`Runner::handle`].
     pub fn fire(&mut self, now: Now) -> Result<(), Stopped<H::Error>> {
+        self.fire_with(now.mono, |runner, timer| runner.handle(now, Input::Timer(timer)))
+    }
+
+    fn fire_with(
+        &mut self,
+        time: u64,
+        fire: impl Fn(&mut Self, Timer) -> Result<(), Stopped<H::Error>>,
+    ) -> Result<(), Stopped<H::Error>> {
         // Timers that are set while firing wait for the next call, so that this call terminates.
         let due: Vec<Timer> =
-            self.timers.iter().filter(|(_, at)| **at <= now.mono).map(|(t, _)| *t).collect();
+            self.timers.iter().filter(|(_, at)| **at <= time).map(|(t, _)| *t).collect();
         for timer in due {
-            if self.timers.get(&timer).is_some_and(|at| *at <= now.mono) {
+            if self.timers.get(&timer).is_some_and(|at| *at <= time) {
                 self.timers.remove(&timer);
-                self.handle(now, Input::Timer(timer))?;
+                fire(self, timer)?;
             }
         }
         Ok(())

@@ -74,6 +74,11 @@ impl Schedule {
         }
     }
 
+    /// The time between the commit deadline and the reveals, and between the commits and that deadline.
+    pub(crate) const fn margin(&self) -> u64 {
+        self.batches.saturating_sub(self.commit_deadline)
+    }
+
     /// Returns the next deadline on the monotonic clock: one epoch length after `lists_held`, the
     /// time at which inclusion lists from more than 1/3 of stake had arrived for the epoch just
     /// closed. The deadline is never earlier than `least_window` after `decided`.

@@ -8,6 +8,9 @@ pub use crate::parameters::declaration::{Bounds, Declaration, Topic, default_par
 pub use crate::parameters::unit::Unit;
 pub use crate::tracks::{GenesisTracks, TRACKS_MAX, Track, TrackFlags, TrackId, Tracks};
 
+/// Under `rules = 5`, the byte in a sheet for an answer that the validator did not get to score.
+pub const UNMEASURED: u8 = 254;
+
 /// The messages of `docs/spec/proto/history.proto`.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
 pub mod history {

@@ -51,6 +51,8 @@ pub(super) struct Handler {
     /// The signing key, present only if this node votes in this epoch.
     pub(super) key: Option<SigningKey>,
     pub(super) timeouts: bft::LinearTimeouts,
+    /// Replaces the limit in `timeouts` for proposals and votes.
+    pub(super) longest_wait: Duration,
     /// True while the agreement log is being replayed, so that its records are not written again.
     pub(super) replaying: bool,
 
@@ -104,6 +106,7 @@ impl Handler {
             previous,
             committee,
             key,
+            longest_wait: timeouts.max_timeout,
             timeouts,
             replaying: false,
             records: Vec::new(),
@@ -238,8 +241,10 @@ impl Handler {
     }
 
     fn timeout_duration(&self, timeout: bft::Timeout) -> Duration {
-        let wait = self.timeouts.duration_for(timeout);
+        let patient = bft::LinearTimeouts { max_timeout: self.longest_wait, ..self.timeouts };
+        let wait = patient.duration_for(timeout);
         match timeout.kind {
+            bft::TimeoutKind::Rebroadcast => self.timeouts.duration_for(timeout),
             bft::TimeoutKind::Precommit => wait.max(self.min_round_duration(timeout.round)),
             _ => wait,
         }

@@ -1,6 +1,7 @@
 //! The agreement engine: each call returns an ordered list of outputs.
 
 use std::fmt;
+use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_types::{
@@ -55,6 +56,13 @@ pub struct Engine {
     running: Option<RunningEpoch>,
     failed: bool,
     verified: u64,
+    /// The limit of the timeouts of proposals and votes.
+    longest_wait: Duration,
+}
+
+/// Lets the timeouts of proposals and votes grow up to `limit`, from the next epoch on.
+pub const fn set_longest_wait(engine: &mut Engine, limit: Duration) {
+    engine.longest_wait = limit;
 }
 
 impl fmt::Debug for Engine {
@@ -72,7 +80,8 @@ impl Engine {
     #[must_use]
     pub fn new(config: EngineConfig) -> Self {
         let hotkey = config.key.as_ref().map(sign::hotkey_of);
-        Self { config, hotkey, running: None, failed: false, verified: 0 }
+        let longest_wait = config.timeouts.max;
+        Self { config, hotkey, running: None, failed: false, verified: 0, longest_wait }
     }
 
     /// Starts an epoch and discards the state of the previous one. `log` contains this epoch's
@@ -98,6 +107,7 @@ impl Engine {
             self.verified = self.verified.saturating_add(before.handler.verified.count);
         }
         let mut running = RunningEpoch::new(&self.config, self.hotkey, start);
+        running.handler.longest_wait = self.longest_wait;
         let outputs = running.begin(log);
         self.running = Some(running);
         self.stop_on_error(outputs)

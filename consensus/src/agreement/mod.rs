@@ -24,7 +24,7 @@ mod checks;
 mod context;
 mod convert;
 mod effects;
-mod engine;
+pub(crate) mod engine;
 pub mod inclusion;
 mod output;
 pub mod proposer;

@@ -8,20 +8,26 @@
 //! Disk writes happen on this thread, so state is durable before any message that depends on it is
 //! sent. All other host operations hand work off and never block.
 
+mod inbox;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
+use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::time::{Duration, Instant};
 
-use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
-use ganglion_subnet::internal::{awaits_guidance, is_lean, lacks_votes};
+use ganglion_services::internal::lag;
+use ganglion_services::view::View;
+use ganglion_subnet::internal::{
+    TimedHost as _, awaits_guidance, fire_until, handle_arrived, is_lean, lacks_votes,
+};
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::{Channel, Input, Now, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
 
-use crate::fair_queue::{FairQueue, Lane};
+pub(crate) use self::inbox::Arrivals;
+use self::inbox::{Inbox, Next};
 use crate::host::NodeHost;
 use crate::returning::PendingJump;
 use crate::signatures::CheckedEpochs;
@@ -34,13 +40,12 @@ pub use ganglion_services::clock::Clock;
 /// Capacity of the driver's mailbox. With 64 peers that each send 500 messages per second, it fills
 /// in a quarter of a second.
 const MAILBOX: usize = 8_192;
-/// Maximum time that the loop waits for a message before it runs its periodic checks.
-const IDLE: Duration = Duration::from_secs(1);
 
 /// A cheaply cloneable handle for sending messages to the driver thread.
 #[derive(Clone, Debug)]
 pub struct Driver {
     mailbox: SyncSender<DriverMessage>,
+    pub(crate) arrivals: Arrivals,
     pub(crate) checked: Arc<CheckedEpochs>,
     pub(crate) pending_jump: PendingJump,
     /// Whether the participant waits to be told which cuts to store.
@@ -110,6 +115,7 @@ impl Driver {
         let (mailbox, receiver) = sync_channel(MAILBOX);
         let driver = Self {
             mailbox,
+            arrivals: Arrivals::default(),
             checked: Arc::default(),
             pending_jump: PendingJump::default(),
             awaits_guidance: Arc::default(),
@@ -126,7 +132,7 @@ impl Driver {
     /// Sends a message to the driver without blocking. Returns `false` if the driver has stopped or
     /// the mailbox is full. In the latter case the message is counted as lost in a metric.
     pub fn send(&self, message: DriverMessage) -> bool {
-        match self.mailbox.try_send(message) {
+        match self.try_send(message) {
             Ok(()) => true,
             Err(TrySendError::Full(_)) => {
                 metrics::counter!("ganglion_driver_mail_lost_total").increment(1);
@@ -139,13 +145,21 @@ impl Driver {
     /// Tries to send a message without blocking, and returns whether it was queued. A failure is
     /// not counted as a lost message, because the caller is expected to retry.
     pub fn offer(&self, message: DriverMessage) -> bool {
-        self.mailbox.try_send(message).is_ok()
+        self.try_send(message).is_ok()
     }
 
     /// Sends a message to the driver, blocking the thread while the mailbox is full.
-    pub(crate) fn send_blocking(&self, message: DriverMessage) {
-        // An error means that the driver has ended.
-        let _ = self.mailbox.send(message);
+    pub(crate) fn send_blocking(&self, mut message: DriverMessage) {
+        // A blocking send would keep all other senders from noting their times.
+        while let Err(TrySendError::Full(refused)) = self.try_send(message) {
+            message = refused;
+            ganglion_base::internal::pause(Duration::from_millis(1));
+        }
+    }
+
+    #[allow(clippy::result_large_err, reason = "the channel's own error")]
+    fn try_send(&self, message: DriverMessage) -> Result<(), TrySendError<DriverMessage>> {
+        self.arrivals.stamp(|| self.mailbox.try_send(message))
     }
 
     /// Submits an operation and waits for the result of its admission checks.
@@ -170,43 +184,8 @@ impl Driver {
     /// Asks the driver to stop after it has processed the inputs already in its mailbox.
     pub fn stop(&self) {
         // A full mailbox is drained within milliseconds; blocking here is bounded by that.
-        let _ = self.mailbox.send(DriverMessage::Stop);
+        self.send_blocking(DriverMessage::Stop);
     }
-}
-
-/// Returns the next message, and its lane if it has one. Operations, and all gossip and requests
-/// from outside the committee, wait in `queue` until the mailbox has nothing else.
-fn next_message(
-    mailbox: &Receiver<DriverMessage>,
-    queue: &mut FairQueue<DriverMessage>,
-    state: impl Fn() -> Arc<State>,
-    wait: Duration,
-) -> Result<(Option<Lane>, DriverMessage), RecvTimeoutError> {
-    for _ in 0..MAILBOX {
-        let message = if queue.is_empty() {
-            mailbox.recv_timeout(wait)?
-        } else {
-            let Ok(message) = mailbox.try_recv() else { break };
-            message
-        };
-
-        let lane = match &message {
-            // Anyone can make a member forward operations.
-            DriverMessage::Gossip { from, channel: Channel::Ops, .. } => {
-                Lane::of(from, &state()).or(Some(Lane::Uid(*from)))
-            }
-            DriverMessage::Gossip { from, .. } | DriverMessage::Request { from, .. } => {
-                Lane::of(from, &state())
-            }
-            _ => None,
-        };
-        let Some(lane) = lane else { return Ok((None, message)) };
-        // The network counts a dropped message as expired, and refuses it if it is a request.
-        drop(queue.push(lane, message));
-    }
-
-    let (lane, message) = queue.pop().ok_or(RecvTimeoutError::Timeout)?;
-    Ok((Some(lane), message))
 }
 
 /// Runs the participant until it receives a stop message, a write fails, or it raises a
@@ -217,66 +196,72 @@ pub fn run(
     mailbox: &Receiver<DriverMessage>,
     clock: Clock,
 ) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
-    run_guided(participant, host, mailbox, clock, &AtomicBool::default())
+    run_guided(participant, host, (mailbox, &Arrivals::default()), clock, &AtomicBool::default())
 }
 
 /// Like [`run`], and shows in `is_waiting` whether the participant waits for guidance.
 pub(crate) fn run_guided(
     participant: Participant,
     host: NodeHost,
-    mailbox: &Receiver<DriverMessage>,
+    (mailbox, arrivals): (&Receiver<DriverMessage>, &Arrivals),
     clock: Clock,
     is_waiting: &AtomicBool,
 ) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
+    let view = host.view().clone();
     let mut runner = Runner::new(participant, host);
-    let result = run_loop(&mut runner, mailbox, clock, is_waiting);
+    let result = std::thread::scope(|scope| {
+        let (running, ended) = sync_channel::<()>(0);
+        scope.spawn(move || watch_for_pauses(&view, clock, &ended));
+        let result = run_loop(&mut runner, Inbox::new(mailbox, arrivals), clock, is_waiting);
+        drop(running);
+        result.and_then(|()| runner.host_mut().finish_writes().map_err(Stopped::Store))
+    });
     (runner.into_host(), result)
+}
+
+/// Has a thread of its own, because the driver and the network also wait for peers' messages.
+fn watch_for_pauses(view: &View, clock: Clock, ended: &Receiver<()>) {
+    let tick = || lag(view).tick(view, clock.now().mono);
+    while ended.recv_timeout(tick()) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {}
+    lag(view).stop();
 }
 
 fn run_loop(
     runner: &mut Runner<NodeHost>,
-    mailbox: &Receiver<DriverMessage>,
+    mut inbox: Inbox<'_>,
     clock: Clock,
     is_waiting: &AtomicBool,
 ) -> Result<(), Stopped<ganglion_storage::StoreError>> {
     runner.host().view().turn();
-    runner.handle(clock.now(), Input::Started)?;
+    handle_arrived(runner, clock.now().mono, Input::Started)?;
 
-    let mut queue = FairQueue::new();
     loop {
         runner.host().view().turn();
         update_routes(runner);
         while let Some(input) = runner.host_mut().take_pending() {
-            runner.handle(clock.now(), input)?;
+            handle_arrived(runner, clock.now().mono, input)?;
             update_routes(runner);
         }
         is_waiting.store(awaits_guidance(runner.participant()), Ordering::Relaxed);
 
-        let now = clock.now();
-        let wait = runner
-            .next_timer()
-            .map_or(IDLE, |at| Duration::from_millis(at.saturating_sub(now.mono)).min(IDLE));
-        match next_message(mailbox, &mut queue, || runner.host().view().state(), wait) {
-            Ok((_, DriverMessage::Stop)) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
-            Ok((lane, message)) => {
+        let timer = runner.next_timer();
+        match inbox.next(timer.map(|due| clock.instant(due)), || runner.host().view().state()) {
+            Next::Closed => return Ok(()),
+            Next::Message(_, next) if matches!(next.message, DriverMessage::Stop) => return Ok(()),
+            Next::Message(lane, next) => {
                 let began = Instant::now();
-                let input = runner.host_mut().translate(message);
-                if let Some(input) = input {
+                let arrived = next.at.saturating_duration_since(clock.instant(0)).as_millis();
+                if let Some(input) = runner.host_mut().translate(next.message) {
                     runner.host_mut().monitor_input(clock.now(), &input);
-                    runner.handle(clock.now(), input)?;
+                    handle_arrived(runner, u64::try_from(arrived).unwrap_or(u64::MAX), input)?;
                 }
                 if let Some(lane) = lane {
-                    queue.charge(lane, began.elapsed());
+                    inbox.charge(lane, began.elapsed());
                 }
             }
-            Err(RecvTimeoutError::Timeout) => {}
+            Next::Timer => fire_until(runner, timer.unwrap_or(0))?,
+            Next::Idle => {}
         }
-
-        // A timer may close the list's epoch.
-        if runner.host().has_new_list() {
-            monitor(runner, clock.now());
-        }
-        runner.fire(clock.now())?;
 
         let now = clock.now();
         let deadline = runner.participant().deadline();

@@ -61,9 +61,11 @@ impl<T> FairQueue<T> {
         lanes.max_by_key(|messages| messages.len())?.pop_back()
     }
 
-    /// Takes the next message. The caller then [charges](Self::charge) its lane.
-    pub(crate) fn pop(&mut self) -> Option<(Lane, T)> {
-        let waiting = self.lanes.iter_mut().filter(|(_, (_, messages))| !messages.is_empty());
+    /// Takes the next message of the lanes whose first one `is_due`. The caller then
+    /// [charges](Self::charge) its lane.
+    pub(crate) fn pop_if(&mut self, is_due: impl Fn(&T) -> bool) -> Option<(Lane, T)> {
+        let lanes = self.lanes.iter_mut();
+        let waiting = lanes.filter(|(_, (_, messages))| messages.front().is_some_and(&is_due));
         let (lane, (used, messages)) = waiting.min_by_key(|(_, (used, _))| *used)?;
         self.floor = *used;
         self.len -= 1;
@@ -96,7 +98,7 @@ mod tests {
     }
 
     fn serve(queue: &mut FairQueue<u64>) -> Lane {
-        let (lane, millis) = queue.pop().unwrap();
+        let (lane, millis) = queue.pop_if(|_| true).unwrap();
         queue.charge(lane, Duration::from_millis(millis));
         lane
     }

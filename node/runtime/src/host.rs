@@ -12,12 +12,16 @@ use std::time::Instant;
 use ganglion_consensus::agreement::Watermark;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_p2p as p2p;
+use ganglion_persist::internal::{defer_writes, finish_writes};
 use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
 use ganglion_services::condition::Monitor;
+use ganglion_services::internal::lag;
 use ganglion_services::metrics::{DriverMetrics, Tally};
 use ganglion_services::rounds;
 use ganglion_services::view::View;
+use ganglion_storage::internal::take_sync_time;
 use ganglion_storage::{Store, StoreError};
+use ganglion_subnet::internal::{Stall, TimedHost};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Channel, Commit, GossipToken, Input, Job, Now, Rejection, Report, Ticket,
@@ -475,6 +479,25 @@ impl Host for NodeHost {
             self.next_assessment = 0;
         }
         self.show(report);
+    }
+}
+
+impl TimedHost for NodeHost {
+    fn now(&self) -> Now {
+        self.clock.now()
+    }
+
+    fn take_stalls(&mut self) -> Vec<Stall> {
+        let (syncs, waited) = take_sync_time();
+        lag(&self.view).take(self.clock.now().mono, syncs, waited)
+    }
+
+    fn defer_writes(&mut self, may_wait: bool) {
+        defer_writes(&mut self.writer, may_wait);
+    }
+
+    fn finish_writes(&mut self) -> Result<(), StoreError> {
+        finish_writes(&mut self.writer)
     }
 }
 

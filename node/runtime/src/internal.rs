@@ -1,6 +1,6 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
-pub use ganglion_services::internal::CAUSE_CODES;
+pub use ganglion_services::internal::{CAUSE_CODES, LAGGING};
 pub use ganglion_services::notices::CODES as NOTICE_CODES;
 pub use ganglion_services::rounds::ROUNDS_MAX;
 

@@ -5,6 +5,7 @@ pub use crate::anchors::trusted::open_for_reading;
 pub use crate::condition::bootnodes::report_bootnodes;
 pub use crate::connectivity::{connectivity, reached_text, record_connectivity, unreachable_text};
 pub use crate::history::{Fetcher, RowsError, Sources, decode_pay, history_peers};
+pub use crate::lag::{LAGGING, LagMeter, ScorerCall};
 pub use crate::memory::{Memory, largest_child_bytes};
 pub use crate::own_track::{merit, own_track};
 pub use crate::proof::backward::build::{BackwardError, Payee};
@@ -13,6 +14,7 @@ pub use crate::proof::build::forward_remedy;
 pub use crate::proof::header::explains_pay;
 pub use crate::rounds::assignment::{assign_worker, track_setups};
 pub use crate::rounds::dropped::on_answers_dropped;
+pub use crate::rounds::lagged::on_lagged;
 pub use crate::telemetry::journal::logs_to_journal;
 use crate::view::Snapshot;
 
@@ -24,4 +26,10 @@ pub const CAUSE_CODES: &[&str] = crate::rounds::Cause::NAMES;
 #[must_use]
 pub fn is_mute(now: &Snapshot) -> bool {
     now.signing_reason.starts_with("mute")
+}
+
+/// Returns the meter of this node's lag.
+#[must_use]
+pub const fn lag(view: &crate::view::View) -> &LagMeter {
+    &view.lag
 }

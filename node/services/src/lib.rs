@@ -17,6 +17,7 @@ pub mod fixture;
 mod history;
 #[doc(hidden)]
 pub mod internal;
+mod lag;
 mod memory;
 pub mod metrics;
 pub mod network;

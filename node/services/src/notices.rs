@@ -50,6 +50,7 @@ pub const CODES: &[&str] = &[
     "damaged",
     "history_gaps",
     "disk_low",
+    "lagging",
 ];
 
 /// The notices whose text is safe to publish. Others may contain paths, addresses or a program's

@@ -37,6 +37,7 @@ pub struct View {
     last_iteration_ms: Arc<AtomicU64>,
     rounds: RoundLog,
     notices: Notices,
+    pub(crate) lag: crate::lag::LagMeter,
     condition: Arc<RwLock<Condition>>,
     worker: Arc<OnceLock<WorkerHandle>>,
 }
@@ -168,6 +169,7 @@ impl View {
             last_iteration_ms: Arc::default(),
             rounds: RoundLog::default(),
             notices: Notices::default(),
+            lag: crate::lag::LagMeter::default(),
             condition: Arc::default(),
             worker: Arc::default(),
         }

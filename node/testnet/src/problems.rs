@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use ganglion_api::rounds::{RoundReport, Rounds};
 use ganglion_base::internal::counted;
+use ganglion_runtime::internal::LAGGING;
 use serde::{Deserialize, Serialize};
 
 use super::behaviour::Behaviour;
@@ -26,9 +27,9 @@ const SCORED_ZERO: &str = "scored_zero";
 pub(crate) const NEURON_EXITED: &str = "neuron_exited";
 /// Cause code for all warnings from a node's subtensor endpoint.
 pub(crate) const SUBTENSOR_WARNING: &str = "subtensor_warning";
-/// The causes that the testnet adds to those of the nodes.
-pub(crate) const TESTNET_CAUSES: [&str; 3] =
-    [REPORTED_BY_VALIDATOR, SCORED_ZERO, SUBTENSOR_WARNING];
+/// The causes besides those that the nodes count in a metric.
+pub(crate) const TESTNET_CAUSES: [&str; 4] =
+    [LAGGING, REPORTED_BY_VALIDATOR, SCORED_ZERO, SUBTENSOR_WARNING];
 /// Maximum number of warnings per node with the same first word, so that one kind cannot crowd out
 /// the others.
 const SIMILAR_WARNINGS_MAX: usize = 16;

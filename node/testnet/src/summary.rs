@@ -29,6 +29,9 @@ pub struct Summary {
     timeline: Vec<Entry>,
     pub(crate) halts: Vec<Halt>,
     pub(crate) rounds: RoundCount,
+    /// What the checks allowed for, if nodes lagged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) lag: Option<String>,
     /// The tracks at the end of the run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     tracks: Vec<ganglion_api::internal::TrackRow>,
@@ -69,6 +72,7 @@ impl Summary {
             timeline: work.timeline.to_vec(),
             halts: work.halts.clone(),
             rounds,
+            lag: None,
             tracks: work.history.tracks.clone(),
             track_rows: tracks::rows(seen, &work.history.tracks),
             cases,
@@ -115,6 +119,7 @@ impl Summary {
         }
 
         text.extend(burned);
+        text.extend(self.lag.iter().map(|lag| format!("{lag}\n")));
         text += &self.report.sentences();
         let warning =
             self.rounds.warning().filter(|text| self.report.failures.last() != Some(text));

@@ -1,11 +1,13 @@
 //! Decides from the observation of a run whether it passed. No I/O.
 
+mod lag;
 mod scenario;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_base::internal::counted;
 
+pub(crate) use self::lag::Allowance;
 use super::behaviour::Behaviour;
 use super::observe::{Life, Observation};
 use super::spec::{Model, Role};
@@ -165,12 +167,16 @@ impl Evidence {
     /// Returns a message for each failed check, naming the epoch and node concerned.
     #[must_use]
     pub fn failures(&self) -> Vec<String> {
-        self.failures_with(&BTreeMap::new())
+        self.failures_with(&BTreeMap::new(), &Allowance::default())
     }
 
     /// Returns the failures of a run whose emission may change through halvings or revisions.
     /// `budgets` overrides [`Self::budget_rao`] for the epochs that it lists.
-    pub(crate) fn failures_with(&self, budgets: &BTreeMap<u64, u64>) -> Vec<String> {
+    pub(crate) fn failures_with(
+        &self,
+        budgets: &BTreeMap<u64, u64>,
+        lag: &Allowance,
+    ) -> Vec<String> {
         let mut failures = Vec::new();
         self.check_certified(&mut failures);
         self.check_missed(&mut failures);
@@ -178,8 +184,8 @@ impl Evidence {
         self.check_emission(budgets, &mut failures);
         self.check_balance(&mut failures);
         if self.digits {
-            self.check_scored(&mut failures);
-            self.check_ranking(&mut failures);
+            self.check_scored(lag, &mut failures);
+            self.check_ranking(lag, &mut failures);
         }
         failures
     }
@@ -290,10 +296,16 @@ impl Evidence {
         }
     }
 
-    fn check_scored(&self, failures: &mut Vec<String>) {
-        let least = self.drawn * SCORED_OF_256 / 256;
+    fn check_scored(&self, lag: &Allowance, failures: &mut Vec<String>) {
         for miner in self.miners.iter().filter(|miner| miner.throughout) {
-            if miner.scored < least {
+            let usable = lag.usable(&miner.name);
+            let least = ((self.drawn * SCORED_OF_256 / 256) as f64 * usable) as u64;
+            if usable <= 0.0 {
+                failures.push(format!(
+                    "pay cannot be compared with accuracy: lag affected {} in every round",
+                    miner.name
+                ));
+            } else if miner.scored < least {
                 failures.push(format!(
                     "too few tasks were scored: {} was scored on {} in {}, \
                      expected at least {least} of {}",
@@ -306,7 +318,7 @@ impl Evidence {
         }
     }
 
-    fn check_ranking(&self, failures: &mut Vec<String>) {
+    fn check_ranking(&self, lag: &Allowance, failures: &mut Vec<String>) {
         // Skip learning miners: their accuracy is measured once, but their rewards cover the whole
         // run.
         let is_learner = |miner: &&MinerEvidence| miner.model.as_ref().is_some_and(Model::learns);
@@ -319,7 +331,8 @@ impl Evidence {
         if self.wanted >= RANKING_EPOCHS_MIN {
             for (better, high) in &rated {
                 for (worse, low) in &rated {
-                    if high - low > ACCURACY_TOLERANCE && better.incentive <= worse.incentive {
+                    let lead = high * lag.usable(&better.name) - low;
+                    if lead > ACCURACY_TOLERANCE && better.incentive <= worse.incentive {
                         failures.push(format!(
                             "incentives do not follow accuracy: {} has {:.1} % accuracy and \
                              incentive {}, {} has {:.1} % and incentive {}",
@@ -503,14 +516,30 @@ mod tests {
     }
 
     #[test]
+    fn lag_excuses_a_wrong_ranking_unless_no_round_was_usable() {
+        let mut run = passing_run();
+        run.miners[1].accuracy = Some(0.97);
+        let failures = |lost| {
+            let lag = Allowance::of_one(&run.miners[1].name, lost, 32);
+            run.failures_with(&BTreeMap::new(), &lag)
+        };
+        assert!(failures(0)[0].starts_with("incentives do not follow accuracy"));
+        assert_eq!(failures(4), [""; 0]);
+        assert!(failures(32)[0].ends_with("in every round"));
+    }
+
+    #[test]
     fn each_epoch_is_compared_with_its_own_budget() {
         let mut run = passing_run();
         run.budget_rao = 50;
         let budgets = (1..=7).map(|epoch| (epoch, 100)).chain([(8, 50)]).collect();
-        assert!(run.failures_with(&budgets)[0].ends_with("epoch 8 paid 100 of 50 rao"));
+        assert!(
+            run.failures_with(&budgets, &Allowance::default())[0]
+                .ends_with("epoch 8 paid 100 of 50 rao")
+        );
         for node in &mut run.nodes {
             node.held[7].emitted_rao = 50;
         }
-        assert_eq!(run.failures_with(&budgets), [""; 0]);
+        assert_eq!(run.failures_with(&budgets, &Allowance::default()), [""; 0]);
     }
 }

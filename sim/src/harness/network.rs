@@ -8,6 +8,8 @@ use ganglion_types::{Hotkey, Manifest, memo, proto};
 use prost::Message as _;
 
 use super::meter::{Cost, Meter, Traffic};
+use crate::checkers::Key;
+use crate::checkers::rounds::Step;
 use crate::clock::Clock;
 use crate::event_queue::EventQueue;
 use crate::host::{Committed, Note, Out};
@@ -40,6 +42,8 @@ enum Event {
     /// An input for the process with this incarnation number.
     Input(u64, Box<Input>),
     Start,
+    /// What that process produced after a sync.
+    Emit(u64, Box<Out>),
     /// A timer, which is ignored if the node has rescheduled it since.
     Timer,
     Gossip {
@@ -62,6 +66,8 @@ pub(crate) struct Network {
     pub(crate) by_hotkey: BTreeMap<Hotkey, usize>,
     pub(crate) now: u64,
     pub(crate) nodes: Vec<Node>,
+    /// If wanted, the mean scores of each round that counted, by validator and epoch.
+    pub(crate) counted: Option<BTreeMap<(usize, u64), BTreeMap<Key, i64>>>,
     manifest: Arc<Manifest>,
     link: Link,
     peers: Vec<BTreeSet<usize>>,
@@ -95,6 +101,7 @@ impl Network {
             by_hotkey: nodes.iter().enumerate().map(|(at, node)| (node.hotkey, at)).collect(),
             now,
             nodes,
+            counted: None,
             manifest,
             link,
             peers,
@@ -145,6 +152,14 @@ impl Network {
                 self.feed(node, 1, Input::Disconnected(self.nodes[other].hotkey));
                 self.feed(node, duration_ms, Input::Connected(self.nodes[other].hotkey));
             }
+        }
+    }
+
+    /// Stops a node's process for a while.
+    pub(crate) fn pause(&mut self, at: usize, duration_ms: u64) {
+        self.nodes[at].pause(self.now, self.now + duration_ms);
+        if let Some(due) = self.nodes[at].due {
+            self.events.push(self.now, due - self.now, (at, Event::Timer));
         }
     }
 
@@ -211,8 +226,19 @@ impl Network {
     }
 
     fn deliver(&mut self, at: usize, event: Event) -> Result<(), String> {
+        if self.nodes[at].paused > self.now {
+            self.events.push(self.now, self.nodes[at].paused - self.now, (at, event));
+            return Ok(());
+        }
+
         self.tokens += 1;
         let input = match event {
+            Event::Emit(incarnation, out) => {
+                if incarnation == self.nodes[at].incarnation {
+                    self.dispatch(at, *out);
+                }
+                return Ok(());
+            }
             Event::Timer if self.nodes[at].due != Some(self.now) => return Ok(()),
             Event::Timer => None,
             Event::Start => return self.start(at),
@@ -243,23 +269,28 @@ impl Network {
         let node = &mut self.nodes[at];
         let now = node.now(self.now);
         let scheduled = if input.is_some() { node.due } else { None };
-        let Some(runner) = node.runner.as_mut() else { return Ok(()) };
-        let participant = runner.participant();
-        let closing = participant.state().next_epoch().get();
-        let deadline = participant.deadline();
-        let (result, checks) = memo::record_checks(|| match input {
-            Some(input) => runner.handle(now, input),
-            None => runner.fire(now),
-        });
+        let Some(runner) = &node.runner else { return Ok(()) };
+        let closing = runner.participant().state().next_epoch().get();
+        let deadline = runner.participant().deadline();
+        let (result, checks) = memo::record_checks(|| node.step(self.now, input));
         result.map_err(|error| format!("node {at} stopped: {error}"))?;
-        let notes = std::mem::take(&mut runner.host_mut().notes);
+        let notes = node.runner.as_mut().map(|runner| std::mem::take(&mut runner.host_mut().notes));
         node.set_due(self.now);
         if let Some(due) = node.due.filter(|due| Some(*due) != scheduled) {
             self.events.push(self.now, due - self.now, (at, Event::Timer));
         }
         self.meter.count_checks(at, closing, &checks);
-        for note in notes {
+        for note in notes.into_iter().flatten() {
             match note {
+                Note::Delayed(after, out) => {
+                    let event = Event::Emit(self.nodes[at].incarnation, Box::new(out));
+                    self.events.push(self.now, after, (at, event));
+                }
+                Note::Round(Step::Scored(scores)) => {
+                    if let Some(counted) = &mut self.counted {
+                        counted.insert((at, closing), scores);
+                    }
+                }
                 Note::Out(out) => self.dispatch(at, out),
                 Note::Committed(committed) => {
                     let latency = now.mono.saturating_sub(deadline);

@@ -115,6 +115,8 @@ fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
         facts.map(|facts| Violation { checker: "promises", facts })
     } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_SCORING.contains(&bug)) {
         crate::scoring::check(seed).err().map(|facts| Violation { checker: "scoring", facts })
+    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_LAG.contains(&bug)) {
+        crate::lag::check(seed).err().map(|facts| Violation { checker: "lag", facts })
     } else {
         run(Plan::pinned(seed), false).violations.into_iter().next()
     };

@@ -136,6 +136,14 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::TrackLostInRelaunch, "consensus/src/ledger/relaunch/manifest.rs", live_tracks),
     (RuleBug::RevokedByThird, "consensus/src/ledger/revocation.rs", revokes),
     (RuleBug::ReturnToGenesis, "consensus/src/ledger/revocation.rs", revokes),
+    (RuleBug::WritesBeforeTasks, "subnet/src/runner/timed.rs", any),
+    (RuleBug::JudgedWhenHandled, "subnet/src/runner/timed.rs", any),
+    (RuleBug::LagCharged, "subnet/src/context/timing.rs", any),
+    (RuleBug::WindowOpensLate, "subnet/src/context/timing.rs", any),
+    (RuleBug::TimeoutsIgnoreDisk, "subnet/src/close/engine.rs", any),
+    (RuleBug::ErrorsNeverRestart, "subnet/src/round/triage/mod.rs", any),
+    (RuleBug::BlamedAfterRival, "subnet/src/round/triage/search.rs", any),
+    (RuleBug::UnmeasuredScoresZero, "subnet/src/round/supplied.rs", any),
     (RuleBug::TrialIgnoresNoise, "consensus/src/ledger/contest/evidence.rs", any),
     (RuleBug::RareRoundsIgnored, "consensus/src/ledger/contest/evidence.rs", any),
     (RuleBug::ThirdVetoesTrial, "consensus/src/ledger/contest/sequential.rs", any),
@@ -165,8 +173,23 @@ pub(super) const OF_PROMISES: [RuleBug; 9] = [
 ];
 
 /// Likewise for `scoring`.
-pub(super) const OF_SCORING: [RuleBug; 3] =
-    [RuleBug::CrashForgotten, RuleBug::MinersVoidRounds, RuleBug::StaleWeightsRenewed];
+pub(super) const OF_SCORING: [RuleBug; 6] = [
+    RuleBug::CrashForgotten,
+    RuleBug::MinersVoidRounds,
+    RuleBug::StaleWeightsRenewed,
+    RuleBug::ErrorsNeverRestart,
+    RuleBug::BlamedAfterRival,
+    RuleBug::UnmeasuredScoresZero,
+];
+
+/// Likewise for `lag`.
+pub(super) const OF_LAG: [RuleBug; 5] = [
+    RuleBug::WritesBeforeTasks,
+    RuleBug::JudgedWhenHandled,
+    RuleBug::LagCharged,
+    RuleBug::WindowOpensLate,
+    RuleBug::TimeoutsIgnoreDisk,
+];
 
 /// Returns a bug's source file and its predicate for plans. A test fails if a bug has no entry.
 pub(super) fn entry(bug: RuleBug) -> (&'static str, Needs) {

@@ -3,6 +3,8 @@
 use ganglion_types::internal::Rules;
 
 use super::{EPOCHS, Mode, Plan};
+use crate::pace::Pace;
+use crate::random::Random;
 
 /// Selects the rules of each seed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -39,6 +41,15 @@ impl Plan {
         !self.has_tracks()
             || self.seed % 10 == 9
             || (self.rules >= Rules::V5 && self.seed % 10 % 3 == 1)
+    }
+
+    /// Returns how slow a node's machine is while there are faults. It depends on the rules, so that
+    /// the known seeds stay the same.
+    pub(crate) fn pace(&self, at: usize) -> Option<Pace> {
+        let is_timed = self.rules >= Rules::V5 && self.mode == Mode::Bounded && self.seed % 7 == 3;
+        let random = &mut Random::new(self.seed << 8 | at as u64);
+        let sync_ms = [0, 5, 40, 100, 200][random.index(5)];
+        (is_timed && !self.has_tracks()).then_some(Pace { sync_ms, step_ms: random.below(2) })
     }
 
     /// Sets the rules. The optional rules depend on them, so the plan is fitted to those afterwards.

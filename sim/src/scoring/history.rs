@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use ganglion_consensus::ledger::{ResultRow, State};
+use ganglion_subnet::internal::Unmeasured;
 use ganglion_types::{Hotkey, Uid};
 
 use super::host::Scores;
@@ -14,6 +15,8 @@ use super::plan::TASKS;
 pub(super) struct Score {
     /// The number of its answers that got a score.
     pub(super) tasks: usize,
+    /// The number of tasks that say nothing about it.
+    pub(super) unmeasured: usize,
     /// The mean over all tasks, from 0 to 1.
     pub(super) mean: f64,
     /// Its highest score for one task.
@@ -51,12 +54,19 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn add_round(&mut self, validator: usize, epoch: u64, scores: &Scores) {
+    pub(super) fn add_round(
+        &mut self,
+        validator: usize,
+        epoch: u64,
+        scores: &Scores,
+        unmeasured: &Unmeasured,
+    ) {
         let of = |hotkey: &Hotkey| {
             let rows = scores.iter().filter(|(miner, _)| miner == hotkey);
             let given: Vec<i64> = rows.flat_map(|(_, row)| row).flatten().copied().collect();
             Score {
                 tasks: given.len(),
+                unmeasured: unmeasured.get(hotkey).map_or(0, BTreeSet::len),
                 best: given.iter().max().map_or(0.0, |best| *best as f64 / 1e6),
                 mean: given.iter().sum::<i64>() as f64 / 1e6 / TASKS as f64,
             }

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::State;
+use ganglion_subnet::internal::Unmeasured;
 use ganglion_subnet::internal::triage::{
     Action, Batch, BatchResult, Clock, Entrant, Outcome, Triage,
 };
-use ganglion_subnet::{Input, Job, JobId, Response};
+use ganglion_subnet::{Input, InputExtension, Job, JobId, Response};
 use ganglion_types::{Hotkey, Payload};
 
 use super::plan::{Plan, TASKS};
@@ -29,6 +30,7 @@ pub(super) enum Event {
     Scored {
         epoch: u64,
         scores: Scores,
+        unmeasured: Unmeasured,
         has_failed: bool,
     },
     Barred {
@@ -78,7 +80,13 @@ impl<'a> Host<'a> {
             profile,
             scorer: Scorer::start(profile, now),
             triage: Triage::default(),
-            clock: Clock { now, epoch: 1, epoch_ms, scoring_ms: plan.scoring_ms() },
+            clock: Clock {
+                now,
+                epoch: 1,
+                epoch_ms,
+                scoring_ms: plan.scoring_ms(),
+                load_ms: profile.load_ms,
+            },
             went_down: false,
             draws: Vec::new(),
             hard_tasks: BTreeMap::new(),
@@ -106,7 +114,7 @@ impl<'a> Host<'a> {
     }
 
     pub(super) fn is_excused(&self) -> bool {
-        self.triage.excused_until(self.clock, self.profile.load_ms) > Some(self.clock.now)
+        self.triage.excused_until(self.clock) > Some(self.clock.now)
     }
 
     pub(super) fn work(&mut self, job: Job, state: &State) {
@@ -143,10 +151,11 @@ impl<'a> Host<'a> {
         };
         let is_own = sample.is_none();
         let tasks = sample.unwrap_or_else(|| (0..TASKS).collect());
+        let time = time.saturating_sub(self.clock.epoch_ms / 100);
         let batch = Batch {
             is_own,
-            judges_later: false,
-            deadline: self.clock.now + time.saturating_sub(self.clock.epoch_ms / 100),
+            judges_later: self.profile.has_weigh,
+            deadline: self.clock.now + if self.profile.has_weigh { time * 3 / 4 } else { time },
             tasks: tasks.into_iter().map(|task| (task, usize::MAX)).collect(),
             miners: responses.iter().map(entrant).collect(),
         };
@@ -174,10 +183,13 @@ impl<'a> Host<'a> {
                     let is_hard = call.task == kept.hard_task;
                     self.scorer.send(self.clock, call, (&answers, is_hard), random);
                 }
-                Action::Restart { is_patient } => self.scorer.restart(self.clock, is_patient),
-                Action::Close { batch, result } => events.extend(self.close(batch, &result)),
-                Action::Release { batch } => drop(self.batches.remove(&batch)),
-                Action::Barred { uid, .. } => events.push(Event::Barred { uid }),
+                Action::Restart { is_patient } => {
+                    self.went_down = true;
+                    self.scorer.restart(self.clock, is_patient);
+                }
+                Action::Close(batch, result) => events.extend(self.close(batch, &result)),
+                Action::Release(batch) => drop(self.batches.remove(&batch)),
+                Action::Barred(uid, _) => events.push(Event::Barred { uid }),
             }
         }
         events
@@ -217,9 +229,17 @@ impl<'a> Host<'a> {
         result.apply(&mut scores);
         let scores: Scores = kept.responses.iter().map(|it| it.hotkey).zip(scores).collect();
         let has_failed = result.has_failed;
-        let own =
-            kept.own_epoch.map(|epoch| Event::Scored { epoch, scores: scores.clone(), has_failed });
-        let done = Event::Done(Box::new(Input::Scored { job: kept.job, scores }));
-        own.into_iter().chain([done]).collect()
+        let miners = kept.responses.iter().enumerate();
+        let unmeasured: Unmeasured =
+            miners.map(|(at, it)| (it.hotkey, result.unmeasured(at, TASKS))).collect();
+
+        let mut events = Vec::new();
+        if let Some(epoch) = kept.own_epoch {
+            let input = InputExtension::Unmeasured { job: kept.job, tasks: unmeasured.clone() };
+            events.push(Event::Scored { epoch, scores: scores.clone(), unmeasured, has_failed });
+            events.push(Event::Done(Box::new(Input::Extension(input))));
+        }
+        events.push(Event::Done(Box::new(Input::Scored { job: kept.job, scores })));
+        events
     }
 }

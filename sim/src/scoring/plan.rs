@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use ganglion_subnet::Schedule;
-use ganglion_types::internal::Rules;
-use ganglion_types::{Hyperparameters, Manifest, Marking, Phases, Rao, TaskSpec};
+use ganglion_types::internal::{Rules, Track, Tracks};
+use ganglion_types::{Hyperparameters, Manifest, Marking, Phases, Rao, TaskParams, TaskSpec};
 
 use super::scorer::{Defect, Profile};
 use super::strategy::{Answer, Miner, Strategy};
@@ -47,9 +47,27 @@ pub(super) enum Incident {
     },
 }
 
+/// What a seed adds to its miners' and scorers' failures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Twist {
+    None,
+    /// Some harmful answers pass, and damage later calls.
+    Damage,
+    /// The scorers' judge is down for a while, and one miner earns a little without it.
+    Outage,
+    LeastScore,
+    Weigh,
+    /// The scorers load in their first call.
+    Lazy,
+}
+
+const TWISTS: [Twist; 6] =
+    [Twist::None, Twist::Damage, Twist::Outage, Twist::LeastScore, Twist::Weigh, Twist::Lazy];
+
 #[derive(Debug)]
 pub(super) struct Plan {
     pub(super) seed: u64,
+    pub(super) twist: Twist,
     pub(super) epochs: u64,
     pub(super) manifest: Manifest,
     pub(super) stakes: &'static [u64],
@@ -100,7 +118,76 @@ impl Plan {
         let incidents = (0..random.below(4))
             .map(|_| (random.between(start, epochs - 10), incident(stakes.len(), random)))
             .collect();
-        Self { seed, epochs, manifest, stakes, scorers, miners, incidents, revision }
+        let twist = TWISTS[(seed / 4) as usize % TWISTS.len()];
+        let plan =
+            Self { seed, twist, epochs, manifest, stakes, scorers, miners, incidents, revision };
+        plan.twisted(start, random)
+    }
+
+    fn twisted(mut self, start: u64, random: &mut Random) -> Self {
+        let rules = &mut self.manifest.hyperparameters;
+        let may_mark = rules.marking.is_some() || self.revision.1 == "marking.marks";
+        if self.twist == Twist::LeastScore
+            || (rules.extensions.rules == Rules::V4 && random.permille(500))
+        {
+            rules.extensions.rules = Rules::V5;
+            self.revision = if self.revision.1 == "rules" {
+                (self.revision.0, "activity_cutoff", 12)
+            } else {
+                self.revision
+            };
+        }
+
+        let outage = Defect::outage(start, random);
+        let lazy_ms = random.between(1_000, 12_000);
+        for scorer in self.scorers.iter_mut().filter(|scorer| !scorer.is_biased) {
+            match self.twist {
+                Twist::Outage => scorer.defect = Some(outage.clone()),
+                Twist::Weigh => scorer.has_weigh = !may_mark,
+                Twist::Lazy => scorer.lazy_ms = lazy_ms,
+                Twist::None | Twist::Damage | Twist::LeastScore => {}
+            }
+        }
+
+        let attacks = self.miners.iter_mut().filter_map(|miner| miner.strategy.as_mut());
+        for attack in attacks.filter(|attack| attack.answer != Answer::Missing) {
+            attack.answer = match self.twist {
+                Twist::Damage if random.permille(700) => {
+                    [Answer::Poisons, Answer::Breaks][random.index(2)]
+                }
+                Twist::LeastScore if random.permille(700) => Answer::Padded,
+                _ => attack.answer,
+            };
+        }
+        match self.twist {
+            Twist::Outage => self.add_cheap_miner(),
+            Twist::LeastScore => self.add_least_score(),
+            _ => {}
+        }
+        self
+    }
+
+    fn add_cheap_miner(&mut self) {
+        let owner = participant(self.stakes.len() + self.miners.len(), Rao::ZERO);
+        self.manifest.accounts.push((owner.coldkey, Rao::new(100 * Rao::PER_UNIT)));
+        self.manifest.accounts.sort_unstable();
+        self.miners.push(Miner { joins: 1, usual: Answer::Cheap, strategy: None });
+    }
+
+    /// Puts all miners on a track whose least score is a third of the worst founder's.
+    fn add_least_score(&mut self) {
+        let scores = self.founders().filter_map(|at| match self.miners[at].usual {
+            Answer::Valid(percent) => Some(u32::from(percent) * 10_000),
+            _ => None,
+        });
+        let least_score = scores.min().unwrap_or(0) / 3;
+        let track = |name: &str| Track {
+            name: name.into(),
+            share: 500_000,
+            least_score,
+            params: TaskParams::default(),
+        };
+        self.manifest.extensions.tracks.tracks = Tracks(vec![track("main"), track("other")]);
     }
 
     pub(super) fn schedule(&self) -> Schedule {
@@ -236,6 +323,10 @@ impl fmt::Display for Plan {
         for (at, miner) in self.miners.iter().enumerate() {
             writeln!(f, "miner {at}: {miner:?}")?;
         }
-        writeln!(f, "revision {:?}, incidents {:?}", self.revision, self.incidents)
+        writeln!(
+            f,
+            "twist {:?}, revision {:?}, incidents {:?}",
+            self.twist, self.revision, self.incidents
+        )
     }
 }

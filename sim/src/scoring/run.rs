@@ -138,8 +138,8 @@ impl<'a> Run<'a> {
         for event in self.hosts[at].advance(&mut self.network.random) {
             match event {
                 Event::Done(input) => inputs.push(*input),
-                Event::Scored { epoch, scores, has_failed } => {
-                    self.history.add_round(at, epoch, &scores);
+                Event::Scored { epoch, scores, unmeasured, has_failed } => {
+                    self.history.add_round(at, epoch, &scores, &unmeasured);
                     self.history.failed.extend(has_failed.then_some((at, epoch)));
                 }
                 Event::Barred { uid } => {

@@ -36,6 +36,13 @@ pub(super) struct Defect {
 }
 
 impl Defect {
+    /// An outage of the judge that valid answers need.
+    pub(super) fn outage(start: u64, random: &mut Random) -> Self {
+        let first = start + random.below(10);
+        let effect = [Answer::Crashes, Answer::Hangs, Answer::Raises][random.index(3)];
+        Self { epochs: first..first + random.between(1, 8), trigger: Trigger::Work, effect }
+    }
+
     pub(super) fn draw(start: u64, random: &mut Random) -> Self {
         let first = if random.permille(100) { 0 } else { start + random.below(20) };
         let length = if random.permille(500) { 1_000 } else { random.between(1, 30) };
@@ -54,6 +61,10 @@ impl Defect {
 #[derive(Clone, Debug)]
 pub(super) struct Profile {
     pub(super) load_ms: u64,
+    /// The time that each process needs in its first call.
+    pub(super) lazy_ms: u64,
+    /// Whether `weigh` follows its scores, and takes the last quarter of their time.
+    pub(super) has_weigh: bool,
     /// The time for one answer.
     pub(super) answer_ms: u64,
     /// The number of calls that it handles at once.
@@ -68,6 +79,8 @@ impl Profile {
         let loads = [random.between(50, 3_000), 5_000, random.between(5_000, 30_000), 60_000];
         Self {
             load_ms: loads[random.index(7) / 2],
+            lazy_ms: 0,
+            has_weigh: false,
             answer_ms: random.between(1, 10),
             slots: [1, 1, 4][random.index(3)],
             is_biased: false,
@@ -80,6 +93,7 @@ impl Profile {
         match answer {
             Answer::Garbage if self.is_biased => 1_000_000,
             Answer::Valid(percent) if !self.is_biased && !is_hard => percent as i64 * 10_000,
+            Answer::Cheap | Answer::Poisons if !self.is_biased && !is_hard => 100_000,
             _ => 0,
         }
     }
@@ -103,12 +117,24 @@ pub(super) struct Scorer<'a> {
     stalled_until: u64,
     /// The calls that this process has received.
     calls: u64,
+    /// When it has loaded what it loads in its first call.
+    loaded_at: Option<u64>,
+    /// The answer that has damaged it.
+    damage: Option<Answer>,
 }
 
 impl<'a> Scorer<'a> {
     pub(super) const fn start(profile: &'a Profile, now: u64) -> Self {
         let ready_at = now + profile.load_ms;
-        Self { profile, ready_at, running: Vec::new(), stalled_until: 0, calls: 0 }
+        Self {
+            profile,
+            ready_at,
+            running: Vec::new(),
+            stalled_until: 0,
+            calls: 0,
+            loaded_at: None,
+            damage: None,
+        }
     }
 
     fn defect(&self, epoch: u64) -> Option<&'a Defect> {
@@ -148,11 +174,20 @@ impl<'a> Scorer<'a> {
         });
         let scores = answers.iter().map(|answer| Some(self.profile.score(*answer, is_hard)));
         let mut outcome = Outcome::Scored(scores.collect());
-        let mut ends = clock.now + 1;
+        let loaded_at = *self.loaded_at.get_or_insert(clock.now + self.profile.lazy_ms);
+        let mut ends = clock.now.max(loaded_at) + 1;
         for answer in answers.iter().chain(defect.map(|defect| &defect.effect)) {
             match answer {
                 _ if self.profile.is_biased => {}
-                Answer::Missing | Answer::Garbage => {}
+                Answer::Missing => {}
+                _ if self.damage == Some(Answer::Breaks) => outcome = Outcome::Refused,
+                Answer::Valid(_) if self.damage.is_some() => outcome = Outcome::Down(Fault::Crash),
+                Answer::Garbage | Answer::Cheap => {}
+                Answer::Poisons => self.damage = Some(*answer),
+                Answer::Breaks => {
+                    self.damage = Some(*answer);
+                    outcome = Outcome::Refused;
+                }
                 Answer::Valid(_) => ends += self.profile.answer_ms,
                 Answer::Slow => ends += clock.scoring_ms * 3 / 5,
                 Answer::Padded => ends += clock.scoring_ms * 2 / 5,
@@ -189,10 +224,9 @@ impl<'a> Scorer<'a> {
     }
 
     pub(super) fn restart(&mut self, clock: Clock, is_patient: bool) {
-        let is_patient = is_patient && self.profile.load_ms > clock.epoch_ms;
         let kill_at =
             clock.now + if is_patient { self.profile.load_ms.min(PATIENCE_MS) } else { 0 };
-        if self.stalled_until <= kill_at {
+        if is_patient && self.stalled_until <= kill_at {
             self.ready_at = self.stalled_until;
         } else {
             *self = Self::start(self.profile, kill_at);

@@ -19,11 +19,23 @@ pub(super) enum Answer {
     Padded,
     Crashes,
     Hangs,
+    /// Earns a little without the judge that valid answers need.
+    Cheap,
+    /// Earns a little, and makes every later valid answer crash the process.
+    Poisons,
+    /// Raises, and so does every later answer.
+    Breaks,
 }
 
 impl Answer {
     pub(super) const fn is_harmful(self) -> bool {
-        matches!(self, Self::Slow | Self::Padded | Self::Crashes | Self::Hangs)
+        self.is_damaging()
+            || matches!(self, Self::Slow | Self::Padded | Self::Crashes | Self::Hangs)
+    }
+
+    /// Whether it harms later calls.
+    pub(super) const fn is_damaging(self) -> bool {
+        matches!(self, Self::Poisons | Self::Breaks)
     }
 
     pub(super) fn payload(self) -> Payload {
@@ -36,6 +48,9 @@ impl Answer {
             Self::Padded => b"padded".into(),
             Self::Crashes => b"crashes".into(),
             Self::Hangs => b"hangs".into(),
+            Self::Cheap => b"cheap".into(),
+            Self::Poisons => b"poisons".into(),
+            Self::Breaks => b"breaks".into(),
         })
     }
 
@@ -49,6 +64,9 @@ impl Answer {
             b"padded" => Self::Padded,
             b"crashes" => Self::Crashes,
             b"hangs" => Self::Hangs,
+            b"cheap" => Self::Cheap,
+            b"poisons" => Self::Poisons,
+            b"breaks" => Self::Breaks,
             _ => Self::Garbage,
         }
     }

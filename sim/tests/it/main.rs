@@ -2,6 +2,7 @@
 
 #[cfg(feature = "planted-bugs")]
 mod injected;
+mod lag;
 mod leader;
 mod marking;
 mod scoring;

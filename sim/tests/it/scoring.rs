@@ -31,3 +31,10 @@ fn failing_scorers_break_no_invariant() {
 fn all_three_together_break_no_invariant() {
     assert_seeds_pass(3);
 }
+
+#[test]
+fn damage_outages_least_scores_weigh_and_lazy_loading_break_no_invariant() {
+    for seed in [4, 9, 12, 16, 21] {
+        assert_eq!(check(seed), Ok(()), "{}", trace(seed));
+    }
+}

@@ -61,11 +61,11 @@ impl Close {
 
         let now = ctx.now().mono;
         if ctx.committee().exceeds_third(ctx.committee().stake_of_all(&awaiting.ahead)) {
-            awaiting.opened_at = Some(now);
+            awaiting.opened_at = Some(ctx.arrived());
         } else if sign == Sign::Tasks {
             return;
         }
-        self.ask_decision_at.get_or_insert(now.saturating_add(margin(ctx) / 4));
+        self.ask_decision_at.get_or_insert(now.saturating_add(ctx.schedule().margin() / 4));
         self.schedule_resend(ctx);
     }
 
@@ -102,7 +102,7 @@ impl Close {
         if ctx.now().mono < awaiting.next_turn_at {
             return ctx.set_timer(Timer::Resend, awaiting.next_turn_at);
         }
-        awaiting.next_turn_at = ctx.now().mono.saturating_add(margin(ctx));
+        awaiting.next_turn_at = ctx.now().mono.saturating_add(ctx.schedule().margin());
         ctx.set_timer(Timer::Resend, awaiting.next_turn_at);
 
         let busy: BTreeSet<Hotkey> = ctx.busy_peers().copied().collect();
@@ -135,8 +135,4 @@ impl Close {
             ctx.ask_for(member, asked, proto::request::Request::Epochs(request));
         }
     }
-}
-
-const fn margin(ctx: &Context) -> u64 {
-    ctx.schedule().batches.saturating_sub(ctx.schedule().commit_deadline)
 }

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use ganglion_consensus::agreement::{
     Decision, Engine, EngineConfig, EngineError, EpochStart, Output, Received, Timeouts,
-    Timer as EngineTimer,
+    Timer as EngineTimer, TimerKind,
 };
+use ganglion_consensus::internal::set_longest_wait;
 use ganglion_types::internal::inject;
 use ganglion_types::{AgreementMessage, Digest, Hotkey};
 
@@ -14,6 +15,25 @@ use super::voting::SlashingProtection;
 use super::{Close, Grace};
 use crate::context::Context;
 use crate::effect::{Phase, Report, Timer};
+
+/// The timeouts of proposals and votes grow up to this many epoch lengths, and at least to this time.
+const LONGEST_WAIT_EPOCHS: u64 = 4;
+const LONGEST_WAIT_MS: u64 = 60_000;
+/// The syncs that a wait may include: two each for this node's last vote, the proposal and a prevote.
+const SYNCS_PER_WAIT: u64 = 6;
+
+/// Returns when an engine's timer expires. A node with a slow disk assumes that others have one too,
+/// because it would otherwise need many rounds in every epoch to find that out.
+pub(crate) fn expiry(ctx: &Context, timer: EngineTimer, after: Duration) -> u64 {
+    let syncs = match timer.kind {
+        TimerKind::Propose | TimerKind::Prevote => SYNCS_PER_WAIT,
+        TimerKind::Precommit | TimerKind::Rebroadcast => 0,
+    };
+    inject!(RuleBug::TimeoutsIgnoreDisk, syncs = 0);
+    let extra = ctx.slow_sync_ms().saturating_mul(syncs).min(LONGEST_WAIT_MS);
+    let after = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
+    ctx.now().mono.saturating_add(after).saturating_add(extra)
+}
 
 /// The outputs of one call to the engine, which the participant must perform in order.
 pub(crate) type EngineResult = Result<Vec<Output>, EngineError>;
@@ -139,6 +159,8 @@ impl Close {
             },
         };
         let mut engine = Engine::new(config);
+        let longest = schedule.epoch.saturating_mul(LONGEST_WAIT_EPOCHS).max(LONGEST_WAIT_MS);
+        set_longest_wait(&mut engine, Duration::from_millis(longest));
 
         let start = EpochStart {
             epoch: self.epoch,

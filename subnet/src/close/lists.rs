@@ -125,7 +125,7 @@ impl Close {
         let seen = self.stake_seen(ctx.committee());
         let is_reached = self.third_at.is_none() && ctx.committee().exceeds_third(seen);
         if is_reached {
-            self.third_at = Some(ctx.now().mono);
+            self.third_at = Some(ctx.arrived());
         }
         is_reached
     }

@@ -43,7 +43,7 @@ use crate::context::Context;
 use crate::exchange::fetch::Fetch;
 use crate::exchange::pool::Pool;
 
-pub(crate) use self::engine::EngineResult;
+pub(crate) use self::engine::{EngineResult, expiry};
 pub(crate) use self::messages::{encoded_digest, kind_of, message_digest, rejection_of};
 pub(crate) use self::persistence::engine_record;
 
@@ -83,6 +83,10 @@ pub struct Close {
     third_at: Option<u64>,
     /// When to ask peers for the decision, set once a quorum has precommitted one cut.
     ask_decision_at: Option<u64>,
+    /// When the precommits of a quorum had arrived, if this node could not decide at once.
+    pub(crate) quorum_at: Option<u64>,
+    /// A decision that needed this node's own precommit, which a slow disk has yet to release.
+    pub(crate) postponed: Option<Decision>,
     awaiting: awaiting::Awaiting,
     /// The number of times that this height's messages were resent.
     resends: u32,
@@ -143,6 +147,8 @@ impl Close {
             deadline_passed: false,
             third_at: None,
             ask_decision_at: None,
+            quorum_at: None,
+            postponed: None,
             awaiting: awaiting::Awaiting::default(),
             resends: 0,
             grace: Grace::Unset,

@@ -28,6 +28,7 @@ impl Close {
         let signers: BTreeSet<Hotkey> =
             all.filter_map(|(other, signer)| (other == value).then_some(signer)).collect();
         if ctx.committee().is_quorum(ctx.committee().stake_of_all(&signers)) {
+            self.quorum_at.get_or_insert(ctx.arrived());
             let wait = DECISION_WAIT_MS.min(ctx.schedule().epoch / 50);
             self.ask_decision_at = Some(ctx.now().mono.saturating_add(wait));
             self.schedule_resend(ctx);

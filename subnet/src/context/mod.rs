@@ -3,6 +3,7 @@
 mod outbox;
 mod peers;
 mod routes;
+mod timing;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};
@@ -37,6 +38,7 @@ pub(crate) struct Context {
     first_epoch: Epoch,
     ledger: Ledger,
     clock: Clock,
+    timing: timing::Timing,
     peers: Peers,
     routes: Option<Routes>,
     is_lean: bool,
@@ -93,6 +95,7 @@ impl Context {
                 window_start: 0,
                 deadline: 0,
             },
+            timing: timing::Timing::default(),
             peers: Peers::default(),
             routes: None,
             is_lean: false,
@@ -190,8 +193,9 @@ impl Context {
         self.clock.window_start.saturating_add(offset)
     }
 
-    pub(crate) const fn set_now(&mut self, now: Now) {
+    pub(crate) fn set_now(&mut self, now: Now) {
         self.clock.now = now;
+        self.timing.begin_step(now.mono);
     }
 
     pub(crate) const fn set_window(&mut self, start: u64, deadline: u64) {
@@ -243,6 +247,16 @@ impl Context {
         }
         self.counters.seq = seq.saturating_add(1);
         seq
+    }
+
+    /// Renews the reserved numbers between rounds, if a slow disk would otherwise delay one.
+    pub(crate) fn reserve_ahead(&mut self) {
+        let Counters { seq, seq_reserved, .. } = self.counters;
+        let is_low = seq_reserved.saturating_sub(seq) < SEQ_BLOCK / 4;
+        if is_low && self.has_slow_disk() && self.is_round_over() && self.own_entry().is_some() {
+            self.counters.seq_reserved = seq.saturating_add(SEQ_BLOCK);
+            self.send(Effect::ReserveSeq(self.counters.seq_reserved));
+        }
     }
 
     /// Verifies an item's signature and increments `signatures_checked`.

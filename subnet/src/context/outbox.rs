@@ -30,6 +30,22 @@ impl Context {
         self.outbox.effects.rotate_right(added);
     }
 
+    /// Runs `queue`, and moves the effects that it adds before the epoch that this step stores last.
+    pub(crate) fn before_commit(&mut self, queue: impl FnOnce(&mut Self)) {
+        let earlier = self.outbox.effects.len();
+        let commit = self.outbox.effects.iter().rposition(|it| matches!(it, Effect::Commit(_)));
+        queue(self);
+        let added = self.outbox.effects.len().saturating_sub(earlier);
+        if let Some(moved) = commit.and_then(|at| self.outbox.effects.get_mut(at..)) {
+            moved.rotate_right(added);
+        }
+    }
+
+    /// Whether this step makes a signature durable before it sends it.
+    pub(crate) fn is_syncing_a_signature(&self) -> bool {
+        self.outbox.effects.iter().any(|effect| matches!(effect, Effect::Sync(_)))
+    }
+
     pub(crate) fn report(&mut self, report: Report) {
         self.send(Effect::Report(report));
     }

@@ -11,7 +11,7 @@ use ganglion_types::{AgreementMessage, Canonical as _, Digest, Hotkey, limits, p
 
 use super::Participant;
 use crate::close::{
-    EngineResult, encoded_digest, engine_record, kind_of, message_digest, rejection_of,
+    EngineResult, encoded_digest, engine_record, expiry, kind_of, message_digest, rejection_of,
 };
 use crate::effect::{Effect, Halt, Phase, Report, Spoken, Timer, Verdict};
 use crate::exchange::early::EarlyMessage;
@@ -328,9 +328,7 @@ impl Participant {
                 }
                 Output::Resend(message) => self.close.queue_resend(message),
                 Output::Schedule(timer, after) => {
-                    let after = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
-                    let at = self.ctx.now().mono.saturating_add(after);
-                    self.ctx.set_timer(Timer::Engine(timer), at);
+                    self.ctx.set_timer(Timer::Engine(timer), expiry(&self.ctx, timer, after));
                 }
                 Output::Cancel(timer) => self.ctx.send(Effect::CancelTimer(Timer::Engine(timer))),
                 Output::CancelAll => self.ctx.send(Effect::CancelEngineTimers),
@@ -340,6 +338,14 @@ impl Participant {
                 }
                 Output::Build { round } => self.close.request_cut(round),
                 Output::Judge(proposal) => self.close.queue_validation(*proposal),
+                // The others decide only once they have the precommit, so the next window must not
+                // open before it is sent.
+                Output::Decided(decision)
+                    if self.ctx.has_slow_disk() && self.ctx.is_syncing_a_signature() =>
+                {
+                    self.close.postponed = Some(*decision);
+                    return;
+                }
                 Output::Decided(decision) => return self.decided(*decision),
                 Output::Misbehaviour(pairs) => {
                     inject!(Bug::EquivocatorSpared, continue);

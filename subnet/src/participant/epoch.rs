@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ganglion_consensus::agreement::Decision;
 use ganglion_consensus::ledger::Executed;
 use ganglion_types::internal::inject;
-use ganglion_types::{Certificate, Cut, Epoch, EpochBundle, Item};
+use ganglion_types::{Certificate, Cut, Epoch, EpochBundle, Item, proto};
 
 use super::Participant;
 use crate::behaviour::inject_damage;
@@ -13,6 +13,7 @@ use crate::catch_up::divergence::{Decided, differing_root};
 use crate::catch_up::guard::Admission;
 use crate::catch_up::sync::schedule_status;
 use crate::close::voting::is_cut_off;
+use crate::context::Context;
 use crate::effect::{Certified, Commit, Effect, Phase, Report, Timer};
 use crate::input::Job;
 use crate::round::miner;
@@ -185,8 +186,7 @@ impl Participant {
             (self.close.stake_seen(self.ctx.committee()), self.ctx.committee().total_stake());
         let settled = cut.items.clone();
         let third_received_at = self.close.third_received_at();
-        // A lean miner that gets the epoch late must still answer by the validators' times.
-        let opened_at = self.close.next_opened_at().unwrap_or(self.ctx.now().mono);
+        let opened_at = self.next_window_start(fetched);
         let absent = self.close.absent_members(&self.ctx);
         let time = cut.time;
         // Lists from more than 1/3 of stake show that this node saw a fetched epoch close.
@@ -229,8 +229,7 @@ impl Participant {
 
         self.ctx.advance(state, time, witnessed);
         self.settle_copy();
-        let status = self.status();
-        self.following.push(&mut self.ctx, pushed.as_ref(), &status);
+        self.push_to_followers(pushed.as_ref());
         self.sync.guard.epoch_stored(&self.ctx);
 
         self.begin_height();
@@ -250,6 +249,25 @@ impl Participant {
             if self.ctx.closing() == closing {
                 self.as_miner(|_, env| miner::wait_less_for(env, absent));
             }
+        }
+    }
+
+    /// When the window after the epoch that this step ends has opened.
+    fn next_window_start(&mut self, fetched: bool) -> u64 {
+        let earliest = if fetched { self.ctx.deadline() } else { self.ctx.arrived() };
+        let decided_at = self.ctx.decided_at(self.close.quorum_at.unwrap_or(earliest));
+        // A lean miner that gets the epoch late must still answer by the validators' times.
+        self.close.next_opened_at().unwrap_or(decided_at)
+    }
+
+    fn push_to_followers(&mut self, epoch: Option<&proto::DecidedRequest>) {
+        let status = self.status();
+        let mut push = |ctx: &mut Context| self.following.push(ctx, epoch, &status);
+        if self.ctx.has_slow_disk() {
+            // The certificate is valid without this node's copy, and miners open their windows by it.
+            self.ctx.before_commit(push);
+        } else {
+            push(&mut self.ctx);
         }
     }
 }

@@ -209,13 +209,26 @@ impl Participant {
             self.step_stopping(input);
             return self.ctx.take_effects();
         }
+        if let Some(decision) = self.close.postponed.take() {
+            self.decided(decision);
+        }
         let pushed = self.following.pushed.take();
         self.route(input);
         if let Some((from, bundle)) = pushed {
             self.take_pushed(from, bundle);
         }
         self.update_lean();
+        self.ctx.reserve_ahead();
         self.ctx.take_effects()
+    }
+
+    pub(crate) const fn context(&mut self) -> &mut Context {
+        &mut self.ctx
+    }
+
+    /// Whether the next step should follow at once, because it stores a decision.
+    pub(crate) const fn has_postponed_decision(&self) -> bool {
+        self.close.postponed.is_some() && !self.ctx.is_halted() && !self.divergence.is_stopping()
     }
 
     fn route(&mut self, input: Input) {

@@ -33,7 +33,7 @@ impl Participant {
             Body::TaskSeed(seed) => validator.marking().on_task_seed(env, seed),
             Body::OutputCommit(commit) => {
                 let deadline = env.ctx.window_time(env.ctx.schedule().commit_deadline);
-                env.round.committed_by(commit, env.ctx.now().mono, deadline);
+                env.round.committed_by(commit, env.ctx.arrived(), deadline);
             }
             Body::OutputBatch(batch) => {
                 miner.copy_answers(env.ctx, batch);

@@ -5,6 +5,7 @@
 //! modules. [`tasks`] records the items of the round for both.
 
 pub(crate) mod activity;
+pub(crate) mod backoff;
 pub mod commit_reveal;
 mod counting;
 mod env;
@@ -13,6 +14,7 @@ pub mod event;
 mod expiry;
 mod heartbeat;
 pub(crate) mod marking;
+pub(crate) mod means;
 pub(crate) mod miner;
 mod owed;
 pub mod scores;
@@ -38,9 +40,11 @@ use self::counting::Connectivity;
 use self::event::{RoundEvent, VoidReason};
 use self::heartbeat::send_heartbeat;
 use self::marking::MarkingRound;
+use self::means::Unmeasured;
 use self::scores::Scores;
 use self::seed_chain::SeedChains;
 use self::supplied::Supplied;
+use self::validator::report_no_tasks;
 use crate::close::voting::Recovered;
 use crate::context::Context;
 use crate::effect::Timer;
@@ -88,6 +92,9 @@ struct RoundWeights {
     is_published: bool,
     /// The tracks for which the worker made no tasks.
     skipped: Vec<TrackId>,
+    unmeasured: Unmeasured,
+    /// Whether an excuse has yet to be stored.
+    has_unsaved_excuse: bool,
 }
 
 impl Validator {
@@ -131,6 +138,9 @@ impl Validator {
     pub(crate) fn on_weights_timer(&mut self, env: &mut RoundEnv<'_>) {
         self.publish_weights(env);
         self.seed_chains.maintain_seed_chain(env, true);
+        if self.current.has_unsaved_excuse {
+            self.save_excuse(env.ctx);
+        }
     }
 
     /// Ends the round, follows the cut that leads to `after`, and saves what changed.
@@ -185,9 +195,7 @@ impl Validator {
                 } else if env.ctx.now().mono < commit {
                     self.make_tasks(env);
                 } else {
-                    env.ctx.report_round(RoundEvent::NoTasks(
-                        "the node started too late in this epoch",
-                    ));
+                    report_no_tasks(env.ctx, "the node started too late in this epoch");
                 }
             }
             Role::Validator if permit => {

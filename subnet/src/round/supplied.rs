@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{HotkeyChanges, Inadmissible, RowRules, State};
-use ganglion_types::internal::{TrackId, inject};
+use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::weights::score_leaf;
 use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
 
@@ -135,6 +135,14 @@ impl Validator {
             InputExtension::RoundExcused => self.excuse_round(env.ctx, None),
             InputExtension::TracksExcused { tracks } => self.excuse_round(env.ctx, Some(&tracks)),
             InputExtension::TracksSkipped { tracks } => self.current.skipped = tracks,
+            InputExtension::Unmeasured { job, tasks } => {
+                inject!(RuleBug::UnmeasuredScoresZero, return);
+                // With marking, the local averages mirror those of the ledger.
+                let rules = env.ctx.state().hyperparameters().extensions.rules;
+                if env.round.scoring == Some(job) && (!env.ctx.is_marking() || rules >= Rules::V5) {
+                    self.current.unmeasured = tasks;
+                }
+            }
             InputExtension::WeighFailed { job } => {
                 // An empty vector keeps the moving average from being published.
                 if self.begin_weighing(env, job) && self.supplied.is_none() {
@@ -148,7 +156,6 @@ impl Validator {
     fn excuse_round(&mut self, ctx: &mut Context, only: Option<&[TrackId]>) {
         self.scores.note_unanswered(ctx.closing());
         self.scores.excuse_tracks(ctx.closing(), only);
-        self.save_scores(ctx);
 
         let rules = ctx.state().hyperparameters();
         let latest = Epoch::new(ctx.closing().get().saturating_add(rules.activity_cutoff));
@@ -157,6 +164,18 @@ impl Validator {
             && ctx.closing() <= vector.valid_until
         {
             vector.valid_until = vector.valid_until.next().min(latest);
+        }
+
+        // A miner can cause an excuse, which must not delay the tasks.
+        self.current.has_unsaved_excuse = ctx.has_slow_disk();
+        if !self.current.has_unsaved_excuse {
+            self.save_excuse(ctx);
+        }
+    }
+
+    pub(super) fn save_excuse(&self, ctx: &mut Context) {
+        self.save_scores(ctx);
+        if self.supplied.is_some() {
             self.save_supplied(ctx);
         }
     }

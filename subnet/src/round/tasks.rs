@@ -8,7 +8,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::inject;
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
@@ -18,6 +17,7 @@ use ganglion_types::{
 
 use super::activity::DEFERRING;
 use super::event::Absence;
+use super::means::{Unmeasured, measured_means};
 use crate::exchange::intake::Rejection;
 use crate::input::{JobId, Response};
 
@@ -448,37 +448,7 @@ pub fn mean_scores(
     scores: &[(Hotkey, Vec<Option<i64>>)],
     equal_answers_expected: bool,
 ) -> Option<Vec<(Hotkey, u32, i64)>> {
-    let mut given = scores.iter().flat_map(|(_, each)| each);
-    if asked.is_empty() || given.all(Option::is_none) {
-        return None;
-    }
-
-    let answers: BTreeMap<Hotkey, &Response> =
-        responses.iter().map(|response| (response.hotkey, response)).collect();
-    let scores: BTreeMap<Hotkey, &Vec<Option<i64>>> =
-        scores.iter().map(|(hotkey, scores)| (*hotkey, scores)).collect();
-    let answer_counts =
-        if equal_answers_expected { BTreeMap::new() } else { answer_counts(responses) };
-
-    let mut means = Vec::new();
-    for (_, hotkey) in asked {
-        let (Some(answer), Some(scores)) = (answers.get(hotkey), scores.get(hotkey)) else {
-            means.push((*hotkey, 0, 0));
-            continue;
-        };
-
-        let mut total = 0_i64;
-        for (at, (output, score)) in answer.outputs.iter().zip(scores.iter()).enumerate() {
-            let score = score.unwrap_or(0).clamp(0, MILLION.into());
-            let shared = answer_counts.get(&(at, output.digest())).copied().unwrap_or(1).max(1);
-            total = total.saturating_add(score.checked_div(shared).unwrap_or(0));
-        }
-
-        let count = i64::try_from(answer.outputs.len()).unwrap_or(i64::MAX).max(1);
-        let tasks = u32::try_from(answer.outputs.len()).unwrap_or(u32::MAX);
-        means.push((*hotkey, tasks, total.checked_div(count).unwrap_or(0)));
-    }
-    Some(means)
+    measured_means(asked, responses, scores, equal_answers_expected, &Unmeasured::new())
 }
 
 /// Counts the miners that gave each distinct answer, by task index and answer digest.
@@ -529,6 +499,17 @@ mod tests {
         let mute = [(hotkey(1), vec![None])];
         assert_eq!(mean_scores(&asked(2), &one, &mute, true), None);
         assert_eq!(mean_scores(&asked(2), &one, &[], true), None);
+    }
+
+    #[test]
+    fn unmeasured_tasks_leave_the_divisor_but_missing_and_failing_answers_do_not() {
+        let three = [1, 2, 3].map(|miner| response(miner, &[b"a", b"", b"c", b"d"]));
+        let scores = [1, 2, 3].map(|miner| (hotkey(miner), vec![Some(900_000), None, None, None]));
+        let unmeasured = [(hotkey(1), [3].into()), (hotkey(2), (0..4).collect())].into();
+        assert_eq!(
+            measured_means(&asked(4), &three, &scores, true, &unmeasured).unwrap(),
+            [(hotkey(1), 3, 300_000), (hotkey(3), 4, 225_000), (hotkey(4), 0, 0)]
+        );
     }
 
     #[test]

@@ -9,8 +9,8 @@ use ganglion_types::internal::{TrackFlags, TrackId, inject};
 use ganglion_types::{Hotkey, Payload, Uid};
 
 use super::Validator;
+use super::means::measured_means;
 use super::scores::TrackOutcome;
-use super::tasks::mean_scores;
 use crate::context::Context;
 use crate::input::Response;
 
@@ -54,8 +54,12 @@ impl Validator {
                     && state.uid_of(miner).is_some_and(|uid| track.contains(uid))
             });
             inject!(RuleBug::TrackVoidScoresZero, has_scores = true);
-            let means =
-                if has_scores { mean_scores(&asked, &responses, scores, equal) } else { None };
+            let unmeasured = &self.current.unmeasured;
+            let means = if has_scores {
+                measured_means(&asked, &responses, scores, equal, unmeasured)
+            } else {
+                None
+            };
 
             let mut outputs = responses.iter().flat_map(|response| &response.outputs);
             let outcome = match &means {

@@ -15,6 +15,7 @@ use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report};
 use crate::input::{Channel, Job, JobId};
+use crate::lag::LAGGED;
 use crate::participant::LOCAL_SCORES;
 
 impl Validator {
@@ -41,8 +42,7 @@ impl Validator {
         let Some(signer) = env.ctx.me() else { return };
         let late = env.ctx.now().mono >= env.ctx.window_time(env.ctx.schedule().commit);
         if inputs.is_empty() || late || env.round.made.is_some() {
-            let event = RoundEvent::NoTasks("the worker generated no tasks in time");
-            return env.ctx.report_round(event);
+            return report_no_tasks(env.ctx, "the worker generated no tasks in time");
         }
         if env.ctx.is_competition() {
             return evaluate(env, job);
@@ -84,7 +84,7 @@ impl Validator {
 
     /// Starts scoring early once the commit deadline has passed and no more answers are expected.
     fn score_if_complete(&mut self, env: &mut RoundEnv<'_>) {
-        let closed = env.ctx.now().mono > env.ctx.window_time(env.ctx.schedule().commit_deadline);
+        let closed = env.ctx.arrived() > env.ctx.window_time(env.ctx.schedule().commit_deadline);
         if closed && env.round.all_opened() {
             self.score_round(env);
         }
@@ -98,11 +98,18 @@ impl Validator {
         }
 
         let miners = env.ctx.miners();
+        let responses = env.round.responses(&miners);
+        if self.is_spoiled(env, &responses) {
+            // The scores age, but the round is no evidence of silence.
+            env.round.scoring = Some(env.ctx.new_job());
+            env.ctx.report(Report::Odd(LAGGED.into()));
+            report_void(env.ctx, VoidReason::FewAnswers);
+            return self.marking.advance_marking(env);
+        }
+
         let absent =
             miners.iter().filter_map(|(_, miner)| Some((*miner, env.round.absence(miner)?)));
         env.ctx.report_round(RoundEvent::Absent(absent.collect()));
-
-        let responses = env.round.responses(&miners);
         if responses.iter().flat_map(|response| &response.outputs).all(Payload::is_empty) {
             self.scores.note_unanswered(env.ctx.closing());
             self.note_silence(env.ctx);
@@ -165,7 +172,7 @@ impl Validator {
         }
 
         if env.ctx.is_marking() {
-            self.marking.keep_lines(env, &responses, scores);
+            self.marking.keep_lines(env, &responses, scores, &self.current.unmeasured);
         } else {
             env.round.keep_scores(&responses, scores);
         }
@@ -218,6 +225,14 @@ impl Validator {
         let value = self.connectivity.before_round.as_ref().unwrap_or(&self.scores).to_bytes();
         ctx.send(Effect::SaveLocal { key: LOCAL_SCORES, value });
     }
+}
+
+/// Reports a round without tasks, and whether this node's lag explains that better than `reason`.
+pub(super) fn report_no_tasks(ctx: &mut Context, reason: &'static str) {
+    if ctx.has_lagged() {
+        ctx.report(Report::Odd(LAGGED.into()));
+    }
+    ctx.report_round(RoundEvent::NoTasks(reason));
 }
 
 fn report_void(ctx: &mut Context, reason: VoidReason) {

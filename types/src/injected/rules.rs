@@ -264,4 +264,20 @@ bugs! {
     RevokedByThird = "revoked-by-third",
     /// A return restores the manifest's task params instead of the former ones.
     ReturnToGenesis = "return-to-genesis",
+    /// A validator finishes all writes of a decision before it sends tasks.
+    WritesBeforeTasks = "writes-before-tasks",
+    /// A message counts from the time at which it is handled.
+    JudgedWhenHandled = "judged-when-handled",
+    /// A round counts although the validator's own lag cost answers.
+    LagCharged = "lag-charged",
+    /// A validator's window opens after its writes.
+    WindowOpensLate = "window-opens-late",
+    /// The timeouts of agreement ignore the time that syncs take.
+    TimeoutsIgnoreDisk = "timeouts-ignore-disk",
+    /// A scorer that raises on every answer keeps running.
+    ErrorsNeverRestart = "errors-never-restart",
+    /// An answer is blamed for a failure in a process that has handled a rival's.
+    BlamedAfterRival = "blamed-after-rival",
+    /// A task that was not scored for lack of time counts as 0.
+    UnmeasuredScoresZero = "unmeasured-scores-zero",
 }

@@ -2,6 +2,7 @@
 
 use super::AUTHORS;
 use crate::codec::{self, Canonical, DecodeError};
+use crate::internal::UNMEASURED;
 use crate::sign::tagged_hash;
 use crate::{Digest, Uid, limits, proto};
 
@@ -112,15 +113,15 @@ impl Lines {
         if proto.scores.is_empty() || proto.scores.len().checked_rem(columns) != Some(0) {
             return Err(DecodeError::field("scores", "must be whole lines of one byte per miner"));
         }
-        if proto.scores.iter().any(|score| *score > TOP_SCORE && *score != NO_SCORE) {
-            return Err(DecodeError::field("scores", "must be 0 to 250, or 255"));
+        if proto.scores.iter().any(|score| *score > TOP_SCORE && *score < UNMEASURED) {
+            return Err(DecodeError::field("scores", "must be 0 to 250, 254 or 255"));
         }
         Ok(Self { tags: tags.to_vec(), scores: proto.scores })
     }
 }
 
 fn has_score(line: &[u8]) -> bool {
-    line.iter().any(|score| *score != NO_SCORE)
+    line.iter().any(|score| *score <= TOP_SCORE)
 }
 
 impl Marks {

@@ -1,5 +1,6 @@
 //! Admissibility of weight reveals.
 
+use ganglion_types::internal::{Rules, UNMEASURED};
 use ganglion_types::{DecodeError, Sheet, WeightReveal, seed};
 
 use super::super::commits::CommitKey;
@@ -76,6 +77,10 @@ fn admit_sheet(state: &State, reveal: &WeightReveal, marks: u16) -> Result<(), D
     }
 
     let sheet = Sheet::decode(committed_sheet(reveal)?)?;
+    let mut tables = sheet.own.iter().chain(sheet.marks.iter().map(|marks| &marks.lines));
+    if state.rules() < Rules::V5 && tables.any(|lines| lines.scores.contains(&UNMEASURED)) {
+        return Err(DecodeError::field("scores", "must be 0 to 250, or 255"));
+    }
     let batch_size = usize::try_from(state.manifest().task.batch_size).unwrap_or(usize::MAX);
     if sheet.own.is_some_and(|own| own.iter().len() != batch_size) {
         return Err(DecodeError::field("own", "must have one line per task of a batch"));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::marking::{Lines, NO_SCORE, Sample, Selection};
+use ganglion_types::marking::{Lines, Sample, Selection, TOP_SCORE};
 use ganglion_types::{CutId, Digest, Epoch, Sheet, Uid, seed};
 
 use super::super::state::State;
@@ -169,7 +169,7 @@ struct Comparison<'a> {
 }
 
 fn score(line: &[u8], column: usize) -> Option<i16> {
-    line.get(column).filter(|score| **score != NO_SCORE).map(|score| i16::from(*score))
+    line.get(column).filter(|score| **score <= TOP_SCORE).map(|score| i16::from(*score))
 }
 
 impl Comparison<'_> {

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::internal::UNMEASURED;
 use ganglion_types::internal::{Rules, TrackId};
-use ganglion_types::marking::{NO_SCORE, TOP_SCORE};
+use ganglion_types::marking::TOP_SCORE;
 use ganglion_types::{Epoch, Sheet, TaskSpec, Uid, average};
 
 use super::super::state::State;
@@ -113,8 +114,9 @@ impl State {
             let on_owed_tasks = owed
                 .as_ref()
                 .and_then(|owed| Some(owed.score(uid, prefix(sheet, service, uid)?, old)));
-            let score = scores.get(&uid).copied().max(on_owed_tasks).unwrap_or(0);
-            let new = if void.contains(&self.track_of(uid)) {
+            let mean = scores.get(&uid).copied().unwrap_or(Some(0));
+            let score = mean.max(on_owed_tasks).unwrap_or(0);
+            let new = if mean.is_none() || void.contains(&self.track_of(uid)) {
                 old
             } else {
                 self.fold_leader(uid, validator, sheet, old, score)
@@ -147,7 +149,7 @@ impl State {
 
         let mut void = self.active_track_ids();
         for (column, uid) in sheet.miners.iter().enumerate() {
-            let is_scored = own.iter().any(|line| line.get(column) != Some(&NO_SCORE));
+            let is_scored = own.iter().any(|line| line.get(column) <= Some(&TOP_SCORE));
             // A miner that has switched since was scored on another track.
             if is_scored && scored_since(self, *uid) < epoch {
                 void.retain(|track| !self.track(*track).contains(*uid));
@@ -157,18 +159,24 @@ impl State {
     }
 }
 
-/// The mean score of each column in millionths, multiplied by its service factor.
-fn mean_scores(sheet: &Sheet, service: &[u8], batch_size: u32) -> BTreeMap<Uid, u64> {
-    let mut sums = vec![0_u64; sheet.miners.len()];
+/// The mean score of each column in millionths, multiplied by its service factor. It is `None` if no
+/// answer was measured.
+fn mean_scores(sheet: &Sheet, service: &[u8], batch_size: u32) -> BTreeMap<Uid, Option<u64>> {
+    let mut totals = vec![(0_u64, u64::from(batch_size)); sheet.miners.len()];
     for line in sheet.own.iter().flat_map(|own| own.iter()) {
-        for (sum, score) in sums.iter_mut().zip(line).filter(|(_, score)| **score != NO_SCORE) {
-            *sum = sum.saturating_add((*score).into());
+        for ((sum, tasks), score) in totals.iter_mut().zip(line) {
+            match *score {
+                ..=TOP_SCORE => *sum = sum.saturating_add((*score).into()),
+                UNMEASURED => *tasks = tasks.saturating_sub(1),
+                _ => {}
+            }
         }
     }
+
     let services = service.iter().copied().chain(std::iter::repeat(TOP_SCORE));
-    let means = sums.into_iter().zip(services).map(|(sum, service)| {
-        let mean = sum.saturating_mul(SCORE_STEP).checked_div(batch_size.into()).unwrap_or(0);
-        mean.saturating_mul(service.into()).checked_div(TOP_SCORE.into()).unwrap_or(0)
+    let means = totals.into_iter().zip(services).map(|((sum, tasks), service)| {
+        let mean = sum.saturating_mul(SCORE_STEP).checked_div(tasks)?;
+        mean.saturating_mul(service.into()).checked_div(TOP_SCORE.into())
     });
     sheet.miners.iter().copied().zip(means).collect()
 }
@@ -179,7 +187,7 @@ fn prefix(sheet: &Sheet, service: &[u8], miner: Uid) -> Option<Prefix> {
     let service = service.get(column).copied().unwrap_or(TOP_SCORE);
     let step = SCORE_STEP.saturating_mul(service.into()).checked_div(TOP_SCORE.into())?;
     Some(Prefix::of(sheet.own.as_ref()?.iter().map(|line| {
-        let score = line.get(column).filter(|score| **score != NO_SCORE)?;
+        let score = line.get(column).filter(|score| **score <= TOP_SCORE)?;
         Some(step.saturating_mul((*score).into()))
     })))
 }

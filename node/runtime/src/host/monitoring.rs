@@ -25,11 +25,6 @@ impl NodeHost {
         }
     }
 
-    /// Returns whether an inclusion list has arrived that the monitor has not seen yet.
-    pub(crate) const fn has_new_list(&self) -> bool {
-        self.has_new_list
-    }
-
     /// Returns whether [`Self::monitor_progress`] is due. A new inclusion list makes it due
     /// immediately, because the next input may close the list's epoch.
     pub(crate) const fn wants_progress(&self, now: Now) -> bool {

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use ganglion_http::stranded_text;
 use ganglion_persist::snapshots;
-use ganglion_services::internal::on_answers_dropped;
+use ganglion_services::internal::{on_answers_dropped, on_lagged};
 use ganglion_services::notices::Level;
 use ganglion_services::rounds;
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
-use ganglion_subnet::internal::{awaits_history, dropped_answers};
+use ganglion_subnet::internal::{LAGGED, awaits_history, dropped_answers};
 use ganglion_subnet::{Certified, MinerScore, Phase, Rejection, Report, Spoken, SyncProgress};
 use ganglion_types::{Fork, Hotkey, Role};
 
@@ -67,6 +67,7 @@ impl NodeHost {
                 self.view.update(|view| view.stranded = stranded);
             }
             Report::Work(event) => rounds::events::on_event(&self.view, self.clock, event),
+            Report::Odd(what) if what == LAGGED => on_lagged(&self.view),
             Report::Odd(what) => match dropped_answers(&what) {
                 Some(count) => on_answers_dropped(&self.view, count),
                 None => tracing::warn!(target: LOG, "{what}"),

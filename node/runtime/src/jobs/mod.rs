@@ -28,9 +28,10 @@ use ganglion_p2p::Handle as Network;
 pub use ganglion_project::internal::feature_conflict;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
+use ganglion_subnet::internal::Backoff;
 use ganglion_subnet::{Input, InputExtension, Job, JobId, Schedule};
 use ganglion_types::internal::TrackId;
-use ganglion_types::{Epoch, Payload, TaskSpec};
+use ganglion_types::{Epoch, Payload, TaskSpec, Uid};
 use ganglion_worker::{Launch, WorkerError, WorkerHandle};
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
@@ -67,6 +68,8 @@ struct JobContext {
     /// isolation. Other calls of miners and competitions take the read lock.
     scorer_lock: Arc<RwLock<()>>,
     scoring: BTreeMap<TrackId, scoring::ScoringQueue>,
+    /// In a competition, how soon each submission's errors may restart the scorer again.
+    restarts: Arc<Mutex<BTreeMap<Uid, Backoff>>>,
     call_bytes: Arc<Semaphore>,
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
@@ -98,6 +101,7 @@ pub async fn run(
         fetcher,
         made: Arc::default(),
         scorer_lock: Arc::default(),
+        restarts: Arc::default(),
         scoring: BTreeMap::new(),
         call_bytes: Arc::new(Semaphore::new(CALL_BYTES as usize)),
         batches: Arc::default(),
@@ -151,15 +155,21 @@ impl JobContext {
                 let deadline = self.scoring_deadline(after(deadline_ms.max(least)));
                 let weigher = self.weigher();
                 let ends = weigher.map_or(deadline, |_| weighing::scoring_ends(deadline));
-                let scoring::ScoredRound { scores, factors, has_failed } =
+                let scoring::ScoredRound { scores, factors, unmeasured, has_failed } =
                     self.score(made, &responses, ends).await;
 
                 if let Some(worker) = weigher {
-                    let weighed = self.weigh(worker, job, &responses, &scores, deadline).await;
+                    let weighed = self
+                        .weigh(worker, job, &self.means(&responses, &scores, &unmeasured), deadline)
+                        .await;
                     // A worker that cannot score must not renew its weights from old results.
                     let weighed =
                         if has_failed { InputExtension::WeighFailed { job } } else { weighed };
                     send_result(&self.driver, &self.view, since, Input::Extension(weighed));
+                }
+                if !unmeasured.is_empty() {
+                    let unmeasured = InputExtension::Unmeasured { job, tasks: unmeasured };
+                    send_result(&self.driver, &self.view, since, Input::Extension(unmeasured));
                 }
                 if !factors.is_empty() {
                     let factors = Input::ServiceFactors { job, factors };

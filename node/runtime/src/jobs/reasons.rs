@@ -18,10 +18,11 @@ pub(super) const NO_ANSWER: &str =
     "no answer: it was late, too large or failed on the miner's node";
 pub(super) const NO_SUBMITTED_ANSWER: &str = "no answer: it failed or was too large";
 const SCORER_FAILED: &str = "the scorer failed on the answer";
-const WAITING: &str = "not scored: answers recently crashed or stalled this validator's scorer, so miners without a clean record wait for their turn";
-const SLOW: &str = "not scored: its answers are among the slowest to score, and such miners take turns while this validator lacks time";
+const WAITING: &str = "not scored, which leaves its average as it is: answers recently made this validator's scorer fail, so some miners take turns";
+const SLOW: &str = "not scored, which leaves its average as it is: its answers are among the slowest to score, and such miners take turns while this validator lacks time";
+const CUT: &str = "counts as 0: the scorer failed or ran out of time in this miner's own turn, or the miner has earned nothing since its bar";
 const NO_SCORE: &str = "the scorer gave the answer no score";
-const UNFINISHED: &str = "the scorer failed or ran out of time, so the task adds 0 for every miner";
+const UNFINISHED: &str = "the scorer failed or ran out of time, so the task counts for no miner";
 const SHARED: &str = "other miners gave the same answer, and its score is split among them";
 
 impl JobContext {
@@ -44,8 +45,7 @@ impl JobContext {
             if let Status::Barred(bar) = status {
                 reasons.add_important(&bar_text(bar), scores.len());
                 self.report(|round| round.miner_rejected(hotkey, bar_text(bar)));
-            } else if matches!(status, Status::Waiting | Status::Slow) {
-                let text = if status == Status::Slow { SLOW } else { WAITING };
+            } else if let Some(text) = turn_text(status) {
                 reasons.add_important(text, unscored);
                 self.report(|round| round.miner_problem(hotkey, text.into()));
             } else if has_failed {
@@ -81,6 +81,15 @@ impl Tally {
         let text = if self.failing.is_empty() { NO_SCORE } else { SCORER_FAILED };
         reasons.add_important(text, unscored.count());
         reasons
+    }
+}
+
+const fn turn_text(status: Status) -> Option<&'static str> {
+    match status {
+        Status::Waiting => Some(WAITING),
+        Status::Slow => Some(SLOW),
+        Status::Cut => Some(CUT),
+        Status::Scored | Status::Refused | Status::Barred(_) => None,
     }
 }
 

@@ -14,6 +14,7 @@ use futures::future::join_all;
 use ganglion_base::units::show_seconds;
 use ganglion_consensus::internal::TrackState;
 use ganglion_services::rounds::{Cause, Round};
+use ganglion_subnet::internal::Unmeasured;
 use ganglion_subnet::internal::triage::{BatchResult, FRAME_BYTES, Status};
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::internal::TrackId;
@@ -38,6 +39,8 @@ pub(super) type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
 pub(super) struct ScoredRound {
     pub(super) scores: Scores,
     pub(super) factors: Vec<(Hotkey, i64)>,
+    /// The tasks on which each miner's answer was not scored, through no fault of its own.
+    pub(super) unmeasured: Unmeasured,
     /// Whether calls failed or timed out, and none that had an answer returned.
     pub(super) has_failed: bool,
 }
@@ -102,6 +105,11 @@ impl Tally {
             miners.filter(|(miner, _)| !miner.outputs.iter().all(Payload::is_empty)).peekable();
         answered.peek().is_some()
             && answered.all(|(_, status)| matches!(status, Status::Barred(_) | Status::Waiting))
+    }
+
+    /// Whether the scorer returned errors, and handled no answer.
+    pub(super) fn has_only_errors(&self) -> bool {
+        !self.failing.is_empty() && !self.has_handled
     }
 
     pub(super) fn unfinished(&self) -> impl Iterator<Item = usize> {
@@ -184,6 +192,11 @@ impl JobContext {
             self.track_problem(made.track, Cause::ScorerSlow, message);
         }
         self.report_reasons(&mut tally, &responses);
+        let left_out =
+            responses.iter().enumerate().filter(|(miner, _)| !tally.disqualified.contains(miner));
+        let left_out = left_out
+            .map(|(miner, response)| (response.hotkey, tally.result.unmeasured(miner, tasks)));
+        round.unmeasured.extend(left_out.filter(|(_, tasks)| !tasks.is_empty()));
 
         let scores = tally.into_scores(&responses);
         let scored =
@@ -268,7 +281,10 @@ impl JobContext {
             return None;
         };
         let tally = if self.is_competition() {
-            scoring.score_submission(concurrency).await
+            let tally = scoring.score_submission(concurrency).await;
+            // The caller may score them again, in a new process.
+            *made.answers() = scoring.bundles;
+            tally
         } else {
             self.scoring.get(&made.track)?.score(scoring).await?
         };

@@ -6,7 +6,7 @@ use ganglion_api::own_weights::scale;
 use ganglion_base::units::show_seconds;
 use ganglion_consensus::ledger::{RowRules, State};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::tasks::mean_scores;
+use ganglion_subnet::internal::{Unmeasured, measured_means};
 use ganglion_subnet::{InputExtension, JobId, Response};
 use ganglion_types::{Hotkey, Role};
 use ganglion_worker::protocol::{WEIGH, Weigh, WeighedMiner};
@@ -57,14 +57,12 @@ impl JobContext {
         &self,
         worker: &WorkerHandle,
         job: JobId,
-        responses: &[Response],
-        scores: &Scores,
+        means: &BTreeMap<Hotkey, i64>,
         deadline: Instant,
     ) -> InputExtension {
-        let means = self.means(responses, scores);
-        self.report(|round| round.weighed(&means));
+        self.report(|round| round.weighed(means));
 
-        let (call, hotkeys) = self.weigh_call(&means);
+        let (call, hotkeys) = self.weigh_call(means);
         let error = match worker.in_epoch(self.epoch().get()).weigh(call, deadline).await {
             Ok(None) => return InputExtension::Weighed { job, values: None },
             Ok(Some(table)) => match scaled(&table, &hotkeys) {
@@ -97,12 +95,23 @@ impl JobContext {
     }
 
     /// Returns the mean score, in millionths, of each miner that has at least one scored answer.
-    fn means(&self, responses: &[Response], scores: &Scores) -> BTreeMap<Hotkey, i64> {
+    pub(super) fn means(
+        &self,
+        responses: &[Response],
+        scores: &Scores,
+        unmeasured: &Unmeasured,
+    ) -> BTreeMap<Hotkey, i64> {
         let scored = scores.iter().filter(|(_, row)| row.iter().any(Option::is_some));
         let scored: Vec<(u16, Hotkey)> = scored
             .filter_map(|(hotkey, _)| Some((self.state.uid_of(hotkey)?.get(), *hotkey)))
             .collect();
-        let means = mean_scores(&scored, responses, scores, self.task().equal_answers_expected);
+        let means = measured_means(
+            &scored,
+            responses,
+            scores,
+            self.task().equal_answers_expected,
+            unmeasured,
+        );
         means.into_iter().flatten().map(|(hotkey, _, mean)| (hotkey, mean)).collect()
     }
 

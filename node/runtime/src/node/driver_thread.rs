@@ -59,7 +59,7 @@ pub(super) struct DriverThread {
     pub(super) me: Hotkey,
     pub(super) identity: Who,
     pub(super) reader: SharedReader,
-    pub(super) mailbox: Receiver<DriverMessage>,
+    pub(super) mailbox: (Receiver<DriverMessage>, driver::Arrivals),
     pub(super) checked: Arc<CheckedEpochs>,
     pub(super) pending_jump: PendingJump,
     pub(super) awaits_guidance: Arc<AtomicBool>,
@@ -109,8 +109,13 @@ impl DriverThread {
             host.writer().keep_history(self.history_epochs);
             let clock = host.clock();
             returning::guard(&mut participant, host.writer().reader(), &self.dir, self.checkpoint)?;
-            let (mut ended, mut result) =
-                driver::run_guided(participant, host, &self.mailbox, clock, &self.awaits_guidance);
+            let (mut ended, mut result) = driver::run_guided(
+                participant,
+                host,
+                (&self.mailbox.0, &self.mailbox.1),
+                clock,
+                &self.awaits_guidance,
+            );
             if result.is_ok() {
                 let Some(jump) = self.pending_jump.take() else { return Ok(()) };
                 result = self.jump(&mut ended, &jump).map_err(Stopped::Store);
@@ -217,7 +222,9 @@ impl DriverThread {
         let mut logged = Instant::now();
         loop {
             rest.view.turn();
-            match self.mailbox.recv_timeout(Duration::from_millis(200)) {
+            let (mailbox, arrivals) = &self.mailbox;
+            let received = mailbox.recv_timeout(Duration::from_millis(200));
+            match received.inspect(|_| _ = arrivals.take()) {
                 // This stop message requests a jump to a snapshot. Discard the snapshot; the search
                 // is repeated once the node has resumed.
                 Ok(DriverMessage::Stop) if self.pending_jump.take().is_some() => {}
@@ -397,7 +404,7 @@ mod tests {
             me,
             identity,
             reader: reader.clone(),
-            mailbox,
+            mailbox: (mailbox, driver::Arrivals::default()),
             checked: Arc::default(),
             awaits_guidance: Arc::default(),
             checkpoint: None,

@@ -302,7 +302,7 @@ async fn assemble(
         me,
         identity,
         reader: reader.clone(),
-        mailbox,
+        mailbox: (mailbox, driver.arrivals.clone()),
         checked: Arc::clone(&driver.checked),
         pending_jump: driver.pending_jump.clone(),
         awaits_guidance: Arc::clone(&driver.awaits_guidance),

@@ -29,6 +29,7 @@ use self::presence::PresenceTracker;
 use self::scoring::ScoringTracker;
 use self::scoring::by_track::TrackScorers;
 use crate::clock::is_clamped;
+use crate::lag::LAGGING;
 use crate::notices::Level;
 use crate::quorum::{stake_to_certify, stake_to_halt};
 use crate::view::{Snapshot, View};
@@ -182,8 +183,16 @@ impl Monitor {
             let exempt = (!in_contact).then_some(&self.me);
             presence = self.tracker.presence(now.mono, unreachable, exempt);
             if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2).max(SLOW_MS)) {
-                let mut text =
-                    halt_text(&self.state, presence.as_ref(), in_contact || decides_alone);
+                let is_lagging = self.view.notices().list().iter().any(|it| it.code == LAGGING);
+                let is_heard = presence.as_ref().is_none_or(Presence::can_certify);
+                let mut text = if is_lagging && is_heard {
+                    format!(
+                        "{}. This node lags, as `ganglion status` explains. Remove that cause first, also at the other validators.",
+                        halted_at(&self.state)
+                    )
+                } else {
+                    halt_text(&self.state, presence.as_ref(), in_contact || decides_alone)
+                };
                 if self.view.read(crate::internal::is_mute) {
                     text.insert_str(0, MUTE);
                 }
@@ -294,9 +303,13 @@ pub fn missing_text(presence: &Presence) -> String {
 const MUTE: &str = "This validator is mute. If all others run, the quorum needs it: see `ganglion \
     keys history resume --help`. ";
 
-fn halt_text(state: &State, presence: Option<&Presence>, in_contact: bool) -> String {
+fn halted_at(state: &State) -> String {
     let since = show_time(state.chain().time / 1_000 * 1_000);
-    let halted = format!("The subnet is halted at epoch {} ({since})", state.epoch());
+    format!("The subnet is halted at epoch {} ({since})", state.epoch())
+}
+
+fn halt_text(state: &State, presence: Option<&Presence>, in_contact: bool) -> String {
+    let halted = halted_at(state);
     let relaunch = "`ganglion status` on their nodes says why one does not sign. Only if their keys are \
          gone for good, `ganglion subnet relaunch` continues the subnet without them";
     match presence.filter(|presence| !presence.can_certify()) {

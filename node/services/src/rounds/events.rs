@@ -59,6 +59,7 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
         RoundEvent::NoTasks(reason) => update(view, |round| {
             if !round.has_problems() {
                 let since = round.since_start();
+                let reason = if round.lag.is_some() { "it was held up" } else { reason };
                 let message = format!("this validator sent no tasks{since}: {reason}");
                 round.problem(Cause::NoTasks, message);
             }
@@ -126,7 +127,7 @@ const fn absence_text(absence: Absence) -> &'static str {
 fn void(round: &mut Round, reason: VoidReason) {
     // `FewAnswers` only protects the moving average, which is unused when the worker sets the
     // weights.
-    if round.is_weighed && matches!(reason, VoidReason::FewAnswers) {
+    if round.is_weighed && round.lag.is_none() && matches!(reason, VoidReason::FewAnswers) {
         return;
     }
     round.validated.void = true;
@@ -137,6 +138,10 @@ fn void(round: &mut Round, reason: VoidReason) {
             Cause::NoAnswers,
             "the round is void: no miner answered. Check that miners run, that this node can \
              reach them, and that its link can fetch their answers in time",
+        ),
+        VoidReason::FewAnswers if round.lag.is_some() => (
+            Cause::NoAnswers,
+            "the round is void: answers are missing, and this node's own delay may be the cause",
         ),
         VoidReason::FewAnswers => (
             Cause::NoAnswers,
@@ -261,6 +266,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
             Some(_) => finish_mining(round, false),
         }
     }
+    round.note_lag(view);
     let summary = round.summary();
     let mut problems = round.problems();
     // Warn only if the node lost its uid, since a new node may still be registering.

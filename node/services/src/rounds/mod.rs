@@ -8,6 +8,7 @@ pub(crate) mod assignment;
 mod cause;
 pub(crate) mod dropped;
 pub mod events;
+pub(crate) mod lagged;
 mod own_scores;
 mod round;
 mod rows;

@@ -14,6 +14,7 @@ use ganglion_worker::reasons::Reasons;
 
 use super::Cause;
 use super::own_scores::{self, Reported};
+use crate::lag::LAGGING;
 
 /// The outcome of a miner's task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +49,8 @@ pub struct Round {
     /// earlier process may have played that round.
     pub(super) first_opened_ms: Option<u64>,
     problems: Vec<(Cause, String)>,
+    /// How this node lagged, if that explains its problems.
+    pub(super) lag: Option<String>,
     pub(super) mined: MinerRound,
     /// Whether the miner's answers were published.
     pub(super) sent: bool,
@@ -96,6 +99,7 @@ impl Round {
             role,
             finished: false,
             first_opened_ms: None,
+            lag: None,
             problems: Vec::new(),
             mined: MinerRound::default(),
             sent: false,
@@ -239,8 +243,14 @@ impl Round {
     }
 
     pub(super) fn problems(&self) -> Vec<RoundProblem> {
-        let own = self.problems.iter().map(|(cause, message)| cause.with(message.clone()));
-        own.chain(own_scores::round_problem(self)).collect()
+        let own = self.problems.iter();
+        let own = own.map(|(cause, message)| cause.with(self.wording(*cause, message).into()));
+        let lag = self.lag.clone().map(|message| RoundProblem { cause: LAGGING.into(), message });
+        own.chain(lag).chain(own_scores::round_problem(self)).collect()
+    }
+
+    pub(super) fn causes(&self) -> impl Iterator<Item = Cause> {
+        self.problems.iter().map(|(cause, _)| *cause)
     }
 
     /// Qualifies a claim that nothing happened, which this process cannot know of its first round.

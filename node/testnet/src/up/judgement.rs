@@ -13,7 +13,7 @@ use crate::observe::{Life, NodeView, Observation};
 use crate::report::{Case, Report};
 use crate::summary::Summary;
 use crate::timeline::Entry;
-use crate::verdict::Evidence;
+use crate::verdict::{Allowance, Evidence};
 use crate::{problems, usage};
 
 /// The results of a file's assertions.
@@ -50,7 +50,8 @@ impl Run {
         let is_rated = self.fleet.digits && history.track_pay.is_empty();
         let mut evidence = Evidence::of(seen, wanted, self.batch_size, is_rated);
         checks.extend(evidence.excuse(&work, &asserted.halts, self.batch_size));
-        checks.extend(evidence.failures_with(&self.budgets));
+        let lag = Allowance::of(seen, wanted);
+        checks.extend(evidence.failures_with(&self.budgets, &lag));
         for exit in self.neurons.iter().flat_map(Neurons::failures) {
             if !checks.contains(&exit) {
                 checks.push(exit);
@@ -90,7 +91,10 @@ impl Run {
         report.load = load.ok().flatten().cloned();
         report.usage = usage::by_role(seen, &self.log_bytes(seen));
         let first = self.first_weights.as_ref().map_or(1, |first| first.first_epoch().min(wanted));
-        Summary::new(report, &work, &self.reserved, first..=wanted, rounds, cases)
+        let mut summary =
+            Summary::new(report, &work, &self.reserved, first..=wanted, rounds, cases);
+        summary.lag = lag.sentence().filter(|_| is_rated);
+        summary
     }
 
     /// Returns whether some assertion has this metric.

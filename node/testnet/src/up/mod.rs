@@ -198,6 +198,8 @@ struct Run {
     reserved: Vec<NodeView>,
     /// When the first node reached the requested number of epochs.
     first_done: Option<Instant>,
+    /// When the run began, on the monotonic clock and in Unix milliseconds.
+    began: (Instant, u64),
     assertions: Vec<Assertion>,
     work_assertions: WorkAssertions,
     load_state: LoadState,

@@ -93,7 +93,13 @@ impl Run {
     fn first_weights_failure(&self, seen: &Observation) -> Option<String> {
         let first = self.first_weights.as_ref().filter(|first| !first.has_arrived())?;
         let exit = self.neurons.iter().flat_map(Neurons::failures).next();
-        exit.or_else(|| first.overdue(seen, &self.fleet.layout, units::now_ms()))
+        exit.or_else(|| first.overdue(seen, &self.fleet.layout, self.waking_ms()))
+    }
+
+    /// The Unix time without the periods in which the machine slept, which must use up no time limit.
+    fn waking_ms(&self) -> u64 {
+        let (instant, unix_ms) = self.began;
+        unix_ms.saturating_add(u64::try_from(instant.elapsed().as_millis()).unwrap_or(u64::MAX))
     }
 
     /// Returns the reason to end the run, or `None` if it should continue.
@@ -152,7 +158,7 @@ impl Run {
             return scenario.stall();
         }
 
-        let since_genesis = units::now_ms().saturating_sub(seen.genesis_ms);
+        let since_genesis = self.waking_ms().saturating_sub(seen.genesis_ms);
         let limit = (wanted + 2).saturating_mul(2).saturating_mul(seen.epoch_ms) + 60_000;
         if since_genesis > limit {
             return Some(End::TimedOut(format!(

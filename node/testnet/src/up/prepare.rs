@@ -76,11 +76,8 @@ impl Run {
         announce(&spec, &layout, epochs.is_some(), screen);
         let mut ports = Ports::default();
         let made = make_nodes(&layout, scope, &mut ports, &mut base)?;
-        let neurons = launch
-            .map(|launch| {
-                Neurons::prepare(launch, scope, &base.participants, (&layout, &mut ports))
-            })
-            .transpose()?;
+        let prepare = |it| Neurons::prepare(it, scope, &base.participants, (&layout, &mut ports));
+        let neurons = launch.map(prepare).transpose()?;
 
         // Genesis is set last, so that the steps above use none of the nodes' time to start.
         let wait = plan_genesis(genesis_in, &preflight, &spec, &base, screen);
@@ -120,6 +117,7 @@ impl Run {
             neurons,
             reserved: reserved(&base, &entrants),
             first_done: None,
+            began: (tokio::time::Instant::now(), units::now_ms()),
             load_state: LoadState::new(spec.load_of(epochs)),
             authorisation: (rules.least_stake > 0).then(GatewayAuthorisation::default),
             contest: rules.leader_rule().map(|_| Contest::new(entrants.entries)),

@@ -14,7 +14,8 @@ const WEIGHTS: u32 = 1;
 const COMMIT: u32 = 2;
 const REVEAL: u32 = 3;
 const EVIDENCE: u32 = 5;
-const NO_SCORE: u8 = 255;
+/// Of the two higher bytes, this one leaves the divisor, and 255 counts as 0.
+const UNMEASURED: u8 = 254;
 pub(super) const MILLION: u64 = 1_000_000;
 const BILLION: u64 = 1_000_000_000;
 
@@ -26,15 +27,22 @@ pub(super) type Line = BTreeMap<u32, i64>;
 pub(super) struct Lines {
     pub(super) lines: Vec<Line>,
     pub(super) tags: BTreeMap<u32, Vec<u8>>,
+    /// The miner of each answer that was not measured.
+    unmeasured: Vec<u32>,
 }
 
 impl Lines {
     fn of(miners: &[u32], lines: &proto::Lines) -> Self {
         let line = |scores: &[u8]| {
-            let cells = miners.iter().zip(scores).filter(|(_, score)| **score != NO_SCORE);
+            let cells = miners.iter().zip(scores).filter(|(_, score)| **score < UNMEASURED);
             cells.map(|(miner, score)| (*miner, i64::from(*score))).collect()
         };
+        let cells = miners.iter().cycle().zip(&lines.scores);
         Self {
+            unmeasured: cells
+                .filter(|(_, score)| **score == UNMEASURED)
+                .map(|(miner, _)| *miner)
+                .collect(),
             lines: lines.scores.chunks(miners.len().max(1)).map(line).collect(),
             tags: miners.iter().copied().zip(lines.tags.chunks(2).map(Vec::from)).collect(),
         }
@@ -235,7 +243,9 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
 
     let average = |miner: &u32| {
         let track = step.now.layout.track_of(*miner);
-        if is_void(&step.now, sheet, track) {
+        let unmeasured = sheet.own.iter().flat_map(|own| &own.unmeasured).filter(|it| *it == miner);
+        let tasks = u64::from(task.batch_size) - unmeasured.count() as u64;
+        if tasks == 0 || is_void(&step.now, sheet, track) {
             return (*miner, old.get(miner).copied().unwrap_or(0));
         }
         let lines = sheet.own.iter().flat_map(|own| &own.lines);
@@ -244,7 +254,7 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
             Some(service) if has_service => *service,
             _ => 250,
         };
-        let mut score = sum * 4_000 / u64::from(task.batch_size) * u64::from(service) / 250;
+        let mut score = sum * 4_000 / tasks * u64::from(service) / 250;
         let mut old = old.get(miner).copied().unwrap_or(0);
         if let Some(own) = sheet.own.as_ref().filter(|own| own.tags.contains_key(miner)) {
             let first = own.lines.iter().map_while(|line| line.get(miner));

@@ -4,6 +4,8 @@
 //! validator was cut off, and compares them with its weights in the ledger. A round near an incident
 //! may count or not, so each average is known only within bounds.
 
+use ganglion_types::internal::Rules;
+
 use super::{Check, require};
 use crate::scoring::history::History;
 use crate::scoring::plan::{HALF, Plan, TASKS};
@@ -33,7 +35,12 @@ impl Average {
     }
 }
 
+/// Before rules 5, the ledger's averages divide by the whole batch, and a validator's own do not.
 pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
+    [false, true].into_iter().try_for_each(|it| check_averages(plan, history, validator, it))
+}
+
+fn check_averages(plan: &Plan, history: &History, validator: usize, is_whole: bool) -> Check {
     let alpha = f64::from(plan.manifest.task.alpha) / 1e6;
     let rules = |epoch: u64| history.epochs[&epoch.max(1)].state.hyperparameters();
     let larger = plan.stakes.iter().filter(|stake| **stake > plan.stakes[validator]);
@@ -63,12 +70,20 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
         let has_scores = round.iter().any(|score| score.mean > 0.0);
         silence = (!has_scores).then(|| (silence.map_or(epoch, |(first, _)| first), epoch));
 
+        let is_marked = |epoch| rules(epoch).active_marking().is_some();
+        let keeps_batch = |epoch| is_marked(epoch) && rules(epoch).extensions.rules < Rules::V5;
         for (average, score) in averages.iter_mut().zip(round) {
+            let measured =
+                TASKS - if is_whole && keeps_batch(epoch - 1) { 0 } else { score.unmeasured };
+            if measured == 0 {
+                continue;
+            }
+            let low = score.mean * TASKS as f64 / measured as f64;
             // A small validator may divide by fewer tasks than it set.
-            let high = if is_small && score.tasks < TASKS { score.best } else { score.mean };
-            average.fold(Average { low: score.mean, high, is_suspended: false }, alpha, is_certain);
+            let high = if is_small && score.tasks < TASKS { score.best } else { low };
+            average.fold(Average { low, high, is_suspended: false }, alpha, is_certain);
         }
-        if is_certain && has_scores {
+        if is_certain && has_scores && is_whole == is_marked(epoch) {
             let in_force = epoch + u64::from(rules(epoch).commit_reveal_weights_enabled);
             let weights = history.weights(validator, in_force);
             require(agree(&weights, &averages, plan.manifest.task.score_power), || {

@@ -2,11 +2,12 @@
 //! a validator reports about itself.
 
 mod counted;
+mod least_score;
 mod scored;
 mod stale;
 
 use super::history::History;
-use super::plan::Plan;
+use super::plan::{Plan, Twist};
 
 /// The result of a check. The error describes the violation.
 type Check = Result<(), String>;
@@ -20,7 +21,13 @@ pub(super) fn check(plan: &Plan, history: &History) -> Check {
     for validator in plan.unbiased() {
         let by = |number| move |facts| format!("invariant {number}: validator {validator} {facts}");
         scored::check(plan, history, validator).map_err(by(1))?;
-        counted::check(plan, history, validator).map_err(by(2))?;
+        if plan.twist != Twist::LeastScore {
+            counted::check(plan, history, validator).map_err(by(2))?;
+        }
+    }
+    if plan.twist == Twist::LeastScore {
+        // The other checks know the weights and the pay of subnets without tracks.
+        return least_score::check(plan, history).map_err(|facts| format!("invariant 4: {facts}"));
     }
     (1..=plan.epochs).try_for_each(|epoch| {
         stale::check(plan, history, epoch)

@@ -1,8 +1,10 @@
 //! Invariant 1: no miner keeps the others from being scored (`docs/spec/scorer-failures.md`).
 
+use std::ops::Range;
+
 use super::{Check, require};
 use crate::scoring::history::History;
-use crate::scoring::plan::{Incident, Plan, TASKS};
+use crate::scoring::plan::{Incident, Plan, TASKS, Twist};
 use crate::scoring::scorer::{BACK_OFF_MS, PATIENCE_MS};
 use crate::scoring::strategy::{Answer, Miner};
 
@@ -20,6 +22,10 @@ pub(super) fn check(plan: &Plan, history: &History, at: usize) -> Check {
     validator.check_bars()?;
     validator.check_excuses()?;
     for (miner, _) in plan.miners.iter().enumerate().filter(|(_, miner)| miner.is_honest()) {
+        if history.bars.iter().any(|(validator, _, barred)| (*validator, *barred) == (at, miner)) {
+            validator.check_return(miner)?;
+            continue;
+        }
         let mut clean_from = Some(0);
         if let Some(since) = validator.new_since(miner) {
             validator.check_newcomer(miner, since)?;
@@ -37,11 +43,30 @@ impl Validator<'_> {
     fn check_bars(&self) -> Check {
         let mut bars = self.history.bars.iter().filter(|(validator, ..)| *validator == self.at);
         bars.try_for_each(|&(_, epoch, miner)| {
-            let is_guilty = self.plan.miners[miner]
-                .attack()
-                .is_some_and(|it| it.from <= epoch && it.answer != Answer::Padded);
-            require(is_guilty, || format!("bars the harmless miner {miner} in epoch {epoch}"))
+            let is_guilty = self.plan.miners[miner].attack().is_some_and(|it| {
+                it.from <= epoch && it.answer != Answer::Padded && !it.answer.is_damaging()
+            });
+            // Its answer does fail alone then, while the cheap one passes.
+            let is_judge_down = self.outage().is_some_and(|outage| {
+                (outage.start..outage.end + self.search_epochs()).contains(&epoch)
+            });
+            require(is_guilty || is_judge_down, || {
+                format!("bars the harmless miner {miner} in epoch {epoch}")
+            })
         })
+    }
+
+    /// The epochs in which only a cheap answer can be scored.
+    fn outage(&self) -> Option<&Range<u64>> {
+        let defect = self.plan.scorers[self.at].defect.as_ref();
+        defect.filter(|_| self.plan.twist == Twist::Outage).map(|defect| &defect.epochs)
+    }
+
+    /// A bar that an outage causes outlasts it by at most twice its length, and the last search and pause.
+    fn check_return(&self, miner: usize) -> Check {
+        let Some(outage) = self.outage() else { return Ok(()) };
+        let from = outage.end + 2 * (outage.end - outage.start) + 4 * self.search_epochs() + 3;
+        self.check_newcomer(miner, from)
     }
 
     /// Between two scored rounds, a scorer is excused for one search besides those of attackers.
@@ -57,10 +82,14 @@ impl Validator<'_> {
         })
     }
 
-    /// No rival is scored on more tasks than an honest miner with a clean record.
+    /// No rival is scored on more tasks than an honest miner with a clean record, unless it gets a
+    /// round of its own, which says nothing about the others.
     fn check_equal_turns(&self, miner: usize, from: u64) -> Check {
         self.sound_epochs().filter(|epoch| *epoch >= from).try_for_each(|epoch| {
             let score = |miner| self.history.score(self.at, epoch, miner);
+            if self.plan.twist == Twist::Damage && score(miner).unmeasured == TASKS {
+                return Ok(());
+            }
             let is_ahead = |rival: &usize| {
                 score(*rival).mean > 0.0 && score(*rival).tasks > score(miner).tasks
             };
@@ -149,7 +178,10 @@ impl Validator<'_> {
         let attackers =
             (0..self.plan.miners.len()).filter(|at| self.plan.miners[*at].attack().is_some());
         let (clean, fresh): (Vec<_>, Vec<_>) = attackers.partition(|miner| is_clean(*miner));
-        match clean.len() + fresh.len().min(1) {
+        // A miner's errors are checked in a new process.
+        let mut strategies = self.plan.miners.iter().filter_map(|miner| miner.strategy);
+        let raisers = usize::from(strategies.any(|it| it.answer == Answer::Raises));
+        match clean.len() + fresh.len().min(1) + raisers {
             0 => 0,
             culprits => (culprits + self.restarts().count()) as u64,
         }
@@ -161,18 +193,24 @@ impl Validator<'_> {
         let scoring_ms = self.plan.scoring_ms();
         let mut answers = self.attackers().filter_map(Miner::attack).map(|attack| attack.answer);
         let may_hang = scorer.defect.is_some() || answers.any(|answer| answer != Answer::Crashes);
-        let failure_ms = scorer.load_ms + BACK_OFF_MS + if may_hang { scoring_ms } else { 0 };
+        let failure_ms = scorer.load_ms
+            + 3 * scorer.lazy_ms
+            + BACK_OFF_MS
+            + if may_hang { scoring_ms } else { 0 };
         let is_patient = may_hang && scorer.load_ms > self.plan.manifest.epoch_ms;
         let patience_ms = if is_patient { scorer.load_ms.min(PATIENCE_MS) } else { 0 };
         // A scorer that has failed by itself must show up to four more failures before a bar.
-        let failures = 4 + u64::from(scorer.slots > 1) + 4 * u64::from(scorer.defect.is_some());
+        let failures = 5 + u64::from(scorer.slots > 1) + 4 * u64::from(scorer.defect.is_some());
         (failures * failure_ms + patience_ms + scoring_ms).div_ceil(self.plan.manifest.epoch_ms)
     }
 
     /// The epochs in which only a miner can keep this validator from scoring.
     fn sound_epochs(&self) -> impl Iterator<Item = u64> {
         let scorer = &self.plan.scorers[self.at];
-        let loading = scorer.load_ms.div_ceil(self.plan.manifest.epoch_ms) + 2;
+        // The time of a first call is known after two searches.
+        let measuring_ms =
+            if scorer.lazy_ms > 0 { 2 * PATIENCE_MS + 4 * scorer.load_ms } else { 0 };
+        let loading = (scorer.load_ms + measuring_ms).div_ceil(self.plan.manifest.epoch_ms) + 2;
         let starts = self.restarts().chain([0]).map(|epoch| epoch..epoch + loading);
         let defect = scorer.defect.iter().map(|defect| &defect.epochs);
         let defect = defect.map(|epochs| epochs.start..epochs.end + 2 * loading);

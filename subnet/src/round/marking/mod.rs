@@ -23,6 +23,7 @@ use self::scored::{ScoredAnswers, ScoredBatch};
 use self::target::{Stage, Target};
 use super::RoundEnv;
 use super::event::RoundEvent;
+use super::means::Unmeasured;
 use super::tasks::ROUND;
 use super::tracks::responses_of;
 use crate::context::Context;
@@ -154,10 +155,15 @@ impl MarkingRound {
         env: &RoundEnv<'_>,
         responses: &[Response],
         scores: &[(Hotkey, Vec<Option<i64>>)],
+        unmeasured: &Unmeasured,
     ) {
         let Some(seed) = self.seed else { return };
         let tasks = (0..batch_size(env.ctx)).collect();
-        self.own = Some(scored(env, seed, tasks, responses, scores));
+        let mut own = scored(env, seed, tasks, responses, scores);
+        for response in responses {
+            own.leave_out(response.uid, unmeasured.get(&response.hotkey).into_iter().flatten());
+        }
+        self.own = Some(own);
     }
 
     /// Leaves the scores of the validator's own tasks out of its sheet, as in a void round.

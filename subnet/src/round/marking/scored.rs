@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::marking::{Lines, NO_SCORE, Tag, quantize, tag};
+use ganglion_types::internal::UNMEASURED;
+use ganglion_types::marking::{Lines, NO_SCORE, TOP_SCORE, Tag, quantize, tag};
 use ganglion_types::{Digest, Hotkey, Uid};
 
 use super::super::tasks::answer_counts;
@@ -52,6 +53,16 @@ impl ScoredBatch {
         Self { seed, tasks, columns }
     }
 
+    /// Marks a miner's answers in these lines as unmeasured.
+    pub(super) fn leave_out<'a>(&mut self, miner: Uid, lines: impl Iterator<Item = &'a usize>) {
+        let Some((_, scores)) = self.columns.get_mut(&miner) else { return };
+        for line in lines {
+            if let Some(score) = scores.get_mut(*line) {
+                *score = UNMEASURED;
+            }
+        }
+    }
+
     pub(super) fn has(&self, miner: Uid) -> bool {
         self.columns.contains_key(&miner)
     }
@@ -66,7 +77,7 @@ impl ScoredBatch {
     /// The number of tasks with any score.
     pub(super) fn done(&self) -> usize {
         let is_scored =
-            |line: &usize| self.columns.keys().any(|uid| self.score(uid, *line) != NO_SCORE);
+            |line: &usize| self.columns.keys().any(|uid| self.score(uid, *line) <= TOP_SCORE);
         (0..self.tasks.len()).filter(is_scored).count()
     }
 

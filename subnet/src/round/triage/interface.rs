@@ -8,7 +8,7 @@ use super::{Bar, Fault};
 pub const FRAME_BYTES: usize = 640;
 
 /// The time, and the subnet's current schedule.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Clock {
     /// Monotonic time in milliseconds.
     pub now: u64,
@@ -18,6 +18,8 @@ pub struct Clock {
     pub epoch_ms: u64,
     /// The time from the miners' answers until the weights are due.
     pub scoring_ms: u64,
+    /// How long the scorer last took to start.
+    pub load_ms: u64,
 }
 
 /// A miner that answered a batch.
@@ -32,7 +34,7 @@ pub struct Entrant {
 }
 
 /// The answers to one validator's tasks.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Batch {
     /// `false` for another validator's tasks, which are being marked.
     pub is_own: bool,
@@ -81,9 +83,11 @@ pub enum Status {
     Scored,
     /// It returned an error for some.
     Refused,
-    /// Some did not get their turn, because the miner has no clean record yet.
+    /// It failed or ran out of time in the miner's own turn, so the rest count as 0.
+    Cut,
+    /// They did not get their turn, which leaves the miner's average as it is.
     Waiting,
-    /// They are slow to score, and it was the turn of other slow miners.
+    /// The same, because they are slow to score and it was the turn of other slow miners.
     Slow,
     /// The miner is barred.
     Barred(Bar),
@@ -104,11 +108,20 @@ impl BatchResult {
     /// Removes the scores that do not count. They are indexed by miner and then by task.
     pub fn apply(&self, scores: &mut [Vec<Option<i64>>]) {
         for (row, status) in scores.iter_mut().zip(&self.miners) {
+            let is_excluded = matches!(status, Status::Barred(_) | Status::Waiting | Status::Slow);
             for (task, score) in row.iter_mut().enumerate() {
-                if self.unfinished.contains(&task) || matches!(status, Status::Barred(_)) {
-                    *score = None;
-                }
+                score.take_if(|_| is_excluded || self.unfinished.contains(&task));
             }
+        }
+    }
+
+    /// The tasks among the first `count` that say nothing about a miner.
+    #[must_use]
+    pub fn unmeasured(&self, miner: usize, count: usize) -> BTreeSet<usize> {
+        match self.miners.get(miner) {
+            Some(Status::Waiting | Status::Slow) => (0..count).collect(),
+            Some(Status::Barred(_)) => BTreeSet::new(),
+            _ => self.unfinished.clone(),
         }
     }
 }
@@ -119,28 +132,15 @@ impl BatchResult {
 pub enum Action {
     /// Start this call.
     Call(Call),
-    /// Restart the stalled scorer.
+    /// Restart the scorer.
     Restart {
-        /// Whether it may be merely slow. If it loads for over an epoch, wait that long first.
+        /// Whether its call may be merely slow, and should first get as long as a load takes.
         is_patient: bool,
     },
-    /// Hand over a batch's scores, but keep its answers.
-    Close {
-        /// The batch.
-        batch: u64,
-        /// The part that counts.
-        result: BatchResult,
-    },
-    /// Drop a batch's answers.
-    Release {
-        /// The batch.
-        batch: u64,
-    },
-    /// Report a new bar.
-    Barred {
-        /// The miner.
-        uid: u16,
-        /// Its bar.
-        bar: Bar,
-    },
+    /// Hand over this batch's scores, but keep its answers.
+    Close(u64, BatchResult),
+    /// Drop this batch's answers.
+    Release(u64),
+    /// Report a new bar of this uid.
+    Barred(u16, Bar),
 }

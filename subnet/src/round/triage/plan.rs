@@ -2,127 +2,151 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::records::Records;
-use super::{Batch, BatchResult, Clock, Entrant, FRAME_BYTES, Outcome, Status};
+use super::records::{Id, Records};
+use super::{Batch, BatchResult, Clock, FRAME_BYTES, Outcome, Status};
 
-/// Number of groups per round that move into the first one, if no time was left for them.
-const MOVED_GROUPS: usize = 8;
-/// A slow answer that earns nothing is charged this many times its time.
-const WASTE_FACTOR: u64 = 4;
+/// Number of newcomers per round that move into the first group, if no time was left for them.
+const MOVED_MINERS: usize = 8;
 
-/// Miners that share calls. Each group is scored on all tasks before the next one starts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// Miners that are scored on all tasks before the next group starts.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Group {
+    /// A miner that is scored apart, and for which the last round had no time.
+    Leading,
     /// Clean miners, or everybody while there is no alert.
+    #[default]
     First,
-    /// Miners with a short record.
-    Proving,
-    /// One miner without a record. The fields give its place in the queue.
-    New { was_barred: bool, queued_at: u64, registered_at: u64, uid: u16 },
+    /// One miner without a clean record. The fields give its place in the queue.
+    New { rank: u8, queued_at: u64, miner: Id },
     /// Slow miners whose last answers earned nothing.
     Last,
+    /// One miner whose answers fail together with others, and so get a process of their own.
+    Apart { turn: u64, miner: Id },
 }
 
-/// The answers of some miners to one task.
+impl Group {
+    pub(super) const fn is_apart(self) -> bool {
+        matches!(self, Self::Leading | Self::Apart { .. })
+    }
+}
+
+/// A miner that neither is barred nor waits for a later round.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Member {
+    pub(super) index: usize,
+    pub(super) id: Id,
+    pub(super) group: Group,
+    /// Whether its record was clean when the batch opened, or there were no records.
+    pub(super) is_proven: bool,
+    /// Whether it gets calls of its own, after the rest of its group.
+    pub(super) is_slow: bool,
+}
+
+/// The answers of some miners of one group to one task.
 #[derive(Clone, Debug)]
 pub(super) struct Part {
-    pub(super) group: Group,
+    pub(super) batch: u64,
     pub(super) task: usize,
-    pub(super) miners: Vec<usize>,
+    pub(super) miners: Vec<Member>,
 }
 
-/// A batch and its progress. Miners are identified by their index in the batch.
-#[derive(Debug)]
+impl Part {
+    pub(super) fn first(&self) -> Member {
+        self.miners.first().copied().unwrap_or_default()
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Verdict {
+    /// The scorer did its real work. Garbage gets 0 without that.
+    Earned,
+    Nothing,
+    Error,
+}
+
+/// A batch and its progress.
+#[derive(Debug, Default)]
 pub(super) struct Plan {
+    pub(super) id: u64,
     pub(super) batch: Batch,
     pub(super) opened: Clock,
-    /// The miners that had a clean record when the batch opened, or all if there were no records.
-    pub(super) proven: BTreeSet<usize>,
-    /// The miners that are neither barred nor paused.
-    pub(super) groups: BTreeMap<usize, Group>,
-    /// For each task and miner with a result, whether the answer earned a score.
-    results: BTreeMap<(usize, usize), bool>,
+    /// In the order of their turns.
+    pub(super) members: Vec<Member>,
+    proven: BTreeSet<Id>,
+    leader: Option<Id>,
+    results: BTreeMap<(usize, Id), Verdict>,
     /// Miners on whose answer the scorer returned an error. They get calls of their own.
-    refused: BTreeSet<usize>,
-    /// Miners that get calls of their own after the rest of their group, in the order of their turns.
-    pub(super) slow: Vec<usize>,
+    refused: BTreeSet<Id>,
+    /// Miners that were first in a call.
+    called: BTreeSet<Id>,
     /// The longest call that a search could explain, and its duration.
-    longest: Option<(u64, Part)>,
-    /// Tasks on which the scorer fails without a culprit.
-    pub(super) dropped: BTreeSet<usize>,
-    pub(super) pending: VecDeque<Part>,
+    pub(super) longest: Option<(u64, Part)>,
+    pending: VecDeque<Part>,
     pub(super) calls: usize,
-    /// The group of the latest call.
-    reached: Group,
-    /// Whether the miners with a record needed more than half of the time.
-    pub(super) is_short_of_time: bool,
-    /// The group whose call last took the scorer down while this batch was open.
-    pub(super) failed: Option<Group>,
-    /// Whether the time ran out, and no search has looked at that.
+    /// Whether the scorer went down while this batch was open.
+    pub(super) has_failed: bool,
+    /// Whether the time ran out.
     pub(super) is_overrun: bool,
     /// Whether no task counted, or `weigh` was kept from running.
     pub(super) is_lost: bool,
-    pub(super) is_open: bool,
+    pub(super) is_closed: bool,
+    /// Whether its errors and its time were looked at.
+    pub(super) is_reviewed: bool,
 }
 
 impl Plan {
-    pub(super) fn new(batch: Batch, records: &Records, clock: Clock) -> Self {
-        let is_blank = records.is_blank(clock.epoch);
-        let miners = batch.miners.iter().enumerate();
-        let proven = miners.filter(|(_, miner)| is_blank || records.get(miner).is_clean());
-        let mut plan = Self {
-            proven: proven.map(|(miner, _)| miner).collect(),
-            batch,
-            opened: clock,
-            groups: BTreeMap::new(),
-            results: BTreeMap::new(),
-            refused: BTreeSet::new(),
-            slow: Vec::new(),
-            longest: None,
-            dropped: BTreeSet::new(),
-            pending: VecDeque::new(),
-            calls: 0,
-            reached: Group::First,
-            is_short_of_time: false,
-            failed: None,
-            is_overrun: false,
-            is_lost: false,
-            is_open: true,
-        };
+    pub(super) fn new(id: u64, batch: Batch, records: &Records, opened: Clock) -> Self {
+        let is_blank = records.is_blank(opened.epoch);
+        let miners = batch.miners.iter().map(|miner| miner.id());
+        let proven = miners.filter(|miner| is_blank || records.get(*miner).is_clean()).collect();
+        let mut plan = Self { id, proven, batch, opened, ..Self::default() };
         plan.arrange(records);
+
+        if records.is_apart_next {
+            plan.leader = plan.members.iter().find(|it| it.group.is_apart()).map(|it| it.id);
+            plan.arrange(records);
+        }
         plan
     }
 
-    pub(super) fn entrant(&self, miner: usize) -> Option<&Entrant> {
-        self.batch.miners.get(miner)
+    pub(super) fn size(&self, task: usize, miner: Member) -> usize {
+        let size = self.batch.miners.get(miner.index).and_then(|miner| miner.sizes.get(task));
+        size.copied().unwrap_or(0)
     }
 
-    pub(super) fn size(&self, task: usize, miner: usize) -> usize {
-        self.entrant(miner).and_then(|miner| miner.sizes.get(task)).copied().unwrap_or(0)
+    pub(super) fn tasks(&self) -> impl DoubleEndedIterator<Item = usize> {
+        self.batch.tasks.iter().map(|(task, _)| *task)
     }
 
-    /// Whether a result shows that the scorer did its real work. Garbage gets 0 without that.
-    pub(super) fn earns(&self, task: usize, miner: usize, score: Option<i64>) -> bool {
-        self.size(task, miner) > 0 && score.map_or(self.batch.judges_later, |score| score > 0)
+    pub(super) fn result(&self, task: usize, miner: Member) -> Option<Verdict> {
+        self.results.get(&(task, miner.id)).copied()
     }
 
-    pub(super) fn any_earns(&self, part: &Part, outcome: &Outcome) -> bool {
-        let Outcome::Scored(scores) = outcome else { return false };
-        part.miners.iter().zip(scores).any(|(miner, score)| self.earns(part.task, *miner, *score))
+    /// A miner's results for the tasks that it answered, in order.
+    fn results_of(&self, of: Member) -> impl DoubleEndedIterator<Item = (usize, Verdict)> {
+        let answered = self.tasks().filter(move |task| self.size(*task, of) > 0);
+        answered.filter_map(move |task| Some((task, self.result(task, of)?)))
     }
 
-    pub(super) fn is_slow(&self, part: &Part) -> bool {
-        part.miners.iter().all(|miner| self.slow.contains(miner))
+    pub(super) fn has_earned(&self, miner: Member) -> bool {
+        self.results_of(miner).any(|(_, verdict)| verdict == Verdict::Earned)
     }
 
-    /// Whether a slow miner's call might outlast the batch, and hold up `weigh` or the next round.
-    pub(super) fn is_too_late(&self, part: &Part, records: &Records, clock: Clock) -> bool {
-        let miner = if self.is_slow(part) { part.miners.first() } else { None };
-        let Some(entrant) = miner.and_then(|miner| self.entrant(*miner)) else { return false };
+    /// The miners with a clean record that share the scorer's process.
+    pub(super) fn regulars(&self) -> impl Iterator<Item = Member> {
+        self.members.iter().copied().filter(|miner| miner.is_proven && !miner.group.is_apart())
+    }
 
-        let needed_ms = records.get(entrant).longest_ms.max(self.time_ms().saturating_mul(2) / 5);
-        (self.batch.judges_later || part.group == Group::Last)
-            && self.batch.deadline.saturating_sub(clock.now) < needed_ms
+    /// The task from which a miner's answers get nothing but errors.
+    pub(super) fn raises_from(&self, miner: Member) -> Option<usize> {
+        let errors = self.results_of(miner).rev().take_while(|(_, it)| *it == Verdict::Error);
+        errors.last().map(|(task, _)| task)
+    }
+
+    /// Whether the last two answers of every such miner got errors. One task may just be bad.
+    pub(super) fn raises_on_all(&self) -> bool {
+        let last = self.regulars().flat_map(|miner| self.results_of(miner).rev().take(2));
+        last.map(|(_, verdict)| verdict).min() == Some(Verdict::Error)
     }
 
     /// The time that the batch had, or a quarter of the usual if it opened late.
@@ -130,287 +154,211 @@ impl Plan {
         self.batch.deadline.saturating_sub(self.opened.now).max(self.opened.scoring_ms / 4)
     }
 
-    /// The bytes of answers that fit into one call for `task`.
-    pub(super) fn capacity(&self, task: usize) -> usize {
-        self.batch.tasks.iter().find(|(other, _)| *other == task).map_or(0, |(_, bytes)| *bytes)
-    }
-
-    pub(super) fn result(&self, task: usize, miner: usize) -> Option<bool> {
-        self.results.get(&(task, miner)).copied()
-    }
-
-    pub(super) fn has_earned(&self, miner: usize) -> bool {
-        self.tasks().any(|task| self.result(task, miner) == Some(true))
-    }
-
-    fn tasks(&self) -> impl Iterator<Item = usize> {
-        self.batch.tasks.iter().map(|(task, _)| *task)
+    /// When the weights are due. `weigh` has a third as long as the batch.
+    pub(super) fn calm_at(&self) -> u64 {
+        let weigh_ms = if self.batch.judges_later { self.time_ms() / 3 } else { 0 };
+        self.batch.deadline.saturating_add(weigh_ms)
     }
 
     /// Groups the miners by their records, and queues calls for all answers without a result.
     pub(super) fn arrange(&mut self, records: &Records) {
-        let epoch = self.opened.epoch;
-        let miners = self.batch.miners.iter().enumerate();
-        self.groups =
-            miners.filter_map(|(at, miner)| Some((at, group(records, miner, epoch)?))).collect();
-
-        let mut order = Vec::new();
-        for (miner, group) in &self.groups {
-            let record = self.entrant(*miner).map(|miner| records.get(miner)).unwrap_or_default();
-            order.push(((epoch < record.slow_until).then_some(record.next_turn), *miner, *group));
-        }
-        order.sort_unstable();
-        self.slow.clear();
-        let mut members = BTreeMap::<Group, Vec<usize>>::new();
-        for (turn, miner, group) in order {
-            self.slow.extend(turn.map(|_| miner));
-            members.entry(group).or_default().push(miner);
-        }
+        let members = self.batch.miners.iter().enumerate().filter_map(|(index, entrant)| {
+            let (id, epoch, is_own) = (entrant.id(), self.opened.epoch, self.batch.is_own);
+            let group = records.group(id, epoch).filter(|it| is_own || !it.is_apart())?;
+            let group = if self.leader == Some(id) { Group::Leading } else { group };
+            let is_slow = epoch < records.get(id).slow_until;
+            Some(Member { index, id, group, is_proven: self.proven.contains(&id), is_slow })
+        });
+        self.members = members.collect();
+        self.members.sort_by_key(|it| (it.group, it.is_slow.then(|| records.get(it.id).next_turn)));
 
         self.pending.clear();
-        let mut tasks = self.batch.tasks.clone();
-        tasks.retain(|(task, _)| self.is_open && !self.dropped.contains(task));
-        for (group, miners) in members {
-            for (task, capacity) in &tasks {
-                self.queue(group, &miners, *task, *capacity, records);
+        for group in self.members.clone().chunk_by(|one, next| one.group == next.group) {
+            for task in self.batch.tasks.clone() {
+                self.queue(group, task, records);
             }
         }
     }
 
-    fn queue(&mut self, group: Group, all: &[usize], task: usize, bytes: usize, records: &Records) {
+    fn queue(&mut self, group: &[Member], (task, capacity): (usize, usize), records: &Records) {
         let answers_max = records.doubt.answers_max.unwrap_or(usize::MAX);
-        let mut calls = Vec::<Vec<usize>>::new();
-        let mut used = 0usize;
-        for &miner in all {
+        let mut used = usize::MAX;
+        for &miner in group {
             let size = self.size(task, miner);
-            if size == 0 && records.omits_missing(self.opened.epoch) {
-                self.results.insert((task, miner), false);
+            if size == 0 && self.opened.epoch < records.omits_missing_until {
+                self.results.insert((task, miner.id), Verdict::Nothing);
             }
             if self.result(task, miner).is_some() {
                 continue;
             }
 
             let size = size.saturating_add(FRAME_BYTES);
-            used = used.saturating_add(size);
-            let shares = used <= bytes && !self.slow.contains(&miner);
-            match calls.last_mut() {
-                Some(miners) if shares && miners.len() < answers_max => miners.push(miner),
-                _ => {
-                    calls.push(vec![miner]);
-                    used = size;
-                }
+            let sum = used.checked_add(size).filter(|sum| *sum <= capacity && !miner.is_slow);
+            let last = self.pending.back_mut().filter(|it| it.miners.len() < answers_max);
+            if let Some((sum, part)) = sum.zip(last) {
+                part.miners.push(miner);
+                used = sum;
+            } else {
+                self.pending.push_back(Part { batch: self.id, task, miners: vec![miner] });
+                used = size;
             }
         }
-        self.pending.extend(calls.into_iter().map(|miners| Part { group, task, miners }));
     }
 
-    /// Notes the duration of a round's call, which may end after the batch has closed.
-    pub(super) fn note_time(&mut self, part: &Part, took_ms: u64, clock: Clock) {
-        if self.is_slow(part) && took_ms < clock.scoring_ms / 2 {
-            return;
-        }
-        if self.longest.as_ref().is_none_or(|(longest_ms, _)| took_ms > *longest_ms) {
-            self.longest = Some((took_ms, part.clone()));
-        }
-
-        // `weigh` has a third as long as the batch, and waits for this call.
-        let late_ms = clock.now.saturating_sub(self.batch.deadline);
-        if self.batch.judges_later && late_ms >= self.time_ms() / 4 && self.failed.is_none() {
-            self.is_lost = true;
-            self.is_overrun = true;
-        }
-    }
-
-    /// Puts off a slow miner's next turn by the epochs in which its share covers this call.
-    pub(super) fn charge(
-        &self,
-        part: &Part,
-        outcome: &Outcome,
-        took_ms: u64,
-        records: &mut Records,
-    ) {
-        let miner = if self.is_slow(part) { part.miners.first() } else { None };
-        let Some(entrant) = miner.and_then(|miner| self.entrant(*miner)) else { return };
-        let earns = self.any_earns(part, outcome);
-        records.update(entrant, |record| record.note_slow_answer(earns, took_ms));
-
-        // A miner that the deadline cut short keeps its place, unless it was first in the queue.
-        let first = self.slow.iter().find(|miner| self.groups.get(miner) == Some(&part.group));
-        if !self.is_open && miner != first {
-            return;
-        }
-
-        let rivals = u64::try_from(self.slow.len()).unwrap_or(u64::MAX);
-        let factor = if earns { 1 } else { WASTE_FACTOR };
-        let charged_ms = took_ms.saturating_mul(factor).saturating_mul(rivals);
-        let turn = self.opened.epoch.saturating_add(charged_ms.div_ceil(self.time_ms().max(1)));
-        records.update(entrant, |record| record.next_turn = record.next_turn.max(turn));
-    }
-
-    /// Returns the answers to compare after the time ran out: those of the longest call, and those
-    /// of the foremost group. In a round that counted, that call must have taken half of the time.
-    pub(super) fn slowest_task(&self) -> Option<Part> {
-        let (took_ms, call) = self.longest.as_ref()?;
-        if !self.is_lost && (*took_ms < self.opened.scoring_ms / 2 || self.is_slow(call)) {
-            return None;
-        }
-
-        let foremost = self.groups.values().min()?;
-        let members = self.groups.iter().filter(|(miner, group)| {
-            call.miners.contains(miner) || (*group == foremost && !self.slow.contains(miner))
-        });
-        let miners: Vec<usize> = members.map(|(miner, _)| *miner).collect();
-        (miners.len() > 1).then_some(Part { miners, ..*call })
+    /// The next call, unless it might outlast the batch and so hold up `weigh` or the next round.
+    pub(super) fn next(&self, records: &Records, clock: Clock) -> Option<&Part> {
+        let part = self.pending.front().filter(|_| !self.is_closed)?;
+        let Member { id, group, is_slow, .. } = part.first();
+        let needed_ms = match group {
+            Group::Apart { .. } if !self.called.contains(&id) => records.reload_ms(clock),
+            _ if is_slow && (self.batch.judges_later || group == Group::Last) => {
+                records.get(id).longest_ms.max(self.time_ms().saturating_mul(2) / 5)
+            }
+            _ => 0,
+        };
+        (self.batch.deadline.saturating_sub(clock.now) >= needed_ms).then_some(part)
     }
 
     /// Takes the next call.
     pub(super) fn take(&mut self) -> Option<Part> {
         let part = self.pending.pop_front()?;
-        let (apart, together): (Vec<_>, Vec<_>) =
-            part.miners.iter().partition(|miner| self.refused.contains(miner));
-        self.repeat(&part, apart.chunks(1).chain([together.as_slice()]));
-        self.reached = part.group;
+        let (alone, together): (Vec<_>, Vec<_>) =
+            part.miners.iter().partition(|miner| self.refused.contains(&miner.id));
+        self.repeat(&part, alone.chunks(1).chain([together.as_slice()]));
+
         self.calls = self.calls.saturating_add(1);
+        self.called.insert(self.pending.front()?.first().id);
         self.pending.pop_front()
     }
 
-    fn repeat<'a>(&mut self, part: &Part, calls: impl Iterator<Item = &'a [usize]>) {
+    fn repeat<'a>(&mut self, part: &Part, calls: impl Iterator<Item = &'a [Member]>) {
         for miners in calls.filter(|miners| !miners.is_empty()) {
             self.pending.push_front(Part { miners: miners.to_vec(), ..*part });
         }
     }
 
-    /// Records a call's scores, or with `None` its error. Returns whether that settles its answers.
-    pub(super) fn record(&mut self, part: &Part, scores: Option<&[Option<i64>]>) -> bool {
+    /// What a call's outcome says about each of its answers.
+    pub(super) fn verdicts_of(&self, part: &Part, outcome: &Outcome) -> Vec<Verdict> {
+        let verdict = |(at, miner): (usize, &Member)| {
+            let Outcome::Scored(scores) = outcome else {
+                return (*outcome == Outcome::Refused).then_some(Verdict::Error);
+            };
+            let earns = scores.get(at)?.map_or(self.batch.judges_later, |score| score > 0);
+            let is_there = self.size(part.task, *miner) > 0;
+            Some(if earns && is_there { Verdict::Earned } else { Verdict::Nothing })
+        };
+        part.miners.iter().enumerate().map_while(verdict).collect()
+    }
+
+    /// Records a call's verdicts. Returns whether they settle its answers.
+    pub(super) fn record(&mut self, part: &Part, verdicts: &[Verdict]) -> bool {
         let is_repeat = part.miners.iter().any(|miner| self.result(part.task, *miner).is_some());
-        if !self.is_open || is_repeat {
-            return false;
-        }
-        if scores.is_none() {
-            if part.miners.len() > 1 {
+        match verdicts {
+            _ if self.is_closed || is_repeat || verdicts.is_empty() => return false,
+            [Verdict::Error] => self.refused.extend([part.first().id]),
+            [Verdict::Error, ..] => {
                 // Halving would wait for a slow error once at each step.
                 self.repeat(part, part.miners.chunks(1).rev());
                 return false;
             }
-            self.refused.extend(&part.miners);
+            _ => {}
         }
-
-        for (at, miner) in part.miners.iter().enumerate() {
-            let score = scores.and_then(|scores| scores.get(at));
-            let earns = score.is_some_and(|score| self.earns(part.task, *miner, *score));
-            self.results.insert((part.task, *miner), earns);
-        }
+        let keys = part.miners.iter().map(|miner| (part.task, miner.id));
+        self.results.extend(keys.zip(verdicts.iter().copied()));
         true
     }
 
-    /// Returns the tasks on which a miner in `last` or an earlier group has no result. If that is
-    /// all of them, one counts without the slow miners that it did not reach.
-    fn unfinished(&self, last: Option<Group>) -> BTreeSet<usize> {
-        let due = self.groups.iter().filter(|(_, group)| last.is_none_or(|last| **group <= last));
-        let due: Vec<usize> = due.map(|(miner, _)| *miner).collect();
+    /// Returns the tasks that the foremost group has not finished. If that is all of them, one counts
+    /// without the slow miners that it did not reach.
+    fn unfinished(&self) -> BTreeSet<usize> {
+        let due = self.members.chunk_by(|one, next| one.group == next.group).next().unwrap_or(&[]);
         let lacking = |task| due.iter().filter(move |miner| self.result(task, **miner).is_none());
-        let mut tasks: BTreeSet<_> =
-            self.tasks().filter(|task| lacking(*task).next().is_some()).collect();
 
+        // Zeros may be all that a broken scorer can give. One that was damaged in this round may have
+        // scored only some answers to the task before.
+        let has_earned = self.members.iter().any(|miner| self.has_earned(*miner));
+        let starts: Vec<_> = self.regulars().filter_map(|miner| self.raises_from(miner)).collect();
+        let damaged = starts.iter().max().filter(|_| starts.len() > 1 && self.raises_on_all());
+        let is_void = |task: usize| match damaged {
+            Some(start) if has_earned => task >= start.saturating_sub(1),
+            _ => self.has_failed && !has_earned,
+        };
+        let mut tasks: BTreeSet<_> =
+            self.tasks().filter(|task| is_void(*task) || lacking(*task).next().is_some()).collect();
         if tasks.len() == self.batch.tasks.len()
-            && self.failed.is_none()
+            && !self.has_failed
             && let Some(first) = self.tasks().next()
-            && lacking(first).all(|miner| self.slow.contains(miner))
-            && lacking(first).count() < due.len()
+            && lacking(first).all(|miner| miner.is_slow)
+            && (1..due.len()).contains(&lacking(first).count())
         {
             tasks.remove(&first);
         }
         tasks
     }
 
-    /// Ends the batch, and updates its miners' records.
-    pub(super) fn close(&mut self, records: &mut Records) -> BatchResult {
-        // Later groups cannot hold up the first one that earns anything. Nor may a failure in the
-        // first group take the pay of miners that have a record.
-        let earning = self.groups.iter().filter(|(miner, _)| self.has_earned(**miner));
-        let least = if self.failed == Some(Group::First) { Group::Proving } else { Group::First };
-        let unfinished = self.unfinished(earning.map(|(_, group)| least.max(*group)).min());
-        self.is_lost = unfinished.len() == self.batch.tasks.len();
-        self.is_overrun = !unfinished.is_empty() && self.failed.is_none();
-        self.is_open = false;
+    /// Whether a miner's turn came first among those that have to take turns with it.
+    fn had_turn(&self, miner: Member) -> bool {
+        let queue = |it: &Member| (std::mem::discriminant(&it.group), it.is_slow);
+        let front = self.members.iter().find(|other| queue(other) == queue(&miner));
+        let is_shared = miner.group == Group::First && !miner.is_slow;
+        !is_shared && self.called.contains(&miner.id) && front.is_some_and(|it| it.id == miner.id)
+    }
 
-        let mut miners = Vec::with_capacity(self.batch.miners.len());
-        for (miner, entrant) in self.batch.miners.iter().enumerate() {
-            let lacks_result = self
-                .tasks()
-                .any(|task| !unfinished.contains(&task) && self.result(task, miner).is_none());
-            miners.push(match records.get(entrant).bar {
+    /// Ends the batch, and updates its miners' records.
+    pub(super) fn close(&mut self, records: &mut Records, clock: Clock) -> BatchResult {
+        let unfinished = self.unfinished();
+        self.is_lost = unfinished.len() == self.batch.tasks.len();
+        self.is_overrun = !unfinished.is_empty() && !self.has_failed && !self.raises_on_all();
+        self.is_closed = true;
+
+        let status = |id: Id| {
+            let member = self.members.iter().find(|member| member.id == id);
+            let mut counted = self.tasks().filter(|task| !unfinished.contains(task));
+            let is_complete = counted.all(|task| self.results.contains_key(&(task, id)));
+            match records.get(id).bar {
                 Some(bar) if self.opened.epoch < bar.until => Status::Barred(bar),
-                _ if lacks_result && self.slow.contains(&miner) => Status::Slow,
-                _ if lacks_result => Status::Waiting,
-                _ if self.refused.contains(&miner) => Status::Refused,
-                _ => Status::Scored,
-            });
-        }
+                _ if is_complete && self.refused.contains(&id) => Status::Refused,
+                _ if is_complete => Status::Scored,
+                // Waiting keeps an average, so a miner must not be able to choose it.
+                _ if member.is_some_and(|it| self.had_turn(*it)) => Status::Cut,
+                _ if records.get(id).is_on_probation() => Status::Cut,
+                _ if member.is_some_and(|it| it.is_slow) => Status::Slow,
+                _ => Status::Waiting,
+            }
+        };
+        let miners: Vec<_> = self.batch.miners.iter().map(|miner| status(miner.id())).collect();
 
         if self.batch.is_own {
-            self.update_records(records);
+            self.update_records(&miners, records, clock);
         }
-        BatchResult { unfinished, miners, has_failed: self.failed.is_some() }
+        BatchResult { unfinished, miners, has_failed: self.has_failed }
     }
 
-    fn is_complete(&self, miner: usize) -> bool {
-        self.tasks().all(|task| self.result(task, miner).is_some())
-    }
-
-    /// Lets the foremost groups that were not finished share the first group's calls.
-    pub(super) fn move_late_groups(&self, records: &mut Records) {
-        let late = self.groups.iter().filter(|(miner, _)| !self.is_complete(**miner));
-        let mut late: BTreeSet<Group> = late.map(|(_, group)| *group).collect();
-        late.remove(&Group::First);
-        let moved: Vec<_> = late.iter().take(MOVED_GROUPS).collect();
-        let moved = self.groups.iter().filter(|(_, group)| moved.contains(group));
-        for entrant in moved.filter_map(|(miner, _)| self.entrant(*miner)) {
-            records.update(entrant, |record| record.shares_calls = true);
-        }
-    }
-
-    fn update_records(&self, records: &mut Records) {
-        // A scorer that is slow, or keeps failing by itself, would never reach the later groups.
-        if self.failed.map_or(self.is_short_of_time, |_| records.doubt.failures > 1) {
-            self.move_late_groups(records);
-        }
-        let epoch = self.opened.epoch;
-        let front = self.groups.values().filter(|group| **group > Group::Proving).min();
-
-        for (miner, group) in &self.groups {
-            let Some(entrant) = self.entrant(*miner) else { continue };
-            let is_complete = self.is_complete(*miner);
-            if self.has_earned(*miner) && (is_complete || self.failed.is_none()) {
-                records.credit(entrant, epoch);
+    fn update_records(&self, statuses: &[Status], records: &mut Records, clock: Clock) {
+        for &miner in &self.members {
+            if self.has_earned(miner) && (self.is_complete(miner) || !self.has_failed) {
+                records.credit(miner.id, self.opened.epoch);
             }
-            records.update(entrant, |record| {
-                record.longest_ms = record.longest_ms.saturating_mul(15) / 16;
+            let status = statuses.get(miner.index);
+            let had_turn = !self.is_lost && !matches!(status, Some(Status::Waiting | Status::Slow));
+            records.update(miner.id, |record| record.end_round(had_turn, self.opened.epoch));
+        }
 
-                // A newcomer that is cut short keeps its place, unless it had all of the queue's time.
-                let had_turn = is_complete || (Some(group) == front && *group == self.reached);
-                if had_turn && *group > Group::Proving {
-                    record.queued_at = record.queued_at.max(epoch.saturating_add(1));
-                }
-            });
+        let is_left = |it: &Member| it.group.is_apart() && !self.called.contains(&it.id);
+        records.end_apart_turn(self.members.iter().any(is_left), clock);
+    }
+
+    /// A scorer that is slow, or keeps failing by itself, would never reach the newcomers.
+    pub(super) fn move_newcomers(&self, records: &mut Records) {
+        let is_starved = if self.has_failed { records.doubt.failures > 1 } else { !self.is_lost };
+        let members = self.members.iter().filter(|_| is_starved && self.batch.is_own);
+        let newcomers = members.filter(|miner| matches!(miner.group, Group::New { .. }));
+        for miner in newcomers.filter(|miner| !self.is_complete(**miner)).take(MOVED_MINERS) {
+            records.update(miner.id, |record| record.shares_calls = true);
         }
     }
-}
 
-/// Returns a miner's group, or `None` if it is barred or paused.
-fn group(records: &Records, miner: &Entrant, epoch: u64) -> Option<Group> {
-    let record = records.get(miner);
-    if record.bar.is_some_and(|bar| epoch < bar.until) || records.is_paused(&record, epoch) {
-        None
-    } else if epoch < record.slow_until && record.attempts == 0 && !record.shares_calls {
-        Some(Group::Last)
-    } else if record.is_clean() || record.shares_calls || !records.is_alert(epoch) {
-        Some(Group::First)
-    } else if record.rounds > 0 {
-        Some(Group::Proving)
-    } else {
-        let &Entrant { uid, registered_at, .. } = miner;
-        let was_barred = record.bar.is_some();
-        Some(Group::New { was_barred, queued_at: record.queued_at, registered_at, uid })
+    fn is_complete(&self, miner: Member) -> bool {
+        self.tasks().all(|task| self.result(task, miner).is_some())
     }
 }

@@ -4,26 +4,26 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::Entrant;
+use super::plan::{Group, Member, Part};
+use super::{Clock, Entrant};
 
 /// Rounds with a score that make a record clean during an alert. At other times, one does.
 const CLEAN_ROUNDS: u32 = 32;
 /// Epochs for which an alert and a miner's offence outlast its bar.
-const ALERT_EPOCHS: u64 = 1_024;
-/// The shortest and the longest bar, in epochs.
-const BAR_MIN: u64 = 16;
+pub(super) const ALERT_EPOCHS: u64 = 1_024;
+/// The first and the longest bar, in epochs, and the factor by which each repeat lengthens it.
+const BAR_MIN: u64 = 3;
 const BAR_MAX: u64 = 1_024;
-/// A bar lasts this many times as long as the search that led to it.
-const BAR_FACTOR: u64 = 4;
-/// Likewise for a pause, so that unproven miners take at most a quarter of the scorer's time.
+const BAR_FACTOR: u64 = 3;
+/// A pause lasts this many searches, so unproven miners take at most a quarter of the time.
 const PAUSE_FACTOR: u64 = 3;
 /// Epochs without a failure of the scorer's own after which it is trusted again.
 const DOUBT_EPOCHS: u64 = 128;
 const DOUBT_MAX: usize = 4;
-/// The shortest time for which a miner counts as slow, in epochs.
-const SLOW_MIN: u64 = 64;
+/// The epochs for which a miner is first slow or scored apart. Each repeat lasts four times as long.
+const MARK_MIN: u64 = 64;
 /// Answers in a row without a score after which no task waits for a slow miner.
-const SLOW_ATTEMPTS: u8 = 16;
+pub(super) const SLOW_ATTEMPTS: u8 = 16;
 /// The longest extra time for a scorer that loads its model in its first call.
 const WARM_UP_MAX_MS: u64 = 30_000;
 
@@ -47,7 +47,20 @@ pub struct Bar {
     pub until: u64,
 }
 
-/// The record of one registration, which a change of hotkey keeps.
+/// A registration, which a change of hotkey keeps.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Id {
+    pub(super) registered_at: u64,
+    pub(super) uid: u16,
+}
+
+impl Entrant {
+    pub(super) const fn id(&self) -> Id {
+        Id { registered_at: self.registered_at, uid: self.uid }
+    }
+}
+
+/// The record of one registration.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Record {
@@ -65,9 +78,13 @@ pub(super) struct Record {
     pub(super) bar: Option<Bar>,
     /// Before this epoch, its answers get calls of their own, after the others'.
     pub(super) slow_until: u64,
-    /// The length of that period.
+    /// Before this epoch, they get a process of their own.
+    pub(super) apart_until: u64,
+    /// The length of the last such period.
     slow_epochs: u64,
-    /// Its place among the slow miners: the epoch up to which it has used its share of their time.
+    /// How often one of its answers has failed after a rival's, and passed alone.
+    pub(super) upsets: u8,
+    /// The epoch since which it has waited for a turn as a slow miner, or as one that is scored apart.
     pub(super) next_turn: u64,
     /// How many more of its slow answers may earn nothing before it is scored last.
     pub(super) attempts: u8,
@@ -80,17 +97,37 @@ impl Record {
         self.rounds >= CLEAN_ROUNDS
     }
 
-    pub(super) const fn make_clean(&mut self) {
-        self.rounds = CLEAN_ROUNDS;
+    /// Whether it has earned nothing since its last bar.
+    pub(super) const fn is_on_probation(&self) -> bool {
+        self.bar.is_some() && self.rounds == 0
     }
 
-    pub(super) fn note_slow_answer(&mut self, earns: bool, took_ms: u64) {
-        self.longest_ms = self.longest_ms.max(took_ms);
-        self.attempts = if earns { SLOW_ATTEMPTS } else { self.attempts.saturating_sub(1) };
+    /// A miner that had its turn goes to the end of its queue.
+    pub(super) fn end_round(&mut self, had_turn: bool, epoch: u64) {
+        self.longest_ms = self.longest_ms.saturating_mul(15) / 16;
+        let next = epoch.saturating_add(1);
+        if had_turn && !self.is_clean() {
+            self.queued_at = self.queued_at.max(next);
+        }
+        if had_turn && epoch < self.slow_until.max(self.apart_until) {
+            self.next_turn = next;
+        }
     }
 
-    fn reset(&mut self, queued_at: u64) {
-        *self = Self { rounds: 0, queued_at, shares_calls: false, ..*self };
+    /// Returns the end of a new period as a slow miner, or as one that is scored apart.
+    pub(super) fn next_period(&mut self, epoch: u64) -> u64 {
+        self.slow_epochs = self.slow_epochs.saturating_mul(4).clamp(MARK_MIN, BAR_MAX);
+        epoch.saturating_add(self.slow_epochs)
+    }
+
+    pub(super) fn mark_slow(&mut self, earns: bool, epoch: u64) {
+        self.slow_until = self.next_period(epoch);
+        self.attempts = if earns { SLOW_ATTEMPTS } else { 0 };
+        self.shares_calls &= earns;
+    }
+
+    const fn reset(self, queued_at: u64) -> Self {
+        Self { rounds: 0, queued_at, shares_calls: false, ..self }
     }
 }
 
@@ -105,12 +142,23 @@ pub(super) struct Doubt {
     until: u64,
 }
 
+impl Doubt {
+    /// Counts a failure. Calls that `recur` may exhaust the scorer's memory, so the next are halved.
+    pub(super) fn raise(&mut self, recur: &[Part], epoch: u64) {
+        if let Some(answers) = recur.iter().map(|part| part.miners.len().div_ceil(2)).max() {
+            (self.answers_max, self.calls_max) = (Some(answers), Some(recur.len().div_ceil(2)));
+        }
+        self.failures = self.failures.saturating_add(1).min(DOUBT_MAX);
+        self.until = epoch.saturating_add(DOUBT_EPOCHS);
+    }
+}
+
 /// The extra time for calls until the scorer's process has given a score above 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct WarmUp {
     measured_ms: u64,
-    /// Whether the process gets the longest time, because the last ones stalled on every answer.
+    /// Whether the process gets the longest time, because the last one stalled before its first score.
     pub(super) is_on_trial: bool,
 }
 
@@ -137,7 +185,13 @@ pub struct Records {
     paused_until: u64,
     paused_rounds: u32,
     /// Before this epoch, the scorer is not told of missing answers, because it fails on them.
-    omits_missing_until: u64,
+    pub(super) omits_missing_until: u64,
+    /// Before this epoch, a round that counts starts no costly search.
+    pub(super) rests_until: u64,
+    /// Before this epoch, no miner that is scored apart leads a round.
+    leads_from: u64,
+    /// Whether one leads the next round.
+    pub(super) is_apart_next: bool,
     pub(super) doubt: Doubt,
     pub(super) warm_up: WarmUp,
 }
@@ -153,111 +207,114 @@ impl Records {
             }
             record.bar.take_if(|bar| epoch >= bar.until.saturating_add(ALERT_EPOCHS));
         }
-        if epoch >= self.doubt.until {
-            self.doubt = Doubt::default();
-        }
-        if epoch >= self.paused_until {
-            self.paused_rounds = 0;
-        }
+        self.doubt = if epoch < self.doubt.until { self.doubt } else { Doubt::default() };
+        self.paused_rounds = if epoch < self.paused_until { self.paused_rounds } else { 0 };
     }
 
-    pub(super) fn get(&self, miner: &Entrant) -> Record {
+    pub(super) fn get(&self, miner: Id) -> Record {
         let record = self.miners.get(&miner.uid).copied();
         record.filter(|record| record.registered_at == miner.registered_at).unwrap_or_default()
     }
 
     /// Changes a miner's record, unless its uid has changed hands.
-    pub(super) fn update(&mut self, miner: &Entrant, change: impl FnOnce(&mut Record)) {
+    pub(super) fn update(&mut self, miner: Id, change: impl FnOnce(&mut Record)) {
         let record = self.miners.get_mut(&miner.uid);
         record.filter(|record| record.registered_at == miner.registered_at).map(change);
     }
 
-    pub(super) const fn is_alert(&self, epoch: u64) -> bool {
-        epoch < self.alert_until
-    }
-
     /// Whether nothing tells the miners apart yet, as in a validator's first round.
     pub(super) fn is_blank(&self, epoch: u64) -> bool {
-        !self.is_alert(epoch) && !self.miners.values().any(Record::is_clean)
+        epoch >= self.alert_until && !self.miners.values().any(Record::is_clean)
     }
 
-    pub(super) const fn is_paused(&self, record: &Record, epoch: u64) -> bool {
-        epoch < self.paused_until && !record.is_clean() && record.rounds <= self.paused_rounds
+    /// Returns a miner's group, or `None` if it is barred or must wait.
+    pub(super) fn group(&self, miner: Id, epoch: u64) -> Option<Group> {
+        let record = self.get(miner);
+        let is_paused =
+            epoch < self.paused_until && !record.is_clean() && record.rounds <= self.paused_rounds;
+        if is_paused || record.bar.is_some_and(|bar| epoch < bar.until) {
+            None
+        } else if epoch < record.apart_until {
+            Some(Group::Apart { turn: record.next_turn, miner })
+        } else if epoch < record.slow_until && record.attempts == 0 && !record.shares_calls {
+            Some(Group::Last)
+        } else if record.is_clean() || record.shares_calls || epoch >= self.alert_until {
+            Some(Group::First)
+        } else {
+            // Miners with a score go first, and those that were barred go last.
+            let rank = u8::from(record.rounds == 0).saturating_add(record.is_on_probation().into());
+            Some(Group::New { rank, queued_at: record.queued_at, miner })
+        }
     }
 
-    pub(super) const fn omits_missing(&self, epoch: u64) -> bool {
-        epoch < self.omits_missing_until
+    /// The time that a new process needs until it scores.
+    pub(super) const fn reload_ms(&self, clock: Clock) -> u64 {
+        clock.load_ms.saturating_add(self.warm_up.extra_ms() / 2)
     }
 
-    pub(super) const fn omit_missing(&mut self, epoch: u64) {
-        self.omits_missing_until = epoch.saturating_add(ALERT_EPOCHS);
+    /// Lets a miner that is scored apart lead the next round, if this one left some out. The rounds
+    /// that its restarts take from the others are at most a fifth.
+    pub(super) fn end_apart_turn(&mut self, are_left: bool, clock: Clock) {
+        if self.is_apart_next {
+            let lost = self.reload_ms(clock).div_ceil(clock.epoch_ms.max(1)).saturating_add(1);
+            self.leads_from = clock.epoch.saturating_add(lost.saturating_mul(9));
+        }
+        self.is_apart_next = are_left && clock.epoch >= self.leads_from;
     }
 
     /// Counts a round in which the miner earned a score.
-    pub(super) fn credit(&mut self, miner: &Entrant, epoch: u64) {
-        let rounds = if self.is_alert(epoch) { 1 } else { CLEAN_ROUNDS };
-        self.update(miner, |record| {
-            record.rounds = record.rounds.saturating_add(rounds).min(CLEAN_ROUNDS);
-        });
+    pub(super) fn credit(&mut self, miner: Id, epoch: u64) {
+        let rounds = if epoch < self.alert_until { 1 } else { CLEAN_ROUNDS };
+        self.update(miner, |it| it.rounds = it.rounds.saturating_add(rounds).min(CLEAN_ROUNDS));
     }
 
-    /// Bars a miner after a search that took `cost` epochs.
-    pub(super) fn bar(&mut self, miner: &Entrant, fault: Fault, epoch: u64, cost: u64) -> Bar {
-        let doubled = self.get(miner).bar.map_or(0, |bar| bar.epochs.saturating_mul(2));
-        let epochs = cost.saturating_mul(BAR_FACTOR).max(doubled).clamp(BAR_MIN, BAR_MAX);
+    /// Bars a miner. The bar of an unproven one lasts at least as long as the pause that it caused.
+    pub(super) fn bar(&mut self, miner: Member, fault: Fault, epoch: u64) -> Bar {
+        let last = self.get(miner.id).bar.map_or(0, |bar| bar.epochs);
+        let paused = if miner.is_proven { 0 } else { self.paused_until.saturating_sub(epoch) };
+        let epochs = last.saturating_mul(BAR_FACTOR).max(paused).clamp(BAR_MIN, BAR_MAX);
         let bar = Bar { fault, epochs, until: epoch.saturating_add(epochs) };
-        self.update(miner, |record| {
-            record.reset(epoch);
-            record.bar = Some(bar);
-        });
+        self.update(miner.id, |it| *it = Record { bar: Some(bar), ..it.reset(epoch) });
         self.raise_alert(bar.until);
         bar
     }
 
-    /// Marks a miner as slow after a search that took `cost` epochs.
-    pub(super) fn mark_slow(&mut self, miner: &Entrant, earns: bool, epoch: u64, cost: u64) {
-        self.update(miner, |record| {
-            let epochs = cost.max(record.slow_epochs).saturating_mul(BAR_FACTOR);
-            record.slow_epochs = epochs.clamp(SLOW_MIN, BAR_MAX);
-            record.slow_until = epoch.saturating_add(record.slow_epochs);
-            record.attempts = if earns { SLOW_ATTEMPTS } else { 0 };
-            record.shares_calls &= earns;
-        });
-    }
-
     /// Orders miners by their records until [`ALERT_EPOCHS`] after `epoch`.
+    /// If nobody has a record yet, those that have not failed get a clean one.
     pub(super) fn raise_alert(&mut self, epoch: u64) {
+        let is_blank = self.is_blank(epoch);
+        let others = self.miners.values_mut().filter(|it| it.bar.is_none() && !it.is_suspect);
+        others.filter(|_| is_blank).for_each(|record| record.rounds = CLEAN_ROUNDS);
         self.alert_until = self.alert_until.max(epoch.saturating_add(ALERT_EPOCHS));
     }
 
-    /// Pauses the miners like an unproven one whose search took `cost` epochs. The next hotkey needs
-    /// twice its record to get past the pause.
-    pub(super) fn pause(&mut self, miner: &Entrant, epoch: u64, cost: u64) {
+    /// If a search of `cost` epochs found an unproven miner, pauses the miners like it. The next hotkey
+    /// needs twice its record to get past the pause.
+    pub(super) fn pause(&mut self, Member { id, is_proven, .. }: Member, epoch: u64, cost: u64) {
+        if is_proven {
+            return;
+        }
         let epochs = cost.saturating_mul(PAUSE_FACTOR).min(BAR_MAX);
         self.paused_until = self.paused_until.max(epoch.saturating_add(1)).saturating_add(epochs);
-        self.paused_rounds = self.paused_rounds.max(self.get(miner).rounds.saturating_mul(2));
+        self.paused_rounds = self.paused_rounds.max(self.get(id).rounds.saturating_mul(2));
 
         // It queues behind those that join during its pause, which would otherwise wait for it twice.
         let end = self.paused_until;
-        self.update(miner, |record| record.reset(end));
+        self.update(id, |record| *record = record.reset(end));
     }
 
     /// Moves the suspects of a search without a verdict behind the clean miners.
     pub(super) fn demote_suspects(&mut self) {
+        let suspects = self.miners.values().filter(|record| record.is_suspect);
+        let Some(epoch) = suspects.map(|record| record.failed_at).max() else { return };
+        self.raise_alert(epoch);
         for record in self.miners.values_mut().filter(|record| record.is_suspect) {
             let rounds = record.rounds.min(CLEAN_ROUNDS / 2);
             *record = Record { rounds, is_suspect: false, shares_calls: false, ..*record };
-            self.alert_until = self.alert_until.max(record.failed_at.saturating_add(ALERT_EPOCHS));
         }
     }
 
     pub(super) fn clear_suspects(&mut self) {
         self.miners.values_mut().for_each(|record| record.is_suspect = false);
-    }
-
-    /// Counts a failure of the scorer's own.
-    pub(super) fn doubt_scorer(&mut self, epoch: u64) {
-        self.doubt.failures = self.doubt.failures.saturating_add(1).min(DOUBT_MAX);
-        self.doubt.until = epoch.saturating_add(DOUBT_EPOCHS);
     }
 }

@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::PoisonError;
 use std::time::Duration;
 
 use ganglion_sandbox::{Answer, Batch};
@@ -12,6 +13,7 @@ use tokio::time::Instant;
 
 use super::{Entry, Problem, Round, Stop, VoidRound};
 use crate::bundles::{Bundle, BundleWriter, SpoolError};
+use crate::jobs::scoring::Tally;
 use crate::submissions::Unpacked;
 
 /// Feeds the round's inputs to a runner and collects its answers.
@@ -98,6 +100,23 @@ impl Round<'_> {
         Ok(answers)
     }
 
+    async fn tally(&self, entry: &Entry, time: Duration) -> Option<Tally> {
+        let tasks = (0..entry.scores.len()).collect();
+        let response = std::slice::from_ref(&entry.response);
+        self.context.tally(self.made, tasks, response, Instant::now() + time).await
+    }
+
+    /// Whether the scorer raised on all of a submission's answers, and is due a restart for that.
+    /// Each submission has its own backoff, so that none can use up another's restart.
+    fn should_restart(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
+        let mut restarts = self.context.restarts.lock().unwrap_or_else(PoisonError::into_inner);
+        if !tally.is_some_and(Tally::has_only_errors) {
+            restarts.remove(&entry.uid());
+            return false;
+        }
+        restarts.entry(entry.uid()).or_default().allows(self.context.epoch().get())
+    }
+
     /// Scores one submission's answers, then clears any abandoned calls from the scorer.
     async fn score(
         &mut self,
@@ -110,12 +129,23 @@ impl Round<'_> {
         let mut restarts = self.scorer.state();
         restarts.mark_unchanged();
 
-        let time = limit.min(self.left());
-        let tasks = 0..entry.scores.len();
-        let response = std::slice::from_ref(&entry.response);
         self.made.answers().insert(entry.response.hotkey, answers);
-        let tally = self.context.tally(self.made, tasks.collect(), response, Instant::now() + time);
-        let tally = tally.await;
+        let mut time = limit.min(self.left());
+        let mut tally = self.tally(entry, time).await;
+        let has_crashed = restarts.has_changed().unwrap_or(false);
+        if !has_crashed && self.should_restart(entry, tally.as_ref()) {
+            // An earlier submission's answer may have damaged the process.
+            self.scorer.restart().await;
+            let is_ready = self.is_scorer_ready().await;
+            restarts.mark_unchanged();
+            if is_ready {
+                time = limit.min(self.left());
+                tally = self.tally(entry, time).await;
+            } else {
+                self.incident(entry, Incident::Void)?;
+            }
+        }
+        self.made.answers().clear();
 
         let has_crashed = restarts.has_changed().unwrap_or(false);
         let is_slow = tally.as_ref().is_some_and(|tally| tally.unfinished().next().is_some());
@@ -139,6 +169,7 @@ impl Round<'_> {
             let is_sampled = self.scorer.has_feature(SAMPLING) && is_clean;
             entry.is_measured = is_sampled || tally.measured >= entry.scores.len();
             entry.metrics = tally.metrics.pop().unwrap_or_default();
+            let response = std::slice::from_ref(&entry.response);
             entry.scores =
                 tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
         }

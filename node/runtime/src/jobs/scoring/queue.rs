@@ -9,6 +9,7 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use ganglion_base::files::{self, Access};
 use ganglion_consensus::internal::TrackState;
+use ganglion_services::internal::lag;
 use ganglion_services::rounds::Cause;
 use ganglion_services::view::View;
 use ganglion_subnet::internal::triage::{
@@ -228,12 +229,12 @@ impl Host {
             epoch: state.next_epoch().get(),
             epoch_ms: schedule.epoch,
             scoring_ms: schedule.weights.saturating_sub(schedule.batches),
+            load_ms: u64::try_from(self.worker.startup_time().as_millis()).unwrap_or(u64::MAX),
         }
     }
 
     fn excused_until(&self) -> Option<Instant> {
-        let load_ms = u64::try_from(self.worker.startup_time().as_millis()).ok()?;
-        let until = self.triage.excused_until(self.clock(), load_ms)?;
+        let until = self.triage.excused_until(self.clock())?;
         Some(self.started + Duration::from_millis(until))
     }
 
@@ -284,15 +285,14 @@ impl Host {
             }
             Action::Restart { is_patient } => {
                 let worker = self.worker.clone();
-                let epoch = Duration::from_millis(self.clock().epoch_ms);
-                let is_patient = is_patient && worker.startup_time() > epoch;
+                self.went_down.store(true, Ordering::Relaxed);
                 self.restarts.spawn(async move {
                     if is_patient { worker.unblock().await } else { worker.restart().await }
                 });
             }
-            Action::Close { batch, result } => self.close(batch, result),
-            Action::Release { batch } => drop(self.batches.remove(&batch)),
-            Action::Barred { uid, bar } => self.report_bar(uid, bar),
+            Action::Close(batch, result) => self.close(batch, result),
+            Action::Release(batch) => drop(self.batches.remove(&batch)),
+            Action::Barred(uid, bar) => self.report_bar(uid, bar),
         }
     }
 
@@ -342,6 +342,7 @@ impl Host {
 }
 
 async fn run(scoring: Arc<Scoring>, call: Call) -> Finished {
+    let _busy = lag(&scoring.context.view).scorer_call();
     let mut state = scoring.worker.state();
     state.mark_unchanged();
     let deadline = || Instant::now() + Duration::from_millis(call.limit_ms);

@@ -57,6 +57,12 @@ pub(super) const NODE: Section = Section {
         .by(&[words("code", &["vote_wanted", "admission_wanted"])]),
         gauge("ganglion_role", Unit::Flag, "1 for the role of this node, 0 for the others")
             .by(&[words("role", &["validator", "miner", "observer"])]),
+        gauge(
+            "ganglion_lag_seconds",
+            Unit::Seconds,
+            "Time within the last epoch length that the node waited for disk syncs, or was not run",
+        )
+        .by(&[words("cause", &["disk", "processor"])]),
         counter(
             "ganglion_driver_mail_lost_total",
             Unit::Of("events"),

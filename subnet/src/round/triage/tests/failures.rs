@@ -7,18 +7,21 @@ fn one_culprit_costs_no_more_rounds_than_the_specification_states() {
     let table = [
         (5_000, 1, Crashes, 3),
         (5_000, 4, Crashes, 3),
-        (5_000, 1, HANGS, 3),
+        (5_000, 1, HANGS, 4),
         (5_000, 4, HANGS, 4),
-        (60_000, 1, Crashes, 16),
+        (60_000, 1, Crashes, 21),
         (60_000, 4, Crashes, 21),
-        (60_000, 1, HANGS, 20),
-        (60_000, 4, HANGS, 25),
+        (60_000, 1, HANGS, 32),
+        (60_000, 4, HANGS, 32),
     ];
     for (load_ms, slots, bad, lost) in table {
         for (miners, culprit, honest) in [(2, 0, 1), (2, 1, 0), (240, 0, 239), (240, 239, 0)] {
             let rounds = START + lost..=START + lost + 8;
             let world = World { slots, ..world(miners, load_ms) };
-            let world = world.run(*rounds.end(), one_culprit(culprit, bad));
+            // The culprit would return within these rounds, because a first bar is short.
+            let is_bad = |epoch, uid| uid == culprit && (START..START + 3).contains(&epoch);
+            let answer = |epoch, uid, _| if is_bad(epoch, uid) { bad } else { Good };
+            let world = world.run(*rounds.end(), answer);
             assert_eq!(world.missed(honest, rounds), 0, "{load_ms} {slots} {lost} {miners}");
             assert_eq!(world.barred, [culprit].into());
             assert!(world.scored.values().all(|scored| scored.contains(&honest)));
@@ -36,10 +39,10 @@ fn a_single_bad_answer_is_found_even_in_the_first_round() {
 
 #[test]
 fn a_culprit_that_returns_costs_at_most_one_round() {
-    // Bars of 16, 32, 64 and 128 epochs end within the run.
-    for (bad, lost) in [(Crashes, 0), (HANGS, 4)] {
+    // Bars of 3, 9, 27 and 81 epochs end within the run.
+    for bad in [Crashes, HANGS] {
         let world = world(3, 5_000).run(300, one_culprit(0, bad));
-        assert_eq!(world.missed(1, START + 4..300), lost);
+        assert_eq!(world.missed(1, START + 4..300), 4);
     }
 }
 
@@ -47,7 +50,8 @@ fn a_culprit_that_returns_costs_at_most_one_round() {
 fn the_others_are_scored_although_the_node_restarts_during_every_search() {
     for culprit in [0, 2] {
         let world = World { restarts: true, ..world(3, 5_000) };
-        assert_eq!(world.run(20, one_culprit(culprit, Crashes)).missed(1, 8..20), 0);
+        // Each search that is cut short has cost the load of a process for the suspect.
+        assert_eq!(world.run(20, one_culprit(culprit, Crashes)).missed(1, 8..20), 6);
     }
 }
 
@@ -61,7 +65,7 @@ fn fresh_hotkeys_take_a_quarter_of_the_time_and_a_newcomer_among_them_is_scored(
             5 => Good,
             _ => bad,
         });
-        assert!(world.missed(0, 0..480) <= 480 / 4 + 11, "{}", world.missed(0, 0..480));
+        assert!(world.missed(0, 0..480) <= 480 / 4 + 12, "{}", world.missed(0, 0..480));
         assert_eq!(world.missed(5, 175..480), world.missed(0, 175..480));
         assert!(world.barred.is_disjoint(&[0, 1, 5].into()));
     }
@@ -156,10 +160,10 @@ fn a_culprit_cannot_keep_a_scorer_from_loading_in_its_first_call() {
         [(Good, Crashes), (Good, HANGS), (Garbage, Crashes), (Garbage, HANGS), (HANGS, Good)]
     {
         let world = World { lazy_ms: 20_000, ..world(3, 100) };
-        // The run ends before the bar does.
-        let world = world.run(24, |_, uid, _| [first, Good, last][usize::from(uid)]);
+        let answers = |epoch| if epoch < 20 { [first, Good, last] } else { [Good; 3] };
+        let world = world.run(30, |epoch, uid, _| answers(epoch)[usize::from(uid)]);
         assert_eq!(world.barred, [if last == Good { 0 } else { 2 }].into());
-        assert_eq!(world.missed(1, 16..24), 0);
+        assert_eq!(world.missed(1, 24..30), 0);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Runs the policy against a modelled scorer, with the times of the launch guide.
 #![allow(clippy::arithmetic_side_effects, reason = "an overflow fails the test")]
 
+mod damage;
 mod failures;
 mod slowness;
 
@@ -15,7 +16,7 @@ const TASKS: usize = 4;
 /// The epoch in which the trouble begins.
 const START: u64 = 3;
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 enum Answer {
     Absent,
     Good,
@@ -31,8 +32,19 @@ enum Answer {
     Flaky,
     /// A missing answer, on which the scorer crashes.
     Missing,
+    /// Loads a second model, after which every good answer crashes the process.
+    Foreign,
+    /// The same, and it crashes a process that has handled a good answer.
+    Clashes,
+    /// Like `Foreign`, but later good answers get errors.
+    Spoils,
+    /// Gets an error, and so does every later answer.
+    Breaks,
 }
-use Answer::{Absent, Crashes, Flaky, Garbage, Good, Missing, Padded, Slow, Throws, ThrowsLate};
+use Answer::{
+    Absent, Breaks, Clashes, Crashes, Flaky, Foreign, Garbage, Good, Missing, Padded, Slow, Spoils,
+    Throws, ThrowsLate,
+};
 const HANGS: Answer = Slow(1 << 40);
 
 #[derive(Default)]
@@ -61,6 +73,9 @@ struct World {
     ready_at: u64,
     loaded_at: u64,
     calls: u64,
+    loads: u64,
+    /// The kinds of answers that the process has handled.
+    languages: Vec<Answer>,
     flights: BTreeMap<(u64, u64), Outcome>,
     batches: BTreeMap<u64, (u64, Vec<u16>)>,
     /// For each round that counted, the miners that were scored.
@@ -77,14 +92,20 @@ fn world(miners: u16, load_ms: u64) -> World {
 impl World {
     fn clock(&self) -> Clock {
         let now = self.now;
-        Clock { now, epoch: now / EPOCH_MS, epoch_ms: EPOCH_MS, scoring_ms: SCORING_MS }
+        Clock {
+            now,
+            epoch: now / EPOCH_MS,
+            epoch_ms: EPOCH_MS,
+            scoring_ms: SCORING_MS,
+            load_ms: self.load_ms,
+        }
     }
 
     /// `answer` takes the epoch, the uid and the task.
     fn run(mut self, epochs: u64, answer: impl Fn(u64, u16, usize) -> Answer) -> Self {
         for epoch in 1..=epochs {
             self.advance(epoch * EPOCH_MS, &answer);
-            if self.triage.excused_until(self.clock(), self.load_ms) > Some(self.now) {
+            if self.triage.excused_until(self.clock()) > Some(self.now) {
                 self.excused.insert(epoch);
             }
             let has_tasks = self.ready_at <= self.now + 2_000;
@@ -117,8 +138,7 @@ impl World {
 
     fn advance(&mut self, end: u64, answer: &impl Fn(u64, u16, usize) -> Answer) {
         while self.now < end {
-            let slots = if self.now < self.ready_at { 0 } else { self.slots };
-            while let Some(action) = self.triage.poll(self.clock(), slots) {
+            while let Some(action) = self.triage.poll(self.clock(), self.free_slots()) {
                 self.perform(action, answer);
             }
             let ready = Some(self.ready_at).filter(|at| *at > self.now);
@@ -131,14 +151,24 @@ impl World {
         }
     }
 
+    fn free_slots(&self) -> usize {
+        if self.now < self.ready_at { 0 } else { self.slots }
+    }
+
+    fn reload(&mut self, pause_ms: u64) {
+        self.flights.clear();
+        self.languages.clear();
+        (self.ready_at, self.calls) = (self.now + pause_ms + self.load_ms, 0);
+        self.loads += 1;
+    }
+
     fn reply(&mut self) {
         let ((_, id), outcome) = self.flights.pop_first().unwrap();
         if matches!(outcome, Outcome::Down(_)) {
-            self.flights.clear();
-            (self.ready_at, self.calls) = (self.now + 500 + self.load_ms, 0);
+            self.reload(500);
         }
         self.triage.finish(self.clock(), id, outcome);
-        let has_suspect = self.triage.search.as_ref().is_some_and(Search::has_suspect);
+        let has_suspect = self.triage.records != Triage::new(self.triage.records.clone()).records;
         if self.restarts && has_suspect && self.triage.wake_at().is_none() {
             self.triage = Triage::new(self.triage.records().clone());
             self.batches.clear();
@@ -152,18 +182,17 @@ impl World {
                 let answers = call.miners.iter().map(|at| answer(*epoch, uids[*at], call.task));
                 self.start(&call, &answers.collect::<Vec<_>>());
             }
-            Action::Restart { is_patient: true } if self.load_ms > EPOCH_MS => {
-                self.ready_at += self.load_ms.min(30_000);
-            }
-            Action::Close { batch, result } if result.unfinished.len() < TASKS => {
+            Action::Restart { is_patient: true } => self.ready_at += self.load_ms.min(30_000),
+            Action::Restart { .. } if self.now >= self.ready_at => self.reload(0),
+            Action::Close(batch, result) if result.unfinished.len() < TASKS => {
                 let (epoch, uids) = &self.batches[&batch];
                 self.unfinished = result.unfinished.len();
                 let scored = uids.iter().zip(result.miners).filter(|row| row.1 == Status::Scored);
                 self.scored.insert(*epoch, scored.map(|(uid, _)| *uid).collect());
             }
-            Action::Release { batch } => drop(self.batches.remove(&batch)),
-            Action::Barred { uid, .. } => self.barred.extend([uid]),
-            Action::Restart { .. } | Action::Close { .. } => {}
+            Action::Release(batch) => drop(self.batches.remove(&batch)),
+            Action::Barred(uid, _) => self.barred.extend([uid]),
+            Action::Restart { .. } | Action::Close(..) => {}
         }
     }
 
@@ -179,11 +208,22 @@ impl World {
         let dies = self.dies.as_ref().is_some_and(|dies| dies(self.calls, answers.len()));
         let chance = (call.id * self.load_ms).pow(2) % 1_009 % 5;
         let dies = dies || (answers.contains(&Flaky) && chance < 3);
+        let (mut dies, mut is_refused) = (dies, false);
+        for answer in answers {
+            if !self.languages.contains(answer) {
+                self.languages.push(*answer);
+            }
+            let has = |kind| self.languages.contains(&kind);
+            dies |= *answer == Good && (has(Foreign) || has(Clashes));
+            dies |= *answer == Clashes && has(Good);
+            is_refused |= has(Breaks) || (*answer == Good && has(Spoils));
+        }
         let outcome = if dies || answers.contains(&Crashes) || answers.contains(&Missing) {
             Outcome::Down(Fault::Crash)
         } else if took > call.limit_ms {
             Outcome::Down(Fault::Stall)
-        } else if answers.contains(&Throws)
+        } else if is_refused
+            || answers.contains(&Throws)
             || answers.contains(&ThrowsLate)
             || self.calls.is_multiple_of(self.error_period)
         {

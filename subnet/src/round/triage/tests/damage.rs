@@ -1,0 +1,61 @@
+//! Answers that pass alone, and make other answers fail.
+
+use super::*;
+
+#[test]
+fn miners_whose_answers_fail_only_together_are_all_scored_and_none_is_barred() {
+    for bad in [Foreign, Clashes, Spoils, Breaks] {
+        for (miners, culprit) in [(2, 0), (2, 1), (3, 0), (3, 2), (40, 7), (40, 39)] {
+            let world = world(miners, 300).run(60, one_culprit(culprit, bad));
+            let missed: Vec<_> = (0..miners).map(|uid| world.missed(uid, START + 5..60)).collect();
+            let is_missed =
+                |uid: &u16| missed[usize::from(*uid)] > 0 && (bad, *uid) != (Breaks, culprit);
+            assert_eq!((0..miners).find(is_missed), None, "{bad:?}, uid {culprit}: {missed:?}");
+            assert!(world.barred.is_empty(), "{bad:?}, uid {culprit} of {miners}");
+        }
+    }
+}
+
+#[test]
+fn restarts_for_a_miner_that_is_scored_apart_take_under_a_quarter_of_the_rounds() {
+    for (bad, load_ms) in [(Foreign, 5_000), (Foreign, 60_000), (Breaks, 5_000), (Breaks, 60_000)] {
+        let world = world(4, load_ms).run(300, one_culprit(1, bad));
+        let searches = usize::try_from(2 * (2 + 5 * load_ms / EPOCH_MS)).unwrap();
+        assert!(world.missed(0, 1..300) <= searches + 300 / 4, "{bad:?} {load_ms}");
+        assert!(bad == Breaks || world.missed(1, 100..300) < 200, "the culprit has turns too");
+        assert!(world.barred.is_empty());
+
+        let is_aging =
+            |epoch: &u64| !world.scored.contains_key(epoch) && !world.excused.contains(epoch);
+        let epochs: Vec<u64> = (1..300).collect();
+        let longest = epochs.split(|epoch| !is_aging(epoch)).map(<[u64]>::len).max();
+        assert!(longest <= Some(2), "{bad:?} {load_ms}: scores aged for {longest:?} rounds");
+    }
+}
+
+#[test]
+fn one_answer_that_breaks_the_scorer_costs_one_round() {
+    let once = |epoch, uid, task| if (epoch, uid, task) == (START, 1, 0) { Breaks } else { Good };
+    assert_eq!(world(3, 300).run(12, once).missed(0, START + 1..12), 0);
+}
+
+#[test]
+fn a_scorer_that_always_raises_is_restarted_less_and_less_often() {
+    let world = world(1, 3_000).run(44, |epoch, _, _| if epoch < START { Good } else { Throws });
+    assert_eq!(world.loads, 3 + (44 - START - 3) / 4);
+}
+
+#[test]
+fn neither_one_miners_errors_nor_one_tasks_restart_a_slow_loader() {
+    assert_eq!(world(3, 60_000).run(20, one_culprit(1, Throws)).loads, 0);
+    let last_task = |_, _, task| if task == TASKS - 1 { Throws } else { Good };
+    assert_eq!(world(3, 60_000).run(20, last_task).loads, 0);
+}
+
+#[test]
+fn a_judges_short_outage_bars_a_good_miner_only_briefly() {
+    // Uid 0 earns a little without the judge.
+    let answer =
+        |epoch, uid, _| if uid == 1 && (START..START + 4).contains(&epoch) { HANGS } else { Good };
+    assert_eq!(world(2, 300).run(30, answer).missed(1, START + 5..30), 0);
+}
