@@ -78,6 +78,9 @@ def handle(method: str, params: dict[str, Any], word: str, hello: dict[str, Any]
         case "score":
             answer = params["responses"][0]["output"]
             misbehave(answer, "crashes-scorer", "blocks-scorer")
+            if answer == "damages-scorer" or hello.get("is_damaged"):
+                hello["is_damaged"] = True
+                raise ValueError("the process pool is broken")
             if answer == "voids-round":
                 return {"scores": [None], "void": "the answer cannot be judged"}
             return {"scores": [float(answer)]}

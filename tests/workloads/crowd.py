@@ -231,6 +231,13 @@ SCENARIOS = [
         900,
     ),
     Scenario(
+        "damaged-scorer",
+        "crowd",
+        "the leader is paid behind entries after which the scorer raises on every answer",
+        partial(crowded, ["damages-scorer"] * 2, 0, 0, rules=4),
+        600,
+    ),
+    Scenario(
         "scorer-outages",
         "crowd",
         "bad-entries behind entries that stop a scorer which loads for longer than an epoch",

@@ -3,6 +3,7 @@
 use ganglion_consensus::ledger::{
     Assessment, EpochResult, Executed, Inadmissible, MarkingStatus, State, admissible, stages,
 };
+use ganglion_types::internal::{Rules, UNMEASURED};
 use ganglion_types::marking::{NO_SCORE, SHEET_BYTES, TOP_SCORE};
 use ganglion_types::{
     Canonical as _, Item, Manifest, Marking, Rao, Role, Sheet, Uid, WeightReveal,
@@ -203,6 +204,37 @@ fn service_factors_count_only_where_the_manifest_allows_them() {
         run.state.marking_record(Uid::new(0)).unwrap().averages[&Uid::new(5)]
     };
     assert_eq!(average(false), 2 * average(true));
+}
+
+#[test]
+fn unmeasured_answers_leave_the_divisor_from_rules_5() {
+    // The first miner's average after a perfect round, and one with `byte` in the first
+    // `columns` of its last `count` lines.
+    let average = |version, byte, count, columns| {
+        let mut run = MarkedSubnet::new(&STAKES, 6, |manifest| {
+            manifest.hyperparameters.extensions.rules = version;
+        });
+        for count in [0, count] {
+            let mut sheet = run.sheet(0, |_, _, _| TOP_SCORE);
+            let lines = sheet.own.as_mut().unwrap().scores.chunks_mut(6);
+            lines.rev().take(count).for_each(|line| line[..columns].fill(byte));
+            run.close(vec![run.reveal(0, sheet.to_bytes())], Vec::new());
+        }
+        admissible(&run.state, &run.reveals[0]).ok()?;
+        run.close(Vec::new(), Vec::new());
+        Some(run.state.marking_record(Uid::new(0)).unwrap().averages[&Uid::new(5)])
+    };
+
+    let (perfect, missing) = (average(Rules::V5, 0, 0, 0), average(Rules::V5, NO_SCORE, 3, 6));
+    assert_eq!(average(Rules::V5, UNMEASURED, 3, 6), perfect);
+    assert!(missing < perfect);
+    assert_eq!(average(Rules::V5, UNMEASURED, 3, 1), missing, "the others have scores");
+
+    let waiting = average(Rules::V5, UNMEASURED, usize::MAX, 1);
+    assert!(average(Rules::V5, NO_SCORE, usize::MAX, 1) < waiting && waiting < perfect);
+
+    assert_eq!(average(Rules::V4, UNMEASURED, 3, 6), None);
+    assert_eq!(average(Rules::V4, NO_SCORE, 3, 6), missing);
 }
 
 #[test]

@@ -114,7 +114,12 @@ impl Validator {
     }
 
     async fn scores(&self, job: Job) -> Vec<Vec<Option<i64>>> {
-        let Input::Scored { scores, .. } = self.run(job).await else { panic!("no scores") };
+        let mut input = self.run(job).await;
+        // The unmeasured tasks come first, if there are any.
+        if matches!(input, Input::Extension(_)) {
+            input = next_input(&self.inputs).await;
+        }
+        let Input::Scored { scores, .. } = input else { panic!("no scores: {input:?}") };
         scores.into_iter().map(|(_, scores)| scores).collect()
     }
 

@@ -6,10 +6,23 @@ use ganglion_types::Hotkey;
 use ganglion_types::extensions::MILLION;
 
 use super::tasks::answer_counts;
+use super::triage::{BatchResult, Status};
 use crate::input::Response;
 
 /// By miner, the positions of the tasks on which a validator did not get to score its answer.
 pub type Unmeasured = BTreeMap<Hotkey, BTreeSet<usize>>;
+
+impl BatchResult {
+    /// The tasks among the first `count` that say nothing about a miner.
+    #[must_use]
+    pub fn unmeasured(&self, miner: usize, count: usize) -> BTreeSet<usize> {
+        match self.miners.get(miner) {
+            Some(Status::Waiting) => (0..count).collect(),
+            Some(Status::Barred(_)) => BTreeSet::new(),
+            _ => self.unfinished.clone(),
+        }
+    }
+}
 
 /// Like [`mean_scores`](super::tasks::mean_scores), but only over the measured tasks. A miner without any is left out.
 #[must_use]

@@ -64,8 +64,11 @@ fn step<H: TimedHost>(runner: &mut Runner<H>, arrived: Option<u64>, input: Input
     note_stalls(runner);
 
     if runner.participant.has_postponed_decision() && !runner.stopped {
+        let ctx = runner.participant.context();
+        // The others may have decided without this node's vote, while it was being stored.
+        let latest = ctx.arrived().saturating_add(ctx.schedule().margin());
         // This timer has no other effect on a running node.
-        step(runner, None, Input::Timer(Timer::Inquiry))?;
+        step(runner, Some(latest), Input::Timer(Timer::Inquiry))?;
     }
     Ok(())
 }

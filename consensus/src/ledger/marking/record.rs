@@ -95,7 +95,11 @@ impl State {
         let TaskSpec { batch_size, alpha, score_power, .. } = self.manifest.task;
         let has_service = self.hyperparameters().marking.is_some_and(|rules| rules.service_factors);
         let service = if has_service { sheet.service.as_slice() } else { &[] };
-        let scores = mean_scores(sheet, service, batch_size);
+        // A miner that has switched or left since may have been scored on another track.
+        let is_settled = |uid| self.participant(uid).is_some() && scored_since(self, uid) < epoch;
+        let track = |uid: &Uid| is_settled(*uid).then(|| self.track_of(*uid));
+        let tracks: Vec<_> = sheet.miners.iter().map(track).collect();
+        let scores = mean_scores(sheet, &tracks, service, batch_size);
         let has_rules_4 = self.rules() >= Rules::V4;
         let owed = if has_rules_4 { Owed::to(self, validator) } else { None };
 
@@ -160,22 +164,31 @@ impl State {
 }
 
 /// The mean score of each column in millionths, multiplied by its service factor. It is `None` if no
-/// answer was measured.
-fn mean_scores(sheet: &Sheet, service: &[u8], batch_size: u32) -> BTreeMap<Uid, Option<u64>> {
-    let mut totals = vec![(0_u64, u64::from(batch_size)); sheet.miners.len()];
+/// answer was measured. A task leaves the divisor only if it has no score on the miner's track, or a
+/// validator could hide a friend's wrong answers from its markers.
+fn mean_scores(
+    sheet: &Sheet,
+    tracks: &[Option<TrackId>],
+    service: &[u8],
+    batch_size: u32,
+) -> BTreeMap<Uid, Option<u64>> {
+    let mut totals = vec![(0_u64, u64::from(batch_size), false); sheet.miners.len()];
     for line in sheet.own.iter().flat_map(|own| own.iter()) {
-        for ((sum, tasks), score) in totals.iter_mut().zip(line) {
+        let scored = tracks.iter().zip(line).filter(|(_, score)| **score <= TOP_SCORE);
+        let scored: BTreeSet<_> = scored.map(|(track, _)| track).collect();
+        for (((sum, tasks, is_measured), score), track) in totals.iter_mut().zip(line).zip(tracks) {
+            *is_measured |= *score != UNMEASURED;
             match *score {
                 ..=TOP_SCORE => *sum = sum.saturating_add((*score).into()),
-                UNMEASURED => *tasks = tasks.saturating_sub(1),
+                UNMEASURED if !scored.contains(track) => *tasks = tasks.saturating_sub(1),
                 _ => {}
             }
         }
     }
 
     let services = service.iter().copied().chain(std::iter::repeat(TOP_SCORE));
-    let means = totals.into_iter().zip(services).map(|((sum, tasks), service)| {
-        let mean = sum.saturating_mul(SCORE_STEP).checked_div(tasks)?;
+    let means = totals.into_iter().zip(services).map(|((sum, tasks, is_measured), service)| {
+        let mean = sum.saturating_mul(SCORE_STEP).checked_div(tasks).filter(|_| is_measured)?;
         mean.saturating_mul(service.into()).checked_div(TOP_SCORE.into())
     });
     sheet.miners.iter().copied().zip(means).collect()

@@ -18,11 +18,11 @@ pub(super) const NO_ANSWER: &str =
     "no answer: it was late, too large or failed on the miner's node";
 pub(super) const NO_SUBMITTED_ANSWER: &str = "no answer: it failed or was too large";
 const SCORER_FAILED: &str = "the scorer failed on the answer";
-const WAITING: &str = "not scored, which leaves its average as it is: answers recently made this validator's scorer fail, so some miners take turns";
-const SLOW: &str = "not scored, which leaves its average as it is: its answers are among the slowest to score, and such miners take turns while this validator lacks time";
-const CUT: &str = "counts as 0: the scorer failed or ran out of time in this miner's own turn, or the miner has earned nothing since its bar";
+const WAITING: &str = "not scored: answers recently made this validator's scorer fail or run out of time, so some miners take turns";
+const CUT: &str = "counts as 0: answers recently made this validator's scorer fail or run out of time, and this miner has used up its turn or has no recent score";
 const NO_SCORE: &str = "the scorer gave the answer no score";
-const UNFINISHED: &str = "the scorer failed or ran out of time, so the task counts for no miner";
+const UNFINISHED: &str =
+    "the scorer failed or ran out of time, so the task was scored for no miner";
 const SHARED: &str = "other miners gave the same answer, and its score is split among them";
 
 impl JobContext {
@@ -87,9 +87,8 @@ impl Tally {
 const fn turn_text(status: Status) -> Option<&'static str> {
     match status {
         Status::Waiting => Some(WAITING),
-        Status::Slow => Some(SLOW),
         Status::Cut => Some(CUT),
-        Status::Scored | Status::Refused | Status::Barred(_) => None,
+        Status::Scored | Status::Barred(_) => None,
     }
 }
 

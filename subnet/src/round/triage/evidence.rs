@@ -56,14 +56,8 @@ impl Search {
         is_near || self.parts.iter().any(|part| part.batch == plan.id)
     }
 
-    /// The answers that may have damaged the process for `victim`: those to its task and its
-    /// neighbours, and as many others as take an epoch. Marked tasks share the process too.
-    pub(super) fn rivals(
-        &self,
-        victim: Answer,
-        took_ms: u64,
-        cx: &Context<'_>,
-    ) -> VecDeque<Answer> {
+    /// The answers, to own or marked tasks, that may have damaged the process. Likely ones go first.
+    pub(super) fn rivals(&self, victim: Answer, cx: &Context<'_>) -> VecDeque<Answer> {
         let plans = cx.plans.values().filter(|plan| self.needs(plan));
         let tasks = plans.flat_map(|plan| plan.tasks().map(move |task| (plan, task)));
         let all = tasks.flat_map(|(plan, task)| plan.answers(task, &[], cx.records));
@@ -71,8 +65,7 @@ impl Search {
 
         let is_far = |it: &Answer| it.batch != victim.batch || it.task.abs_diff(victim.task) > 1;
         all.sort_by_key(|it| (is_far(it), it.miner.is_proven, it.batch == victim.batch));
-        let count = cx.clock.epoch_ms.checked_div(took_ms.saturating_mul(2)).unwrap_or(u64::MAX);
-        (0..).zip(all).filter(|(at, it)| *at < count || !is_far(it)).map(|(_, it)| it).collect()
+        all.into()
     }
 
     /// Starts with the calls that were in flight when the scorer went down.
@@ -84,8 +77,8 @@ impl Search {
         clock: Clock,
     ) -> Self {
         let plans = parts.iter().filter_map(|part| Some((plans.get(&part.batch)?, part)));
-        let mut answers: Vec<_> =
-            plans.flat_map(|(plan, part)| plan.answers(part.task, &part.miners, records)).collect();
+        let answers = plans.flat_map(|(plan, part)| plan.answers(part.task, &part.miners, records));
+        let mut answers: Vec<_> = answers.collect();
         // The other miners may give the only control.
         answers.sort_by_key(|answer| !answer.is_called);
         let mut seen = BTreeSet::new();

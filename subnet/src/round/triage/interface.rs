@@ -79,16 +79,12 @@ pub enum Outcome {
 /// What became of a miner's answers to the tasks that count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
-    /// The scorer handled them.
+    /// The scorer handled them, or returned errors.
     Scored,
-    /// It returned an error for some.
-    Refused,
-    /// It failed or ran out of time in the miner's own turn, so the rest count as 0.
+    /// Some were not scored, and count as 0: the miner had its turn, or has no record to keep.
     Cut,
     /// They did not get their turn, which leaves the miner's average as it is.
     Waiting,
-    /// The same, because they are slow to score and it was the turn of other slow miners.
-    Slow,
     /// The miner is barred.
     Barred(Bar),
 }
@@ -108,20 +104,10 @@ impl BatchResult {
     /// Removes the scores that do not count. They are indexed by miner and then by task.
     pub fn apply(&self, scores: &mut [Vec<Option<i64>>]) {
         for (row, status) in scores.iter_mut().zip(&self.miners) {
-            let is_excluded = matches!(status, Status::Barred(_) | Status::Waiting | Status::Slow);
+            let is_excluded = matches!(status, Status::Barred(_) | Status::Waiting);
             for (task, score) in row.iter_mut().enumerate() {
                 score.take_if(|_| is_excluded || self.unfinished.contains(&task));
             }
-        }
-    }
-
-    /// The tasks among the first `count` that say nothing about a miner.
-    #[must_use]
-    pub fn unmeasured(&self, miner: usize, count: usize) -> BTreeSet<usize> {
-        match self.miners.get(miner) {
-            Some(Status::Waiting | Status::Slow) => (0..count).collect(),
-            Some(Status::Barred(_)) => BTreeSet::new(),
-            _ => self.unfinished.clone(),
         }
     }
 }

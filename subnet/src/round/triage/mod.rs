@@ -64,7 +64,7 @@ pub struct Triage {
     /// The epoch of the first search that found nobody since the last round that counted.
     unexplained_since: Option<u64>,
     /// When the validator's last own batch opened.
-    own_batch: Clock,
+    own: Clock,
     polled_at: u64,
     /// When the last call ended.
     replied_at: Option<u64>,
@@ -90,7 +90,7 @@ impl Triage {
 
     /// Adds a batch, and returns its id.
     pub fn open(&mut self, clock: Clock, batch: Batch) -> u64 {
-        self.own_batch = if batch.is_own { clock } else { self.own_batch };
+        self.own = if batch.is_own { clock } else { self.own };
         self.records.admit(&batch.miners, clock.epoch);
         self.last_id = self.last_id.saturating_add(1);
         self.plans.insert(self.last_id, Plan::new(self.last_id, batch, &self.records, clock));
@@ -207,8 +207,10 @@ impl Triage {
         if self.is_unfit(&part, needs_own_process) {
             return self.restart();
         }
-        let left_ms = self.own_batch.now.saturating_add(clock.epoch_ms).saturating_sub(clock.now);
-        let may_wait = self.has_counted && search.would_delay(left_ms);
+        // A replay can wait if it might delay the next round.
+        let left_ms = self.own.now.saturating_add(clock.epoch_ms).saturating_sub(clock.now);
+        let is_long = left_ms > 0 && search.passed.iter().any(|answer| answer.took_ms > left_ms);
+        let may_wait = self.has_counted && is_long && !search.has_suspect();
         (!may_wait).then(|| self.send(part, true, limit_ms, clock))
     }
 
@@ -218,10 +220,10 @@ impl Triage {
         let is_free = |plan: &&Plan| self.search.iter().all(|it| !plan.has_failed && !blocks(it));
         let next = self.plans.values().filter(is_free).filter_map(|plan| {
             let part = plan.next(&self.records, clock)?;
-            let order @ (place, _) = ((part.first().group, part.first().is_slow), plan.calls);
+            let place = (part.first().group, part.first().is_slow);
             // Answers to marked tasks may be ready before those to the validator's own.
-            let is_next_epoch = plan.opened.epoch > self.own_batch.epoch;
-            (place <= (Group::First, false) || !is_next_epoch).then_some((order, part))
+            let is_due = place <= (Group::First, false) || plan.opened.epoch <= self.own.epoch;
+            is_due.then_some(((place, plan.called.len()), part))
         });
         let (((group, _), _), part) = next.min_by_key(|(order, _)| *order)?;
         self.flights.values().all(|(other, ..)| other.first().group >= group).then_some(part)
@@ -281,13 +283,6 @@ impl Triage {
             }
         }
 
-        if reply.outcome == Outcome::Down(Fault::Stall) {
-            let is_suspect =
-                self.search.as_ref().is_some_and(|it| matches!(it.phase, Phase::Isolate(_)));
-            let is_on_trial = &mut self.records.warm_up.is_on_trial;
-            *is_on_trial = !(*is_on_trial || self.process.has_loaded || is_suspect);
-        }
-
         let (plans, records, actions) = (&mut self.plans, &mut self.records, &mut self.actions);
         if let (Some(search), Some(plan)) = (&mut self.search, plans.get(&reply.part.batch))
             && is_replay
@@ -307,9 +302,8 @@ impl Triage {
         // A slow loader gets time to finish the call, and may then keep its process.
         let is_usual = !is_replay && part.first().group == Group::First;
         let is_patient = fault == Fault::Stall && is_usual && clock.load_ms > clock.epoch_ms;
-        if fault == Fault::Stall {
-            self.actions.push_back(Action::Restart { is_patient });
-        }
+        self.actions.extend((fault == Fault::Stall).then_some(Action::Restart { is_patient }));
+        self.records.warm_up.is_on_trial |= is_patient && !self.process.has_loaded;
         if !is_patient {
             self.process = Process::default();
         }
@@ -351,10 +345,8 @@ impl Triage {
                 doubt.raise(if has_recurred { &search.parts } else { &[] }, clock.epoch);
             }
         }
-        if search.is_lost && !search.has_culprit {
-            self.unexplained_since.get_or_insert(clock.epoch);
-        }
         let is_cured = search.has_culprit || !search.is_lost;
+        self.unexplained_since = self.unexplained_since.or((!is_cured).then_some(clock.epoch));
         self.process.is_spent |= self.process.is_apart || (is_cured && search.errors > 0);
 
         self.search = None;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::records::{Id, Records};
-use super::{Batch, BatchResult, Clock, FRAME_BYTES, Outcome, Status};
+use super::{Batch, BatchResult, Clock, Entrant, FRAME_BYTES, Outcome, Status};
 
 /// Number of newcomers per round that move into the first group, if no time was left for them.
 const MOVED_MINERS: usize = 8;
@@ -17,7 +17,7 @@ pub(super) enum Group {
     #[default]
     First,
     /// One miner without a clean record. The fields give its place in the queue.
-    New { rank: u8, queued_at: u64, miner: Id },
+    New { rank: (bool, bool), queued_at: u64, miner: Id },
     /// Slow miners whose last answers earned nothing.
     Last,
     /// One miner whose answers fail together with others, and so get a process of their own.
@@ -77,12 +77,11 @@ pub(super) struct Plan {
     results: BTreeMap<(usize, Id), Verdict>,
     /// Miners on whose answer the scorer returned an error. They get calls of their own.
     refused: BTreeSet<Id>,
-    /// Miners that were first in a call.
-    called: BTreeSet<Id>,
+    /// The first miner of each call so far.
+    pub(super) called: Vec<Id>,
     /// The longest call that a search could explain, and its duration.
     pub(super) longest: Option<(u64, Part)>,
     pending: VecDeque<Part>,
-    pub(super) calls: usize,
     /// Whether the scorer went down while this batch was open.
     pub(super) has_failed: bool,
     /// Whether the time ran out.
@@ -110,8 +109,7 @@ impl Plan {
     }
 
     pub(super) fn size(&self, task: usize, miner: Member) -> usize {
-        let size = self.batch.miners.get(miner.index).and_then(|miner| miner.sizes.get(task));
-        size.copied().unwrap_or(0)
+        *self.batch.miners.get(miner.index).and_then(|miner| miner.sizes.get(task)).unwrap_or(&0)
     }
 
     pub(super) fn tasks(&self) -> impl DoubleEndedIterator<Item = usize> {
@@ -132,9 +130,11 @@ impl Plan {
         self.results_of(miner).any(|(_, verdict)| verdict == Verdict::Earned)
     }
 
-    /// The miners with a clean record that share the scorer's process.
+    /// The miners that share the scorer's process: the proven ones, if any has a result.
     pub(super) fn regulars(&self) -> impl Iterator<Item = Member> {
-        self.members.iter().copied().filter(|miner| miner.is_proven && !miner.group.is_apart())
+        let shared = self.members.iter().copied().filter(|miner| !miner.group.is_apart());
+        let has_proven = shared.clone().any(|it| it.is_proven && self.results_of(it).count() > 0);
+        shared.filter(move |miner| miner.is_proven || !has_proven)
     }
 
     /// The task from which a miner's answers get nothing but errors.
@@ -226,8 +226,7 @@ impl Plan {
             part.miners.iter().partition(|miner| self.refused.contains(&miner.id));
         self.repeat(&part, alone.chunks(1).chain([together.as_slice()]));
 
-        self.calls = self.calls.saturating_add(1);
-        self.called.insert(self.pending.front()?.first().id);
+        self.called.push(self.pending.front()?.first().id);
         self.pending.pop_front()
     }
 
@@ -296,12 +295,23 @@ impl Plan {
         tasks
     }
 
-    /// Whether a miner's turn came first among those that have to take turns with it.
-    fn had_turn(&self, miner: Member) -> bool {
-        let queue = |it: &Member| (std::mem::discriminant(&it.group), it.is_slow);
-        let front = self.members.iter().find(|other| queue(other) == queue(&miner));
-        let is_shared = miner.group == Group::First && !miner.is_slow;
-        !is_shared && self.called.contains(&miner.id) && front.is_some_and(|it| it.id == miner.id)
+    fn status(&self, miner: &Entrant, unfinished: &BTreeSet<usize>, records: &Records) -> Status {
+        let (id, record, epoch) = (miner.id(), records.get(miner.id()), self.opened.epoch);
+        let mut counted = self.tasks().filter(|task| !unfinished.contains(task));
+        let first_slow = self.members.iter().find(|member| member.is_slow);
+        let has_no_claim = (record.rounds == 0 && epoch >= record.apart_until)
+            || records.group(id, epoch) == Some(Group::Last)
+            || miner.sizes.iter().all(|size| *size == 0);
+        match record.bar {
+            Some(bar) if epoch < bar.until => Status::Barred(bar),
+            _ if counted.all(|task| self.results.contains_key(&(task, id))) => Status::Scored,
+            // Waiting keeps an average, so a miner must not be able to choose it.
+            _ if first_slow.is_some_and(|it| it.id == id && self.called.contains(&id)) => {
+                Status::Cut
+            }
+            _ if has_no_claim => Status::Cut,
+            _ => Status::Waiting,
+        }
     }
 
     /// Ends the batch, and updates its miners' records.
@@ -311,23 +321,8 @@ impl Plan {
         self.is_overrun = !unfinished.is_empty() && !self.has_failed && !self.raises_on_all();
         self.is_closed = true;
 
-        let status = |id: Id| {
-            let member = self.members.iter().find(|member| member.id == id);
-            let mut counted = self.tasks().filter(|task| !unfinished.contains(task));
-            let is_complete = counted.all(|task| self.results.contains_key(&(task, id)));
-            match records.get(id).bar {
-                Some(bar) if self.opened.epoch < bar.until => Status::Barred(bar),
-                _ if is_complete && self.refused.contains(&id) => Status::Refused,
-                _ if is_complete => Status::Scored,
-                // Waiting keeps an average, so a miner must not be able to choose it.
-                _ if member.is_some_and(|it| self.had_turn(*it)) => Status::Cut,
-                _ if records.get(id).is_on_probation() => Status::Cut,
-                _ if member.is_some_and(|it| it.is_slow) => Status::Slow,
-                _ => Status::Waiting,
-            }
-        };
-        let miners: Vec<_> = self.batch.miners.iter().map(|miner| status(miner.id())).collect();
-
+        let miners = self.batch.miners.iter().map(|it| self.status(it, &unfinished, records));
+        let miners: Vec<_> = miners.collect();
         if self.batch.is_own {
             self.update_records(&miners, records, clock);
         }
@@ -339,12 +334,13 @@ impl Plan {
             if self.has_earned(miner) && (self.is_complete(miner) || !self.has_failed) {
                 records.credit(miner.id, self.opened.epoch);
             }
-            let status = statuses.get(miner.index);
-            let had_turn = !self.is_lost && !matches!(status, Some(Status::Waiting | Status::Slow));
-            records.update(miner.id, |record| record.end_round(had_turn, self.opened.epoch));
+            let has_waited = statuses.get(miner.index) == Some(&Status::Waiting);
+            let is_called = self.called.contains(&miner.id) && !self.is_lost;
+            records
+                .update(miner.id, |it| it.end_round(is_called && !has_waited, self.opened.epoch));
         }
 
-        let is_left = |it: &Member| it.group.is_apart() && !self.called.contains(&it.id);
+        let is_left = |it: &Member| it.group.is_apart() && !self.is_complete(*it);
         records.end_apart_turn(self.members.iter().any(is_left), clock);
     }
 
@@ -353,8 +349,10 @@ impl Plan {
         let is_starved = if self.has_failed { records.doubt.failures > 1 } else { !self.is_lost };
         let members = self.members.iter().filter(|_| is_starved && self.batch.is_own);
         let newcomers = members.filter(|miner| matches!(miner.group, Group::New { .. }));
-        for miner in newcomers.filter(|miner| !self.is_complete(**miner)).take(MOVED_MINERS) {
-            records.update(miner.id, |record| record.shares_calls = true);
+        for (place, miner) in (0..MOVED_MINERS).zip(newcomers.filter(|it| !self.is_complete(**it)))
+        {
+            // Those that were barred move one at a time.
+            records.update(miner.id, |it| it.shares_calls |= place == 0 || it.bar.is_none());
         }
     }
 

@@ -47,16 +47,12 @@ pub struct Bar {
     pub until: u64,
 }
 
-/// A registration, which a change of hotkey keeps.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Id {
-    pub(super) registered_at: u64,
-    pub(super) uid: u16,
-}
+/// The epoch and the uid of a registration, which a change of hotkey keeps.
+pub(super) type Id = (u64, u16);
 
 impl Entrant {
     pub(super) const fn id(&self) -> Id {
-        Id { registered_at: self.registered_at, uid: self.uid }
+        (self.registered_at, self.uid)
     }
 }
 
@@ -97,11 +93,6 @@ impl Record {
         self.rounds >= CLEAN_ROUNDS
     }
 
-    /// Whether it has earned nothing since its last bar.
-    pub(super) const fn is_on_probation(&self) -> bool {
-        self.bar.is_some() && self.rounds == 0
-    }
-
     /// A miner that had its turn goes to the end of its queue.
     pub(super) fn end_round(&mut self, had_turn: bool, epoch: u64) {
         self.longest_ms = self.longest_ms.saturating_mul(15) / 16;
@@ -118,12 +109,6 @@ impl Record {
     pub(super) fn next_period(&mut self, epoch: u64) -> u64 {
         self.slow_epochs = self.slow_epochs.saturating_mul(4).clamp(MARK_MIN, BAR_MAX);
         epoch.saturating_add(self.slow_epochs)
-    }
-
-    pub(super) fn mark_slow(&mut self, earns: bool, epoch: u64) {
-        self.slow_until = self.next_period(epoch);
-        self.attempts = if earns { SLOW_ATTEMPTS } else { 0 };
-        self.shares_calls &= earns;
     }
 
     const fn reset(self, queued_at: u64) -> Self {
@@ -158,7 +143,7 @@ impl Doubt {
 #[serde(default)]
 pub(super) struct WarmUp {
     measured_ms: u64,
-    /// Whether the process gets the longest time, because the last one stalled before its first score.
+    /// Whether the process gets the longest time, because the last ones stalled on good answers.
     pub(super) is_on_trial: bool,
 }
 
@@ -211,15 +196,14 @@ impl Records {
         self.paused_rounds = if epoch < self.paused_until { self.paused_rounds } else { 0 };
     }
 
-    pub(super) fn get(&self, miner: Id) -> Record {
-        let record = self.miners.get(&miner.uid).copied();
-        record.filter(|record| record.registered_at == miner.registered_at).unwrap_or_default()
+    pub(super) fn get(&self, (registered_at, uid): Id) -> Record {
+        let record = self.miners.get(&uid).copied();
+        record.filter(|record| record.registered_at == registered_at).unwrap_or_default()
     }
 
     /// Changes a miner's record, unless its uid has changed hands.
-    pub(super) fn update(&mut self, miner: Id, change: impl FnOnce(&mut Record)) {
-        let record = self.miners.get_mut(&miner.uid);
-        record.filter(|record| record.registered_at == miner.registered_at).map(change);
+    pub(super) fn update(&mut self, (since, uid): Id, change: impl FnOnce(&mut Record)) {
+        self.miners.get_mut(&uid).filter(|record| record.registered_at == since).map(change);
     }
 
     /// Whether nothing tells the miners apart yet, as in a validator's first round.
@@ -230,9 +214,8 @@ impl Records {
     /// Returns a miner's group, or `None` if it is barred or must wait.
     pub(super) fn group(&self, miner: Id, epoch: u64) -> Option<Group> {
         let record = self.get(miner);
-        let is_paused =
-            epoch < self.paused_until && !record.is_clean() && record.rounds <= self.paused_rounds;
-        if is_paused || record.bar.is_some_and(|bar| epoch < bar.until) {
+        let is_paused = epoch < self.paused_until && record.rounds <= self.paused_rounds;
+        if (is_paused && !record.is_clean()) || record.bar.is_some_and(|bar| epoch < bar.until) {
             None
         } else if epoch < record.apart_until {
             Some(Group::Apart { turn: record.next_turn, miner })
@@ -242,7 +225,7 @@ impl Records {
             Some(Group::First)
         } else {
             // Miners with a score go first, and those that were barred go last.
-            let rank = u8::from(record.rounds == 0).saturating_add(record.is_on_probation().into());
+            let rank = (record.rounds == 0, record.rounds == 0 && record.bar.is_some());
             Some(Group::New { rank, queued_at: record.queued_at, miner })
         }
     }
@@ -252,8 +235,7 @@ impl Records {
         clock.load_ms.saturating_add(self.warm_up.extra_ms() / 2)
     }
 
-    /// Lets a miner that is scored apart lead the next round, if this one left some out. The rounds
-    /// that its restarts take from the others are at most a fifth.
+    /// Lets a miner that is scored apart lead the next round, in at most a quarter of the time.
     pub(super) fn end_apart_turn(&mut self, are_left: bool, clock: Clock) {
         if self.is_apart_next {
             let lost = self.reload_ms(clock).div_ceil(clock.epoch_ms.max(1)).saturating_add(1);
@@ -279,8 +261,7 @@ impl Records {
         bar
     }
 
-    /// Orders miners by their records until [`ALERT_EPOCHS`] after `epoch`.
-    /// If nobody has a record yet, those that have not failed get a clean one.
+    /// Orders miners by their records for [`ALERT_EPOCHS`]. If none has one, the blameless get it.
     pub(super) fn raise_alert(&mut self, epoch: u64) {
         let is_blank = self.is_blank(epoch);
         let others = self.miners.values_mut().filter(|it| it.bar.is_none() && !it.is_suspect);
@@ -288,8 +269,7 @@ impl Records {
         self.alert_until = self.alert_until.max(epoch.saturating_add(ALERT_EPOCHS));
     }
 
-    /// If a search of `cost` epochs found an unproven miner, pauses the miners like it. The next hotkey
-    /// needs twice its record to get past the pause.
+    /// If a search found an unproven miner, pauses those with up to twice its record.
     pub(super) fn pause(&mut self, Member { id, is_proven, .. }: Member, epoch: u64, cost: u64) {
         if is_proven {
             return;

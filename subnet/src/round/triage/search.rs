@@ -24,9 +24,8 @@ const ERRORS: usize = 3;
 /// An answer may fail only sometimes: the extra sweeps, if they are quick, and a suspect's passes.
 const SWEEPS: usize = 3;
 const PASSES: usize = 8;
-/// Controls that must pass before a bar. Those beyond the minimum stop after one scoring time.
-const CONTROLS_MIN: usize = 4;
-const CONTROLS_MAX: usize = 64;
+/// The fewest and the most controls before a bar. They stop after one scoring time.
+const CONTROLS: (usize, usize) = (4, 64);
 /// An answer stalls the scorer only if it takes this many times as long as the control.
 pub(super) const SLOWNESS: u64 = 8;
 
@@ -54,9 +53,11 @@ impl Suspect {
 pub(super) struct Probe {
     victim: Suspect,
     rivals: VecDeque<Answer>,
+    /// Rounds wait for the probe, so it ends at this time.
+    until: u64,
     is_victims_turn: bool,
-    /// Whether it failed with the first rival, which is now repeated in a new process.
-    is_repeat: bool,
+    /// How often it has failed with the first rival, which is then repeated in a new process.
+    repeats: usize,
 }
 
 #[derive(Debug, Default)]
@@ -123,11 +124,6 @@ impl Search {
         !self.parked.is_empty() || !matches!(self.phase, Phase::Sweep)
     }
 
-    /// Whether the next replay can wait, and might still be running in `left_ms`.
-    pub(super) fn would_delay(&self, left_ms: u64) -> bool {
-        !self.has_suspect() && left_ms > 0 && self.passed.iter().any(|it| it.took_ms > left_ms)
-    }
-
     /// The epochs that the search has taken, rounded up.
     pub(super) fn cost(&self, clock: Clock) -> u64 {
         clock.now.saturating_sub(self.began).div_ceil(clock.epoch_ms.max(1)).max(1)
@@ -145,7 +141,7 @@ impl Search {
             Phase::Isolate(it) => return Some((it.answer.part(), it.limit_ms, true)),
             Phase::Control(_, control, _) => (control, false),
             Phase::Probe(probe) if probe.is_victims_turn => (&probe.victim.answer, false),
-            Phase::Probe(probe) => (probe.rivals.front()?, probe.is_repeat),
+            Phase::Probe(probe) => (probe.rivals.front()?, probe.repeats > 0),
             Phase::Settled | Phase::Unexplained => return None,
         };
         Some((answer.part(), clock.scoring_ms, is_own))
@@ -155,6 +151,11 @@ impl Search {
     pub(super) fn observe(&mut self, reply: &Reply, cx: &mut Context<'_>) {
         let (is_down, is_error) = (reply.verdict.is_none(), reply.outcome == Outcome::Refused);
         self.errors = if is_error { self.errors.saturating_add(1) } else { 0 };
+        // A stall ends a trial of a longer time to load, and that of a first control starts one.
+        let is_first = matches!(&self.phase, Phase::Control(.., times) if times.is_empty());
+        let trial = &mut cx.records.warm_up.is_on_trial;
+        *trial =
+            if reply.outcome == Outcome::Down(Fault::Stall) { is_first && !*trial } else { *trial };
 
         self.phase = match std::mem::take(&mut self.phase) {
             Phase::Sweep => self.on_sweep(reply, cx),
@@ -168,7 +169,7 @@ impl Search {
                 times.extend((!is_error).then_some(reply.took_ms));
                 let sum_ms = times.iter().copied().fold(0, u64::saturating_add);
                 let is_costly = sum_ms >= cx.clock.scoring_ms || cx.plan.batch.judges_later;
-                let needed = if is_costly { CONTROLS_MIN } else { CONTROLS_MAX };
+                let needed = if is_costly { CONTROLS.0 } else { CONTROLS.1 };
                 if times.len() < needed.saturating_mul(suspect.passes.saturating_add(1)) {
                     Phase::Control(suspect, control, times)
                 } else {
@@ -188,8 +189,8 @@ impl Search {
         let Some(answer) = self.untried.pop_front() else { return Phase::Sweep };
         self.passed.retain(|other| (other.task, other.miner.id) != (answer.task, answer.miner.id));
         if let Outcome::Down(fault) = reply.outcome {
-            cx.records.update(answer.miner.id, |record| record.failed_at = cx.clock.epoch);
             let suspect = Suspect::new(answer, Some(fault), cx.clock.scoring_ms);
+            cx.records.update(answer.miner.id, |record| record.failed_at = cx.clock.epoch);
             if !reply.is_alone {
                 return self.isolate(suspect);
             }
@@ -249,32 +250,34 @@ impl Search {
         victim.passes = victim.passes.saturating_add(1);
         // A scorer that judges later may count every repeat for the miner.
         let is_free = !cx.plan.batch.judges_later && took_ms < cx.clock.scoring_ms / 8;
-        if is_free && victim.fault.is_some() && victim.passes <= PASSES {
+        if victim.fault.is_some() && victim.passes <= if is_free { PASSES } else { 2 } {
             return Phase::Isolate(victim);
         }
 
-        let rivals = self.rivals(victim.answer, took_ms, cx);
+        let rivals = self.rivals(victim.answer, cx);
         if victim.fails_alone || victim.answer.miner.group.is_apart() || rivals.is_empty() {
             return Phase::Unexplained;
         }
-        Phase::Probe(Probe { victim, rivals, is_victims_turn: false, is_repeat: false })
+        let until = cx.clock.now.saturating_add(cx.clock.epoch_ms.saturating_mul(2));
+        Phase::Probe(Probe { victim, rivals, until, is_victims_turn: false, repeats: 0 })
     }
 
     fn on_probe(&mut self, mut probe: Probe, reply: &Reply, cx: &mut Context<'_>) -> Phase {
-        let Probe { victim, rivals, is_victims_turn, is_repeat } = &mut probe;
+        let Probe { victim, rivals, until, is_victims_turn, repeats } = &mut probe;
         // A rival's own error says nothing about the process.
         self.errors = if *is_victims_turn && victim.fault.is_none() { self.errors } else { 0 };
-        match (rivals.front(), reply.verdict.is_none() || self.errors >= ERRORS, *is_repeat) {
+        let doubt = cx.records.doubt.failures.max(victim.fault.is_some().into());
+        match (rivals.front(), reply.verdict.is_none() || self.errors >= ERRORS, *repeats > 0) {
             (Some(rival), true, true) if !*is_victims_turn => {
                 self.untried.push_front(*rival);
                 return self.on_sweep(reply, cx);
             }
-            (Some(rival), true, true) => {
+            (Some(rival), true, true) if *repeats > doubt => {
                 return self.separate([victim.answer.miner, rival.miner], cx);
             }
-            (_, true, false) => (*is_victims_turn, *is_repeat) = (false, true),
+            (_, true, _) => (*is_victims_turn, *repeats) = (false, repeats.saturating_add(1)),
             (_, false, _) if !*is_victims_turn || self.errors > 0 => *is_victims_turn = true,
-            (_, false, false) if rivals.len() > 1 => {
+            (_, false, false) if rivals.len() > 1 && cx.clock.now < *until => {
                 rivals.pop_front();
                 *is_victims_turn = false;
             }
@@ -285,11 +288,12 @@ impl Search {
 
     /// Leaves the sweep if a suspect has got a control, or if no answer is left to try.
     fn continue_sweep(&mut self, cx: &mut Context<'_>) -> Phase {
-        if let Some(at) = self.parked.iter().position(|it| self.control(it.answer).is_some()) {
+        let is_over = self.untried.is_empty();
+        let due = |it: &Suspect| self.control(it.answer).is_some() || (is_over && it.failures < 2);
+        if let Some(at) = self.parked.iter().position(due) {
             let suspect = self.parked.remove(at);
             return self.isolate(suspect);
         }
-        let is_over = self.untried.is_empty();
         if self.parked.len() >= if is_over { 1 } else { self.effort(cx.clock) } {
             return self.give_up(cx);
         }

@@ -46,14 +46,13 @@ impl Search {
             cx.records.omits_missing_until = cx.clock.epoch.saturating_add(ALERT_EPOCHS);
         } else if let Some(fault) = fault {
             cx.records.pause(miner, cx.clock.epoch, self.cost(cx.clock));
-            let bar = cx.records.bar(miner, fault, cx.clock.epoch);
-            cx.actions.push_back(Action::Barred(miner.id.uid, bar));
+            let ((_, uid), bar) = (miner.id, cx.records.bar(miner, fault, cx.clock.epoch));
+            cx.actions.push_back(Action::Barred(uid, bar));
         }
         Phase::Sweep
     }
 
-    /// Has one of two miners scored apart. Neither is to blame, since either could have crafted its
-    /// answer to fail with the other's.
+    /// Has one of two miners scored apart. Either could have crafted its answer, so none is barred.
     pub(super) fn separate(&mut self, pair: [Member; 2], cx: &mut Context<'_>) -> Phase {
         let ([victim, rival], Context { records, clock, .. }) = (pair, &mut *cx);
         // An answer that fails after everybody's would otherwise set them all apart, one by one.
@@ -62,7 +61,9 @@ impl Search {
         records.update(victim.id, |it| it.upsets = it.upsets.saturating_add(is_only.into()));
         let is_victim = (victim.is_proven, !is_frail) < (rival.is_proven, true);
         let chosen = if is_victim { victim } else { rival };
-        records.update(chosen.id, |record| record.apart_until = record.next_period(clock.epoch));
+        // Its return may cost another search.
+        let from = clock.epoch.saturating_add(self.cost(*clock).saturating_mul(8));
+        records.update(chosen.id, |record| record.apart_until = record.next_period(from));
         self.explained_by(chosen, cx)
     }
 
@@ -77,12 +78,13 @@ impl Search {
         let control = answers.iter().find(|answer| answer.earns());
         let base = control.or(answers.first().filter(|_| self.is_lost));
         let base_ms = base.map_or(u64::MAX, |it| it.took_ms.max(1));
+        let is_costly = self.is_lost && control.is_some();
 
         // Time alone bars only a miner that is marked as slow, and still costs a round.
         let (scoring_ms, time_ms) = (cx.clock.scoring_ms, cx.plan.time_ms());
         let least_ms = (scoring_ms / 2).max(base_ms.saturating_mul(SLOWNESS));
         let excessive = answers.iter().find(|it| it.miner.is_slow && it.took_ms >= least_ms);
-        if let Some(answer) = excessive.filter(|_| self.is_lost && control.is_some()) {
+        if let Some(answer) = excessive.filter(|_| is_costly) {
             return self.isolate(Suspect::new(*answer, Some(Fault::Stall), scoring_ms / 3));
         }
 
@@ -99,12 +101,16 @@ impl Search {
         if slowest.is_empty() || call.is_some_and(|(ms, _)| *ms < sum_ms.min(time_ms)) {
             // An error uses up the time too, because every answer in its call is repeated alone.
             slowest = rest;
-            slowest.retain(|answer| self.is_lost && answer.verdict == Some(Verdict::Error));
+            slowest.retain(|answer| is_costly && answer.verdict == Some(Verdict::Error));
         }
 
         for answer in &slowest {
             let earns = answer.earns() || cx.plan.has_earned(answer.miner);
-            cx.records.update(answer.miner.id, |it| it.mark_slow(earns, cx.clock.epoch));
+            cx.records.update(answer.miner.id, |record| {
+                record.slow_until = record.next_period(cx.clock.epoch);
+                record.attempts = if earns { SLOW_ATTEMPTS } else { 0 };
+                record.shares_calls &= earns;
+            });
         }
         let unproven = slowest.iter().map(|it| it.miner).min_by_key(|miner| miner.is_proven);
         unproven.map_or(Phase::Unexplained, |miner| self.explained_by(miner, cx))
@@ -122,14 +128,13 @@ impl Search {
     /// The answers do not survive a restart of the node, so the suspicion must.
     pub(super) fn store_suspects(&self, records: &mut Records) {
         records.clear_suspects();
-        let is_parked = |task| self.parked.iter().any(|suspect| suspect.answer.task == task);
-        let passed = self.passed.iter().filter(|answer| is_parked(answer.task));
+        let is_near = |it: &&Answer| self.parked.iter().any(|other| other.answer.task == it.task);
         let current = match &self.phase {
-            _ if passed.count() < self.parked.len() => return,
+            _ if self.passed.iter().filter(is_near).count() < self.parked.len() => return,
             Phase::Isolate(suspect) | Phase::Control(suspect, ..) => Some(suspect),
             _ => None,
         };
-        for suspect in self.parked.iter().chain(current).filter(|suspect| suspect.fails_alone) {
+        for suspect in self.parked.iter().chain(current).filter(|it| it.failures > 1) {
             records.update(suspect.answer.miner.id, |record| record.is_suspect = true);
         }
     }
@@ -144,11 +149,11 @@ impl Search {
             // This search is short, so the reloads before and after it cost as much again.
             records.pause(miner, clock.epoch, self.cost(*clock).saturating_mul(2));
         }
-        // A scorer that may need time to load says nothing about them.
-        if works || !records.warm_up.is_on_trial {
-            self.store_suspects(records);
-            records.demote_suspects();
-        }
+        // The scorer may need time to load.
+        let stalls = self.parked.iter().any(|suspect| suspect.fault == Some(Fault::Stall));
+        records.warm_up.is_on_trial |= stalls && !works && !self.passed.iter().any(Answer::earns);
+        self.store_suspects(records);
+        records.demote_suspects();
         Phase::Settled
     }
 }

@@ -1,13 +1,15 @@
 //! Evaluates a submission on tasks that have one answer each.
 
+use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
-use std::sync::PoisonError;
+use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ganglion_sandbox::{Answer, Batch};
 use ganglion_services::rounds::Cause;
+use ganglion_subnet::internal::Backoff;
 use ganglion_subnet::internal::{Incident, Slot};
+use ganglion_types::Uid;
 use ganglion_worker::protocol::SAMPLING;
 use tokio::time::Instant;
 
@@ -106,15 +108,23 @@ impl Round<'_> {
         self.context.tally(self.made, tasks, response, Instant::now() + time).await
     }
 
-    /// Whether the scorer raised on all of a submission's answers, and is due a restart for that.
+    fn backoffs(&self) -> MutexGuard<'_, BTreeMap<Uid, Backoff>> {
+        self.context.restarts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns whether the scorer raised on all of a submission's answers, or else ends its backoff.
+    fn has_only_errors(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
+        let has_only_errors = tally.is_some_and(Tally::has_only_errors);
+        if !has_only_errors {
+            self.backoffs().remove(&entry.uid());
+        }
+        has_only_errors
+    }
+
     /// Each submission has its own backoff, so that none can use up another's restart.
     fn should_restart(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
-        let mut restarts = self.context.restarts.lock().unwrap_or_else(PoisonError::into_inner);
-        if !tally.is_some_and(Tally::has_only_errors) {
-            restarts.remove(&entry.uid());
-            return false;
-        }
-        restarts.entry(entry.uid()).or_default().allows(self.context.epoch().get())
+        self.has_only_errors(entry, tally)
+            && self.backoffs().entry(entry.uid()).or_default().allows(self.context.epoch().get())
     }
 
     /// Scores one submission's answers, then clears any abandoned calls from the scorer.
@@ -141,6 +151,8 @@ impl Round<'_> {
             if is_ready {
                 time = limit.min(self.left());
                 tally = self.tally(entry, time).await;
+                // Only a submission whose own answers raise waits longer for the next restart.
+                self.has_only_errors(entry, tally.as_ref());
             } else {
                 self.incident(entry, Incident::Void)?;
             }

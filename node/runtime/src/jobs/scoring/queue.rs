@@ -173,6 +173,8 @@ async fn serve(
             stored.send_replace(host.triage.records().clone());
         }
         excuses.send_replace(host.excused_until());
+        // An answer can make the scorer load again, which is as hard on the processor as a call.
+        let _busy = (host.slots() == 0).then(|| lag(&host.view).scorer_call());
 
         let wake_at = host.triage.wake_at().map(|ms| host.started + Duration::from_millis(ms));
         tokio::select! {

@@ -59,3 +59,21 @@ fn a_judges_short_outage_bars_a_good_miner_only_briefly() {
         |epoch, uid, _| if uid == 1 && (START..START + 4).contains(&epoch) { HANGS } else { Good };
     assert_eq!(world(2, 300).run(30, answer).missed(1, START + 5..30), 0);
 }
+
+#[test]
+fn a_newcomer_that_breaks_the_scorer_is_found_while_no_clean_miner_answers() {
+    let world = world(3, 300).run(20, |epoch, uid, _| match (uid, epoch) {
+        (0, ..START) | (2, START..) => Good,
+        (1, START..) => Breaks,
+        _ => Absent,
+    });
+    assert_eq!(world.missed(2, START + 6..20), 0);
+}
+
+#[test]
+fn a_probe_among_many_slow_answers_holds_up_only_a_few_rounds() {
+    let mut world = World { is_parallel: true, ..world(240, 300) };
+    let calls = std::cell::Cell::new(0);
+    world.dies = Some(Box::new(move |_, _| [9, 11].contains(&calls.replace(calls.get() + 1))));
+    assert_eq!(world.run(20, |_, _, _| Slow(1_000)).missed(0, START + 4..20), 0);
+}

@@ -83,6 +83,8 @@ struct World {
     /// The tasks that the last such round left unfinished.
     unfinished: usize,
     barred: BTreeSet<u16>,
+    /// The epoch and the uid of each miner that kept its average without being scored.
+    waited: BTreeSet<(u64, u16)>,
 }
 
 fn world(miners: u16, load_ms: u64) -> World {
@@ -187,6 +189,9 @@ impl World {
             Action::Close(batch, result) if result.unfinished.len() < TASKS => {
                 let (epoch, uids) = &self.batches[&batch];
                 self.unfinished = result.unfinished.len();
+                let rows = uids.iter().zip(&result.miners);
+                let waiting = rows.filter(|row| *row.1 == Status::Waiting);
+                self.waited.extend(waiting.map(|(uid, _)| (*epoch, *uid)));
                 let scored = uids.iter().zip(result.miners).filter(|row| row.1 == Status::Scored);
                 self.scored.insert(*epoch, scored.map(|(uid, _)| *uid).collect());
             }

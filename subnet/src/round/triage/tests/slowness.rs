@@ -151,3 +151,13 @@ fn a_slow_miner_that_cannot_be_barred_rarely_holds_up_weigh() {
     let world = world.run(40, |_, uid, task| Slow(if (uid, task) == (1, 1) { 3_300 } else { 450 }));
     assert!(world.overdue.len() <= 8, "{:?}", world.overdue);
 }
+
+#[test]
+fn a_miner_cannot_keep_its_average_with_slow_answers_that_earn_nothing() {
+    let world = world(5, 5_000).run(40, |epoch, uid, _| match (uid, epoch) {
+        (0, _) | (_, ..START) => Slow(200),
+        _ => Padded(2_000),
+    });
+    assert_eq!(world.missed(0, 10..40), 0);
+    assert!(world.waited.range((10, 0)..).next().is_none(), "{:?}", world.waited);
+}
