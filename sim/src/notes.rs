@@ -85,6 +85,9 @@ impl Simulation {
             | Note::Out(_) => {}
         }
         if honest {
+            if let (Note::Committed(committed), Some(node)) = (note, self.nodes.get(at)) {
+                self.checkers.own_precommit(node.hotkey.as_bytes(), committed);
+            }
             self.checkers.note(at, note);
             if matches!(note, Note::Committed(_)) {
                 self.update_fault_bound();

@@ -407,6 +407,15 @@ impl Checkers {
         }
     }
 
+    /// Checks a node's own precommit in a certificate that it stores, as if it were sent now. After a
+    /// crash between logging and sending, the certificate is the first to carry it.
+    pub(crate) fn own_precommit(&mut self, signer: &Key, committed: &Committed) {
+        let facts = self.signatures.own_precommit(signer, &committed.certificate, &self.honest);
+        if self.safety {
+            self.extend("signatures", facts);
+        }
+    }
+
     /// Checks an action of an honest process.
     pub(crate) fn note(&mut self, node: usize, note: &Note) {
         match note {

@@ -94,6 +94,22 @@ impl Signatures {
         }
     }
 
+    /// Records the precommit of `signer` in a certificate, if it has one.
+    pub(crate) fn own_precommit(
+        &mut self,
+        signer: &Key,
+        certificate: &[u8],
+        honest: &BTreeSet<Key>,
+    ) -> Vec<String> {
+        let proto::Certificate { epoch, round, cut, signatures } =
+            proto::Certificate::decode(certificate).unwrap_or_default();
+        let Some(own) = signatures.into_iter().find(|it| it.signer == signer) else {
+            return Vec::new();
+        };
+        let body = Some(proto::VoteBody { r#type: PRECOMMIT, epoch, round, cut });
+        self.vote(&proto::Vote { body, signer: own.signer, signature: own.signature }, honest)
+    }
+
     /// Records the Byzantine votes in a certificate, which may have been sent only to the node that
     /// built it. Honest votes are always seen directly first.
     fn record_certified_votes<'a>(
