@@ -7,6 +7,8 @@ use super::{Batch, BatchResult, Clock, Entrant, FRAME_BYTES, Outcome, Status};
 
 /// Number of newcomers per round that move into the first group, if no time was left for them.
 const MOVED_MINERS: usize = 8;
+/// Epochs after a failure or a bar in which a newcomer does not move.
+const CALM_EPOCHS: u64 = 16;
 
 /// Miners that are scored on all tasks before the next group starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,12 +86,10 @@ pub(super) struct Plan {
     pending: VecDeque<Part>,
     /// Whether the scorer went down while this batch was open.
     pub(super) has_failed: bool,
-    /// Whether the time ran out.
     pub(super) is_overrun: bool,
     /// Whether no task counted, or `weigh` was kept from running.
     pub(super) is_lost: bool,
     pub(super) is_closed: bool,
-    /// Whether its errors and its time were looked at.
     pub(super) is_reviewed: bool,
 }
 
@@ -219,7 +219,6 @@ impl Plan {
         (self.batch.deadline.saturating_sub(clock.now) >= needed_ms).then_some(part)
     }
 
-    /// Takes the next call.
     pub(super) fn take(&mut self) -> Option<Part> {
         let part = self.pending.pop_front()?;
         let (alone, together): (Vec<_>, Vec<_>) =
@@ -347,12 +346,13 @@ impl Plan {
     /// A scorer that is slow, or keeps failing by itself, would never reach the newcomers.
     pub(super) fn move_newcomers(&self, records: &mut Records) {
         let is_starved = if self.has_failed { records.doubt.failures > 1 } else { !self.is_lost };
-        let members = self.members.iter().filter(|_| is_starved && self.batch.is_own);
-        let newcomers = members.filter(|miner| matches!(miner.group, Group::New { .. }));
-        for (place, miner) in (0..MOVED_MINERS).zip(newcomers.filter(|it| !self.is_complete(**it)))
-        {
-            // Those that were barred move one at a time.
-            records.update(miner.id, |it| it.shares_calls |= place == 0 || it.bar.is_none());
+        let (epoch, is_due) = (self.opened.epoch, is_starved && self.batch.is_own);
+        let newcomers = self.members.iter().filter(|it| matches!(it.group, Group::New { .. }));
+        for miner in newcomers.filter(|it| is_due && !self.is_complete(**it)).take(MOVED_MINERS) {
+            records.update(miner.id, |record| {
+                let since = record.failed_at.max(record.bar.map_or(0, |bar| bar.until));
+                record.shares_calls |= since == 0 || epoch.saturating_sub(since) >= CALM_EPOCHS;
+            });
         }
     }
 
