@@ -66,6 +66,7 @@ pub struct StoreWriter {
 
 /// Lets the writes of a decision wait for [`finish_writes`], except the certificate log and the
 /// results. They also happen before anything that needs them.
+#[doc(hidden)]
 pub const fn defer_writes(writer: &mut StoreWriter, may_wait: bool) {
     writer.may_defer = may_wait;
 }
@@ -74,6 +75,7 @@ pub const fn defer_writes(writer: &mut StoreWriter, may_wait: bool) {
 ///
 /// # Errors
 /// Returns any error from the store.
+#[doc(hidden)]
 pub fn finish_writes(writer: &mut StoreWriter) -> Result<(), StoreError> {
     if std::mem::take(&mut writer.owes_flush) {
         flush_tables(&mut writer.store)?;

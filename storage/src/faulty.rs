@@ -108,6 +108,7 @@ impl FaultyDisk {
     }
 
     /// The number of syncs so far.
+    #[doc(hidden)]
     #[must_use]
     pub fn syncs(&self) -> u64 {
         self.state().syncs
