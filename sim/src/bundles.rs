@@ -165,7 +165,8 @@ impl Simulation {
             id: (at, node.incarnation),
             key: *node.hotkey.as_bytes(),
             now: node.now(self.now).mono,
-            may_pause: self.plan.faults.contains(&Fault::Pause) || node.pace.is_some(),
+            may_pause: self.plan.faults.contains(&Fault::Pause),
+            is_paced: node.pace.is_some(),
         };
         if let Err(facts) = self.checkers.rounds.step(&process, step()) {
             self.checkers.report("rounds", format!("node {at} {facts}"));

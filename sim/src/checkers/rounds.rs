@@ -28,6 +28,8 @@ pub(crate) struct Process {
     pub(crate) now: u64,
     /// Whether the run pauses processes, which makes timers fire late.
     pub(crate) may_pause: bool,
+    /// Whether its steps take time, so that inputs wait behind earlier timers.
+    pub(crate) is_paced: bool,
 }
 
 /// An event in one process's scoring round.
@@ -64,6 +66,8 @@ struct Round {
     fetches: BTreeMap<u64, Key>,
     /// Miners whose bundle has arrived intact.
     arrived: BTreeSet<Key>,
+    /// Those of them whose bundle came after the time for scoring, and may wait behind that timer.
+    late: BTreeSet<Key>,
     scoring: Option<BTreeMap<Key, Vec<i64>>>,
 }
 
@@ -114,6 +118,9 @@ impl Rounds {
             Step::Fetched { job, intact } => {
                 if intact {
                     round.arrived.extend(round.fetches.get(&job));
+                }
+                if by.is_paced && by.now > round.opened + EPOCH_MS / 2 {
+                    round.late.extend(round.fetches.get(&job));
                 }
                 Ok(())
             }
@@ -174,7 +181,8 @@ impl Rounds {
 impl Round {
     /// Checks that pending fetches have not delayed the start of scoring.
     fn is_on_time(&self, by: &Process) -> Result<(), String> {
-        let waits = !self.fetches.is_empty() && self.scoring.is_none() && !by.may_pause;
+        let waits = !self.fetches.is_empty() && self.scoring.is_none();
+        let waits = waits && !by.may_pause && !by.is_paced;
         let elapsed = by.now.saturating_sub(self.opened);
         require(!waits || elapsed <= SCORING, || {
             format!("had not begun scoring after {elapsed} ms")
@@ -190,7 +198,7 @@ impl Round {
         for miner in self.fetches.values() {
             let arrived = self.arrived.contains(miner);
             let scored = scores.contains_key(miner);
-            require(arrived == scored, || {
+            require(arrived == scored || (arrived && self.late.contains(miner)), || {
                 format!("got the bundle of {}: {arrived}; scores it: {scored}", wire::short(miner))
             })?;
         }
