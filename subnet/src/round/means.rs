@@ -13,6 +13,16 @@ use crate::input::Response;
 pub type Unmeasured = BTreeMap<Hotkey, BTreeSet<usize>>;
 
 impl BatchResult {
+    /// Removes the scores that do not count. They are indexed by miner and then by task.
+    pub fn apply(&self, scores: &mut [Vec<Option<i64>>]) {
+        for (row, status) in scores.iter_mut().zip(&self.miners) {
+            let is_excluded = matches!(status, Status::Barred(_) | Status::Waiting);
+            for (task, score) in row.iter_mut().enumerate() {
+                score.take_if(|_| is_excluded || self.unfinished.contains(&task));
+            }
+        }
+    }
+
     /// The tasks among the first `count` that say nothing about a miner.
     #[must_use]
     pub fn unmeasured(&self, miner: usize, count: usize) -> BTreeSet<usize> {

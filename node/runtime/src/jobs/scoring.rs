@@ -80,8 +80,10 @@ pub(super) struct Tally {
     pub(super) result: BatchResult,
     /// Whether the round report already names a crash as the reason for unfinished tasks.
     has_crashed: bool,
-    /// Whether a call with an answer has returned, even if it deferred the score.
-    has_handled: bool,
+    /// The calls with an answer that have returned, even if they deferred the score.
+    handled: usize,
+    /// The calls with one answer that have failed.
+    errors: usize,
     /// Miners that lose all their scores of this round.
     disqualified: BTreeSet<usize>,
     /// Why the scorer cannot judge this round.
@@ -107,9 +109,9 @@ impl Tally {
             && answered.all(|(_, status)| matches!(status, Status::Barred(_) | Status::Waiting))
     }
 
-    /// Whether the scorer returned errors, and handled no answer.
-    pub(super) fn has_only_errors(&self) -> bool {
-        !self.failing.is_empty() && !self.has_handled
+    /// Whether the scorer returned errors for most answers. Some may avoid a damaged part of it.
+    pub(super) const fn has_mostly_errors(&self) -> bool {
+        self.errors > self.handled
     }
 
     pub(super) fn unfinished(&self) -> impl Iterator<Item = usize> {
@@ -177,7 +179,8 @@ impl JobContext {
         let TrackTally { made, responses, mut tally } = track;
         let tasks = made.inputs.index.count();
         let finished = tasks - tally.unfinished().count();
-        let Tally { time, has_crashed, has_handled, .. } = tally;
+        let Tally { time, has_crashed, .. } = tally;
+        let has_handled = tally.handled > 0;
         round.has_failed |= !has_handled && (finished < tasks || !tally.failing.is_empty());
 
         if !has_handled && tally.has_only_excluded(&responses) {
@@ -410,6 +413,7 @@ impl Scoring {
     /// Records that the scorer failed on a call with only this miner's answer.
     fn record_error(&self, miner: usize, error: &ScoreError) {
         self.tally().failing.insert(miner);
+        self.tally().errors += 1;
         let Response { hotkey, uid, .. } = &self.responses[miner];
         self.report(|round| {
             round.miner_problem(hotkey, format!("the scorer failed on its answer: {error}"));
@@ -446,7 +450,8 @@ impl Scoring {
     fn record(&self, task: usize, miners: &[usize], assessed: Assessed) {
         let (Scored { scores, findings }, reasons, metrics) = assessed;
         let tally = &mut *self.tally();
-        tally.has_handled |= miners.iter().any(|miner| self.answer_bytes(task, *miner) > 0);
+        tally.handled +=
+            usize::from(miners.iter().any(|miner| self.answer_bytes(task, *miner) > 0));
         tally.void = tally.void.take().or(findings.void);
         for ((miner, sample), score) in miners.iter().zip(metrics).zip(&scores) {
             tally.metrics[*miner].add(&sample);

@@ -53,7 +53,16 @@ fn violation(change: impl FnOnce(&mut Vec<(u8, u64, Step)>)) -> String {
     let mut rounds = Rounds::default();
     change(&mut steps);
     let result = steps.into_iter().try_for_each(|(node, now, step)| {
-        rounds.step(&Process { id: (node.into(), 1), key: key(node), now, may_pause: false, is_paced: false }, step)
+        rounds.step(
+            &Process {
+                id: (node.into(), 1),
+                key: key(node),
+                now,
+                may_pause: false,
+                is_paced: false,
+            },
+            step,
+        )
     });
     result.err().unwrap_or_default()
 }

@@ -105,15 +105,13 @@ impl Search {
     /// answers, or on those of proven miners. For a few of them, only a quick restart is worth it.
     pub(super) fn of_errors(plan: &Plan, records: &Records, clock: Clock) -> Option<Self> {
         let is_broken = plan.raises_on_all();
-        let is_new = |miner: Member| {
-            let failed_at = records.get(miner.id).failed_at;
-            (failed_at == 0 || clock.epoch >= failed_at.saturating_add(RECHECK_EPOCHS))
-                && plan
-                    .tasks()
-                    .all(|at| plan.raises_from(miner) <= Some(at) || plan.size(at, miner) == 0)
-        };
-        let raisers = plan.regulars().filter(|miner| plan.raises_from(*miner).is_some());
-        let miners: Vec<_> = raisers.filter(|miner| is_broken || is_new(*miner)).collect();
+        let is_new = |at: u64| at == 0 || clock.epoch >= at.saturating_add(RECHECK_EPOCHS);
+        // While each round gets a new process anyway, one error is worth a search.
+        let is_renewed = clock.epoch < records.renews_until;
+        let raisers = plan.regulars().filter(|it| plan.raises_from(*it).is_some());
+        let raisers = raisers.filter(|miner| is_renewed || plan.keeps_raising(*miner));
+        let miners = raisers.filter(|it| is_broken || is_new(records.get(it.id).failed_at));
+        let miners: Vec<_> = miners.collect();
         let is_quick = records.reload_ms(clock) <= clock.epoch_ms / 10;
         let are_many = miners.len() > 1 || plan.regulars().count() <= 2;
         let is_due = is_broken || is_quick || (are_many && clock.epoch >= records.rests_until);

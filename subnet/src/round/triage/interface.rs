@@ -66,7 +66,7 @@ pub struct Call {
 /// The way in which a call ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// The scorer returned these scores, one per answer.
+    /// The scorer returned these scores, one per answer; -1 where it raised and went on.
     Scored(Vec<Option<i64>>),
     /// It returned an error, and keeps running.
     Refused,
@@ -98,18 +98,6 @@ pub struct BatchResult {
     pub miners: Vec<Status>,
     /// Whether a crash or a stall held up the batch.
     pub has_failed: bool,
-}
-
-impl BatchResult {
-    /// Removes the scores that do not count. They are indexed by miner and then by task.
-    pub fn apply(&self, scores: &mut [Vec<Option<i64>>]) {
-        for (row, status) in scores.iter_mut().zip(&self.miners) {
-            let is_excluded = matches!(status, Status::Barred(_) | Status::Waiting);
-            for (task, score) in row.iter_mut().enumerate() {
-                score.take_if(|_| is_excluded || self.unfinished.contains(&task));
-            }
-        }
-    }
 }
 
 /// An instruction to the host.

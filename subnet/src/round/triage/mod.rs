@@ -4,12 +4,7 @@
 //! A host opens batches, performs the [`Action`]s of [`Triage::poll`], and reports each call's end.
 //! A [`Plan`] orders each batch's calls. When the scorer fails, a [`Search`] replays answers until it
 //! knows why, and leaves its result in the [`Records`] from which later plans are made.
-//!
-//! Invariants:
-//! - every batch closes by its deadline, and a task counts for all miners that share calls or for none;
-//! - a miner is barred only if its answer fails in a process that has handled no rival's, while a
-//!   rival's passes in another;
-//! - a replay is the only call in flight.
+//! Every batch closes by its deadline, and a replay is the only call in flight.
 
 mod evidence;
 mod interface;
@@ -52,7 +47,6 @@ struct Process {
 #[derive(Debug, Default)]
 pub struct Triage {
     records: Records,
-    /// By the id of the batch.
     plans: BTreeMap<u64, Plan>,
     /// The calls under way, each with whether it is a replay, and when it was sent.
     flights: BTreeMap<u64, (Part, bool, u64)>,
@@ -66,7 +60,6 @@ pub struct Triage {
     /// When the validator's last own batch opened.
     own: Clock,
     polled_at: u64,
-    /// When the last call ended.
     replied_at: Option<u64>,
     /// Before this time, a restart could cost the last round its `weigh` or its marks.
     calm_at: Option<u64>,
@@ -146,7 +139,8 @@ impl Triage {
             if self.has_counted && !plan.raises_on_all() {
                 (self.unexplained_since, self.restarts) = (None, Backoff::default());
             }
-            if self.process.is_apart || self.records.is_apart_next {
+            let is_renewed = self.records.is_apart_next || clock.epoch < self.records.renews_until;
+            if self.process.is_apart || is_renewed {
                 self.process.is_spent = !self.process.miners.is_empty();
                 self.calm_at = plan.batch.judges_later.then(|| plan.calm_at());
             }
@@ -193,7 +187,7 @@ impl Triage {
             }
             let plan = self.plans.get_mut(&part.batch.clone())?;
             let limit_ms = plan.batch.deadline.saturating_sub(clock.now).max(clock.scoring_ms);
-            let part = plan.take()?;
+            let part = plan.take(clock.now)?;
             return Some(self.send(part, false, limit_ms, clock));
         }
 
@@ -267,7 +261,8 @@ impl Triage {
 
         // A replay that fails may have met a damaged process.
         let verdicts = plan.verdicts_of(&part, &outcome);
-        let counts = !(is_replay && outcome == Outcome::Refused) && plan.record(&part, &verdicts);
+        let is_refused = outcome == Outcome::Refused;
+        let counts = !(is_replay && is_refused) && plan.record(&part, &verdicts, is_refused);
         let (verdict, took_ms) = (verdicts.into_iter().min(), clock.now.saturating_sub(sent));
         let is_alone = self.process.miners.len() == 1;
         let reply = Reply { part, outcome, verdict, took_ms, is_alone };

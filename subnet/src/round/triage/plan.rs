@@ -7,8 +7,6 @@ use super::{Batch, BatchResult, Clock, Entrant, FRAME_BYTES, Outcome, Status};
 
 /// Number of newcomers per round that move into the first group, if no time was left for them.
 const MOVED_MINERS: usize = 8;
-/// Epochs after a failure or a bar in which a newcomer does not move.
-const CALM_EPOCHS: u64 = 16;
 
 /// Miners that are scored on all tasks before the next group starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,8 +77,8 @@ pub(super) struct Plan {
     results: BTreeMap<(usize, Id), Verdict>,
     /// Miners on whose answer the scorer returned an error. They get calls of their own.
     refused: BTreeSet<Id>,
-    /// The first miner of each call so far.
-    pub(super) called: Vec<Id>,
+    /// The first miner of each call so far, and when it was sent.
+    pub(super) called: Vec<(Id, u64)>,
     /// The longest call that a search could explain, and its duration.
     pub(super) longest: Option<(u64, Part)>,
     pending: VecDeque<Part>,
@@ -100,7 +98,6 @@ impl Plan {
         let proven = miners.filter(|miner| is_blank || records.get(*miner).is_clean()).collect();
         let mut plan = Self { id, proven, batch, opened, ..Self::default() };
         plan.arrange(records);
-
         if records.is_apart_next {
             plan.leader = plan.members.iter().find(|it| it.group.is_apart()).map(|it| it.id);
             plan.arrange(records);
@@ -143,10 +140,14 @@ impl Plan {
         errors.last().map(|(task, _)| task)
     }
 
-    /// Whether the last two answers of every such miner got errors. One task may just be bad.
+    /// Whether a miner's last two answers got errors. One task may just be bad.
+    pub(super) fn keeps_raising(&self, miner: Member) -> bool {
+        self.results_of(miner).rev().take(2).map(|(_, it)| it).min() == Some(Verdict::Error)
+    }
+
     pub(super) fn raises_on_all(&self) -> bool {
-        let last = self.regulars().flat_map(|miner| self.results_of(miner).rev().take(2));
-        last.map(|(_, verdict)| verdict).min() == Some(Verdict::Error)
+        let scored = self.regulars().filter(|miner| self.results_of(*miner).next().is_some());
+        scored.map(|miner| self.keeps_raising(miner)).min() == Some(true)
     }
 
     /// The time that the batch had, or a quarter of the usual if it opened late.
@@ -210,7 +211,7 @@ impl Plan {
         let part = self.pending.front().filter(|_| !self.is_closed)?;
         let Member { id, group, is_slow, .. } = part.first();
         let needed_ms = match group {
-            Group::Apart { .. } if !self.called.contains(&id) => records.reload_ms(clock),
+            Group::Apart { .. } if self.turn_at(id).is_none() => records.reload_ms(clock),
             _ if is_slow && (self.batch.judges_later || group == Group::Last) => {
                 records.get(id).longest_ms.max(self.time_ms().saturating_mul(2) / 5)
             }
@@ -219,14 +220,18 @@ impl Plan {
         (self.batch.deadline.saturating_sub(clock.now) >= needed_ms).then_some(part)
     }
 
-    pub(super) fn take(&mut self) -> Option<Part> {
+    pub(super) fn take(&mut self, now: u64) -> Option<Part> {
         let part = self.pending.pop_front()?;
         let (alone, together): (Vec<_>, Vec<_>) =
             part.miners.iter().partition(|miner| self.refused.contains(&miner.id));
         self.repeat(&part, alone.chunks(1).chain([together.as_slice()]));
 
-        self.called.push(self.pending.front()?.first().id);
+        self.called.push((self.pending.front()?.first().id, now));
         self.pending.pop_front()
+    }
+
+    fn turn_at(&self, miner: Id) -> Option<u64> {
+        self.called.iter().find(|(id, _)| *id == miner).map(|(_, at)| *at)
     }
 
     fn repeat<'a>(&mut self, part: &Part, calls: impl Iterator<Item = &'a [Member]>) {
@@ -235,32 +240,33 @@ impl Plan {
         }
     }
 
-    /// What a call's outcome says about each of its answers.
     pub(super) fn verdicts_of(&self, part: &Part, outcome: &Outcome) -> Vec<Verdict> {
         let verdict = |(at, miner): (usize, &Member)| {
             let Outcome::Scored(scores) = outcome else {
                 return (*outcome == Outcome::Refused).then_some(Verdict::Error);
             };
-            let earns = scores.get(at)?.map_or(self.batch.judges_later, |score| score > 0);
-            let is_there = self.size(part.task, *miner) > 0;
-            Some(if earns && is_there { Verdict::Earned } else { Verdict::Nothing })
+            let score = scores.get(at)?.unwrap_or(self.batch.judges_later.into());
+            let other = if score < 0 { Verdict::Error } else { Verdict::Nothing };
+            Some(if score > 0 && self.size(part.task, *miner) > 0 {
+                Verdict::Earned
+            } else {
+                other
+            })
         };
         part.miners.iter().enumerate().map_while(verdict).collect()
     }
 
     /// Records a call's verdicts. Returns whether they settle its answers.
-    pub(super) fn record(&mut self, part: &Part, verdicts: &[Verdict]) -> bool {
+    pub(super) fn record(&mut self, part: &Part, verdicts: &[Verdict], is_refused: bool) -> bool {
         let is_repeat = part.miners.iter().any(|miner| self.result(part.task, *miner).is_some());
-        match verdicts {
-            _ if self.is_closed || is_repeat || verdicts.is_empty() => return false,
-            [Verdict::Error] => self.refused.extend([part.first().id]),
-            [Verdict::Error, ..] => {
-                // Halving would wait for a slow error once at each step.
-                self.repeat(part, part.miners.chunks(1).rev());
-                return false;
-            }
-            _ => {}
+        if self.is_closed || is_repeat || verdicts.is_empty() {
+            return false;
+        } else if is_refused && verdicts.len() > 1 {
+            // Halving would wait for a slow error once at each step.
+            self.repeat(part, part.miners.chunks(1).rev());
+            return false;
         }
+        self.refused.extend(is_refused.then_some(part.first().id));
         let keys = part.miners.iter().map(|miner| (part.task, miner.id));
         self.results.extend(keys.zip(verdicts.iter().copied()));
         true
@@ -297,18 +303,18 @@ impl Plan {
     fn status(&self, miner: &Entrant, unfinished: &BTreeSet<usize>, records: &Records) -> Status {
         let (id, record, epoch) = (miner.id(), records.get(miner.id()), self.opened.epoch);
         let mut counted = self.tasks().filter(|task| !unfinished.contains(task));
-        let first_slow = self.members.iter().find(|member| member.is_slow);
+        // Waiting keeps an average, so a miner must not be able to choose it by using up its turn.
+        let is_first_slow = self.members.iter().find(|it| it.is_slow).is_some_and(|it| it.id == id);
+        let is_alone = !self.has_failed && records.group(id, epoch) > Some(Group::First);
+        let left_ms = self.turn_at(id).map(|at| self.batch.deadline.saturating_sub(at));
+        let had_turn = |ms| is_first_slow || (is_alone && ms >= self.time_ms() / 2);
         let has_no_claim = (record.rounds == 0 && epoch >= record.apart_until)
             || records.group(id, epoch) == Some(Group::Last)
             || miner.sizes.iter().all(|size| *size == 0);
         match record.bar {
             Some(bar) if epoch < bar.until => Status::Barred(bar),
             _ if counted.all(|task| self.results.contains_key(&(task, id))) => Status::Scored,
-            // Waiting keeps an average, so a miner must not be able to choose it.
-            _ if first_slow.is_some_and(|it| it.id == id && self.called.contains(&id)) => {
-                Status::Cut
-            }
-            _ if has_no_claim => Status::Cut,
+            _ if has_no_claim || left_ms.is_some_and(had_turn) => Status::Cut,
             _ => Status::Waiting,
         }
     }
@@ -320,8 +326,8 @@ impl Plan {
         self.is_overrun = !unfinished.is_empty() && !self.has_failed && !self.raises_on_all();
         self.is_closed = true;
 
-        let miners = self.batch.miners.iter().map(|it| self.status(it, &unfinished, records));
-        let miners: Vec<_> = miners.collect();
+        let status = |miner| self.status(miner, &unfinished, records);
+        let miners: Vec<_> = self.batch.miners.iter().map(status).collect();
         if self.batch.is_own {
             self.update_records(&miners, records, clock);
         }
@@ -334,9 +340,8 @@ impl Plan {
                 records.credit(miner.id, self.opened.epoch);
             }
             let has_waited = statuses.get(miner.index) == Some(&Status::Waiting);
-            let is_called = self.called.contains(&miner.id) && !self.is_lost;
-            records
-                .update(miner.id, |it| it.end_round(is_called && !has_waited, self.opened.epoch));
+            let had_turn = self.turn_at(miner.id).is_some() && !self.is_lost && !has_waited;
+            records.update(miner.id, |it| it.end_round(had_turn, self.opened.epoch));
         }
 
         let is_left = |it: &Member| it.group.is_apart() && !self.is_complete(*it);
@@ -347,12 +352,11 @@ impl Plan {
     pub(super) fn move_newcomers(&self, records: &mut Records) {
         let is_starved = if self.has_failed { records.doubt.failures > 1 } else { !self.is_lost };
         let (epoch, is_due) = (self.opened.epoch, is_starved && self.batch.is_own);
-        let newcomers = self.members.iter().filter(|it| matches!(it.group, Group::New { .. }));
-        for miner in newcomers.filter(|it| is_due && !self.is_complete(**it)).take(MOVED_MINERS) {
-            records.update(miner.id, |record| {
-                let since = record.failed_at.max(record.bar.map_or(0, |bar| bar.until));
-                record.shares_calls |= since == 0 || epoch.saturating_sub(since) >= CALM_EPOCHS;
-            });
+        let is_new = |it: &&Member| matches!(it.group, Group::New { .. }) && is_due;
+        let left = self.members.iter().filter(is_new).filter(|it| !self.is_complete(**it));
+        let calm: Vec<_> = left.filter(|it| records.get(it.id).may_move(epoch)).collect();
+        for miner in calm.into_iter().take(MOVED_MINERS) {
+            records.update(miner.id, |record| record.shares_calls = true);
         }
     }
 

@@ -15,13 +15,15 @@ pub(super) const ALERT_EPOCHS: u64 = 1_024;
 const BAR_MIN: u64 = 3;
 const BAR_MAX: u64 = 1_024;
 const BAR_FACTOR: u64 = 3;
+/// Epochs after a failure or a bar in which a newcomer does not join the clean miners' calls.
+const CALM_EPOCHS: u64 = 16;
 /// A pause lasts this many searches, so unproven miners take at most a quarter of the time.
 const PAUSE_FACTOR: u64 = 3;
 /// Epochs without a failure of the scorer's own after which it is trusted again.
 const DOUBT_EPOCHS: u64 = 128;
 const DOUBT_MAX: usize = 4;
 /// The epochs for which a miner is first slow or scored apart. Each repeat lasts four times as long.
-const MARK_MIN: u64 = 64;
+pub(super) const MARK_MIN: u64 = 64;
 /// Answers in a row without a score after which no task waits for a slow miner.
 pub(super) const SLOW_ATTEMPTS: u8 = 16;
 /// The longest extra time for a scorer that loads its model in its first call.
@@ -93,6 +95,12 @@ impl Record {
         self.rounds >= CLEAN_ROUNDS
     }
 
+    /// One search without a verdict holds no clean miner back: a judge's outage can cause it.
+    pub(super) fn may_move(&self, epoch: u64) -> bool {
+        let since = self.failed_at.max(self.bar.map_or(0, |bar| bar.until));
+        self.rounds >= CLEAN_ROUNDS / 2 || since == 0 || epoch.saturating_sub(since) >= CALM_EPOCHS
+    }
+
     /// A miner that had its turn goes to the end of its queue.
     pub(super) fn end_round(&mut self, had_turn: bool, epoch: u64) {
         self.longest_ms = self.longest_ms.saturating_mul(15) / 16;
@@ -109,10 +117,6 @@ impl Record {
     pub(super) fn next_period(&mut self, epoch: u64) -> u64 {
         self.slow_epochs = self.slow_epochs.saturating_mul(4).clamp(MARK_MIN, BAR_MAX);
         epoch.saturating_add(self.slow_epochs)
-    }
-
-    const fn reset(self, queued_at: u64) -> Self {
-        Self { rounds: 0, queued_at, shares_calls: false, ..self }
     }
 }
 
@@ -173,6 +177,8 @@ pub struct Records {
     pub(super) omits_missing_until: u64,
     /// Before this epoch, a round that counts starts no costly search.
     pub(super) rests_until: u64,
+    /// Before this epoch, each round gets a new process, because nobody explained a damaged one.
+    pub(super) renews_until: u64,
     /// Before this epoch, no miner that is scored apart leads a round.
     leads_from: u64,
     /// Whether one leads the next round.
@@ -197,8 +203,8 @@ impl Records {
     }
 
     pub(super) fn get(&self, (registered_at, uid): Id) -> Record {
-        let record = self.miners.get(&uid).copied();
-        record.filter(|record| record.registered_at == registered_at).unwrap_or_default()
+        let record = self.miners.get(&uid).filter(|it| it.registered_at == registered_at);
+        record.copied().unwrap_or_default()
     }
 
     /// Changes a miner's record, unless its uid has changed hands.
@@ -256,7 +262,8 @@ impl Records {
         let paused = if miner.is_proven { 0 } else { self.paused_until.saturating_sub(epoch) };
         let epochs = last.saturating_mul(BAR_FACTOR).max(paused).clamp(BAR_MIN, BAR_MAX);
         let bar = Bar { fault, epochs, until: epoch.saturating_add(epochs) };
-        self.update(miner.id, |it| *it = Record { bar: Some(bar), ..it.reset(epoch) });
+        self.update(miner.id, |it| it.bar = Some(bar));
+        self.reset(miner.id, epoch);
         self.raise_alert(bar.until);
         bar
     }
@@ -279,8 +286,11 @@ impl Records {
         self.paused_rounds = self.paused_rounds.max(self.get(id).rounds.saturating_mul(2));
 
         // It queues behind those that join during its pause, which would otherwise wait for it twice.
-        let end = self.paused_until;
-        self.update(id, |record| *record = record.reset(end));
+        self.reset(id, self.paused_until);
+    }
+
+    fn reset(&mut self, miner: Id, queued_at: u64) {
+        self.update(miner, |it| *it = Record { rounds: 0, queued_at, shares_calls: false, ..*it });
     }
 
     /// Moves the suspects of a search without a verdict behind the clean miners.
@@ -289,8 +299,8 @@ impl Records {
         let Some(epoch) = suspects.map(|record| record.failed_at).max() else { return };
         self.raise_alert(epoch);
         for record in self.miners.values_mut().filter(|record| record.is_suspect) {
-            let rounds = record.rounds.min(CLEAN_ROUNDS / 2);
-            *record = Record { rounds, is_suspect: false, shares_calls: false, ..*record };
+            (record.is_suspect, record.shares_calls) = (false, false);
+            record.rounds /= 2;
         }
     }
 

@@ -17,6 +17,7 @@ use ganglion_types::internal::inject;
 
 use super::evidence::Answer;
 use super::plan::{Group, Part, Plan, Verdict};
+use super::records::MARK_MIN;
 use super::{Action, Clock, Fault, Outcome, Records};
 
 /// Errors in a row that are no accident. Remote services return one now and then.
@@ -76,7 +77,6 @@ pub(super) enum Phase {
     Unexplained,
 }
 
-/// How a call ended.
 pub(super) struct Reply {
     pub(super) part: Part,
     pub(super) outcome: Outcome,
@@ -87,7 +87,6 @@ pub(super) struct Reply {
     pub(super) is_alone: bool,
 }
 
-/// The circumstances of a reply.
 pub(super) struct Context<'a> {
     pub(super) plan: &'a Plan,
     pub(super) plans: &'a BTreeMap<u64, Plan>,
@@ -254,6 +253,11 @@ impl Search {
             return Phase::Isolate(victim);
         }
 
+        // The rival may have sent its answer at the end of the round before.
+        let is_quick = cx.records.reload_ms(cx.clock) <= cx.clock.epoch_ms / 10;
+        if self.has_errors && !self.is_lost && is_quick {
+            cx.records.renews_until = cx.clock.epoch.saturating_add(MARK_MIN);
+        }
         let rivals = self.rivals(victim.answer, cx);
         if victim.fails_alone || victim.answer.miner.group.is_apart() || rivals.is_empty() {
             return Phase::Unexplained;

@@ -112,18 +112,18 @@ impl Round<'_> {
         self.context.restarts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns whether the scorer raised on all of a submission's answers, or else ends its backoff.
-    fn has_only_errors(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
-        let has_only_errors = tally.is_some_and(Tally::has_only_errors);
-        if !has_only_errors {
+    /// Returns whether the scorer raised on most of a submission's answers, or else ends its backoff.
+    fn has_mostly_errors(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
+        let has_mostly_errors = tally.is_some_and(Tally::has_mostly_errors);
+        if !has_mostly_errors {
             self.backoffs().remove(&entry.uid());
         }
-        has_only_errors
+        has_mostly_errors
     }
 
     /// Each submission has its own backoff, so that none can use up another's restart.
     fn should_restart(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
-        self.has_only_errors(entry, tally)
+        self.has_mostly_errors(entry, tally)
             && self.backoffs().entry(entry.uid()).or_default().allows(self.context.epoch().get())
     }
 
@@ -152,7 +152,7 @@ impl Round<'_> {
                 time = limit.min(self.left());
                 tally = self.tally(entry, time).await;
                 // Only a submission whose own answers raise waits longer for the next restart.
-                self.has_only_errors(entry, tally.as_ref());
+                self.has_mostly_errors(entry, tally.as_ref());
             } else {
                 self.incident(entry, Incident::Void)?;
             }

@@ -343,6 +343,12 @@ impl Host {
     }
 }
 
+/// Whether a scorer caught an exception on one answer, and went on. Every released SDK says so in
+/// the reason.
+fn has_raised(score: Option<i64>, reason: Option<&str>) -> bool {
+    score == Some(0) && reason.is_some_and(|it| it.starts_with("the scorer raised "))
+}
+
 async fn run(scoring: Arc<Scoring>, call: Call) -> Finished {
     let _busy = lag(&scoring.context.view).scorer_call();
     let mut state = scoring.worker.state();
@@ -350,7 +356,13 @@ async fn run(scoring: Arc<Scoring>, call: Call) -> Finished {
     let deadline = || Instant::now() + Duration::from_millis(call.limit_ms);
     let result = scoring.assess(call.task, &call.miners, deadline).await;
     let outcome = match &result {
-        Ok((scored, ..)) => Outcome::Scored(scored.scores.clone()),
+        Ok((scored, reasons, _)) => {
+            let each = scored.scores.iter().zip(reasons);
+            let each = each.map(
+                |(score, why)| if has_raised(*score, why.as_deref()) { Some(-1) } else { *score },
+            );
+            Outcome::Scored(each.collect())
+        }
         Err(error) if error.is_crash() => {
             // The call fails just before the worker stops reading as ready.
             let _ = state.changed().await;
@@ -363,4 +375,17 @@ async fn run(scoring: Arc<Scoring>, call: Call) -> Finished {
         Err(_) => Outcome::Refused,
     };
     Finished { call, outcome, result }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::has_raised;
+
+    #[test]
+    fn the_sdks_reason_for_an_exception_is_recognised() {
+        let sdk = include_str!("../../../../../sdk/python/ganglion_sdk/_validator.py");
+        let reason = sdk.split('"').find(|text| text.ends_with("__name__} on the answer"));
+        assert!(has_raised(Some(0), reason));
+        assert!(!has_raised(Some(1), reason) && !has_raised(Some(0), Some("off by 5")));
+    }
 }

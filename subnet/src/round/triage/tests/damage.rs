@@ -77,3 +77,27 @@ fn a_probe_among_many_slow_answers_holds_up_only_a_few_rounds() {
     world.dies = Some(Box::new(move |_, _| [9, 11].contains(&calls.replace(calls.get() + 1))));
     assert_eq!(world.run(20, |_, _, _| Slow(1_000)).missed(0, START + 4..20), 0);
 }
+
+#[test]
+fn a_rival_gains_few_rounds_by_damage_that_spares_its_own_answers() {
+    for (task, period) in (0..TASKS).flat_map(|task| [(task, 1), (task, 2), (task, 100)]) {
+        let world = World { goes_on: true, ..world(3, 300) }.run(60, |epoch, uid, at| match uid {
+            0 if epoch >= START && (epoch - START).is_multiple_of(period) && at == task => Spoils,
+            0 => Cheap,
+            _ => Good,
+        });
+        assert!((1..=3).contains(&world.raised.len()), "{task} {period}: {:?}", world.raised);
+        assert_eq!((world.missed(1, START + 3..60), world.barred.len()), (0, 0));
+    }
+}
+
+#[test]
+fn a_miner_that_is_scored_apart_cannot_keep_its_average_by_using_up_its_turn() {
+    let world = world(3, 300).run(30, |epoch, uid, _| match (uid, epoch) {
+        (0, START) => Foreign,
+        (0, 8..) => Padded(SCORING_MS / 3),
+        _ => Good,
+    });
+    assert_eq!(world.waited.iter().filter(|(epoch, uid)| *epoch >= 8 && *uid == 0).count(), 0);
+    assert!(world.missed(0, 8..30) > 10);
+}

@@ -40,10 +40,12 @@ enum Answer {
     Spoils,
     /// Gets an error, and so does every later answer.
     Breaks,
+    /// Earns a little, without the code that `Spoils` damages.
+    Cheap,
 }
 use Answer::{
-    Absent, Breaks, Clashes, Crashes, Flaky, Foreign, Garbage, Good, Missing, Padded, Slow, Spoils,
-    Throws, ThrowsLate,
+    Absent, Breaks, Cheap, Clashes, Crashes, Flaky, Foreign, Garbage, Good, Missing, Padded, Slow,
+    Spoils, Throws, ThrowsLate,
 };
 const HANGS: Answer = Slow(1 << 40);
 
@@ -63,6 +65,10 @@ struct World {
     has_weigh: bool,
     /// Whether no answer gets a score before `weigh`.
     defers: bool,
+    /// Whether a call goes on after an answer raises, as with the SDK.
+    goes_on: bool,
+    /// The epochs in which that hit a good answer.
+    raised: BTreeSet<u64>,
     /// A call returns an error if its number in the process is a multiple of this.
     error_period: u64,
     /// The epochs in which a call was still running when the weights were due.
@@ -213,7 +219,7 @@ impl World {
         let dies = self.dies.as_ref().is_some_and(|dies| dies(self.calls, answers.len()));
         let chance = (call.id * self.load_ms).pow(2) % 1_009 % 5;
         let dies = dies || (answers.contains(&Flaky) && chance < 3);
-        let (mut dies, mut is_refused) = (dies, false);
+        let (mut dies, mut raises) = (dies, Vec::new());
         for answer in answers {
             if !self.languages.contains(answer) {
                 self.languages.push(*answer);
@@ -221,8 +227,10 @@ impl World {
             let has = |kind| self.languages.contains(&kind);
             dies |= *answer == Good && (has(Foreign) || has(Clashes));
             dies |= *answer == Clashes && has(Good);
-            is_refused |= has(Breaks) || (*answer == Good && has(Spoils));
+            raises.push(has(Breaks) || (*answer == Good && has(Spoils)));
         }
+        let is_refused = raises.contains(&true) && !(self.goes_on && raises.contains(&false));
+        self.raised.extend((raises.contains(&true) && !is_refused).then_some(self.now / EPOCH_MS));
         let outcome = if dies || answers.contains(&Crashes) || answers.contains(&Missing) {
             Outcome::Down(Fault::Crash)
         } else if took > call.limit_ms {
@@ -237,7 +245,12 @@ impl World {
             Outcome::Scored(
                 answers
                     .iter()
-                    .map(|one| (!matches!(one, Garbage | Padded(_))).into())
+                    .zip(raises)
+                    .map(
+                        |(one, raises)| {
+                            if raises { -1 } else { (!matches!(one, Garbage | Padded(_))).into() }
+                        },
+                    )
                     .map(|score| (!self.defers).then_some(score))
                     .collect(),
             )
