@@ -82,6 +82,22 @@ fn a_source_that_pushes_nothing_costs_a_miner_no_round() {
 }
 
 #[test]
+fn a_miner_without_a_push_does_not_wait_to_the_last_moment_for_a_stalled_member() {
+    let mut cluster = cluster(&[]);
+    cluster.drops_decisions = true;
+    cluster.workers.without_tasks.insert(3);
+    assert!(cluster.run_to_epoch(&[0], 2, 4 * EPOCH_MS));
+
+    let commits = |cluster: &Cluster| {
+        let events = cluster.host(4).round_events.iter();
+        events.filter(|event| matches!(event, RoundEvent::Committed { .. })).count()
+    };
+    let before = commits(&cluster);
+    // Its window opened late, so a commit at 30 % of the epoch could miss the deadline.
+    assert!(cluster.run_until(EPOCH_MS / 4, |cluster| commits(cluster) > before));
+}
+
+#[test]
 fn a_lean_miner_without_gossip_gets_its_tasks_and_delivers_its_answers() {
     let mut cluster = cluster(&[]);
     cluster.without_gossip.insert(7);
