@@ -89,3 +89,13 @@ fn a_check_shows_the_reason_that_a_miner_would_read() {
     assert!(output.out.contains(&format!("reasons      2x {}\n", shortened())), "{}", output.out);
     assert!(output.err.contains("all 2 answers scored 0: [2J<b>old format"), "{}", output.err);
 }
+
+#[test]
+fn a_check_ends_at_the_scorers_first_crash() {
+    let ganglion = Ganglion::new();
+    ganglion.file("worker.sh", &WORKER.replace("scores='' reasons=''", "exit 7"), 0o644);
+    let mut args = vec!["worker", "check", "--validator", "/bin/sh worker.sh"];
+    args.extend("--rounds 2 --validators 3 --batch-size 1 -- /bin/sh worker.sh".split(' '));
+    let output = ganglion.run(&args);
+    assert!(output.code == 1 && output.err.contains("the scorer failed 1 of 3"), "{output:?}");
+}

@@ -1,5 +1,6 @@
 //! Plays rounds between a validator's worker and some miners', without a network.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use futures::StreamExt as _;
@@ -161,7 +162,9 @@ impl Workers<'_> {
             for outcome in &mut outcomes {
                 outcome.begin_round(round, &tasks, making);
             }
-            self.play_round(plan, &tasks, making, &mut outcomes, progress).await;
+            if self.play_round(plan, &tasks, making, &mut outcomes, progress).await.is_break() {
+                break;
+            }
 
             let mut weighings = outcomes.iter().filter_map(|outcome| outcome.weighing.as_ref());
             let is_waiting = weighings.any(Weighing::is_waiting);
@@ -176,7 +179,8 @@ impl Workers<'_> {
         Ok((outcomes, first_batch))
     }
 
-    /// Has the miners answer one round's tasks, and the validator score and weigh them.
+    /// Has the miners answer one round's tasks, and the validator score and weigh them. A crash
+    /// of the scorer ends the play, because every further one would wait longer for its restart.
     async fn play_round(
         &self,
         plan: &Plan,
@@ -184,7 +188,7 @@ impl Workers<'_> {
         making: Duration,
         outcomes: &mut [Outcome],
         progress: &mut dyn Progress,
-    ) {
+    ) -> ControlFlow<()> {
         let limit = if plan.enforced {
             Duration::from_millis(plan.times.answer_ms).saturating_sub(making)
         } else {
@@ -204,7 +208,7 @@ impl Workers<'_> {
         for first in (0..tasks.len()).step_by(batch_size(plan)) {
             let batch = first..tasks.len().min(first + batch_size(plan));
             let batch = batch.map(|at| (&tasks[at], replies.iter().map(|all| &all[at]).collect()));
-            self.score(plan, batch.collect(), outcomes).await;
+            self.score(plan, batch.collect(), outcomes).await?;
         }
 
         let mut weighed = Vec::new();
@@ -215,6 +219,7 @@ impl Workers<'_> {
             weighed.extend(outcome.weighing.as_mut().map(|weighing| (weighing, mean)));
         }
         weighing::weigh(&self.validator, plan, round, weighed).await;
+        ControlFlow::Continue(())
     }
 
     /// Generates every validator's batch. Also returns the slowest batch's time, because real
@@ -256,7 +261,7 @@ impl Workers<'_> {
         plan: &Plan,
         batch: Vec<(&'a MadeTask, Vec<&'a Reply>)>,
         outcomes: &mut [Outcome],
-    ) {
+    ) -> ControlFlow<()> {
         let hotkeys: Vec<String> = (0..).take(outcomes.len() + 1).map(miner_hotkey).collect();
         let validator = &self.validator.in_epoch(plan.epoch(outcomes[0].rounds));
         let began = Instant::now();
@@ -288,10 +293,14 @@ impl Workers<'_> {
                     Sample::keep_worst(&mut outcome.sample, task, Some(output), score, reason);
                 }
             }
+            if matches!(assessed, Err(WorkerError::WentDown { .. })) {
+                return ControlFlow::Break(());
+            }
         }
         for outcome in outcomes {
             outcome.scoring = outcome.scoring.max(began.elapsed());
         }
+        ControlFlow::Continue(())
     }
 }
 

@@ -26,7 +26,7 @@ pub const VALIDATORS_MAX: usize = 64;
 const DECAY_MIN: f64 = 0.8;
 const REMEDY: &str = "Check that the worker is the subnet's current version, and try it with \
                       `ganglion dev`. If all miners score 0, the scorer may \
-                      be at fault";
+                      be at fault; a round in which it scores nobody costs no pay";
 
 /// A validator's reported score for one round, with that validator's stake.
 #[derive(Clone, Debug)]
