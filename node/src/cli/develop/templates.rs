@@ -42,9 +42,15 @@ package = \".\"
 install = true  # commands get the package's requirements and confinement, as in `ganglion dev`
 ";
 const PACKED: &str = ".serve(packed_arrays=True)  # numpy arrays travel as bytes, not as digits";
+const PRIVATE: &str = "
+private_epochs = 1 # only validators can read an entry until it has led for this long
+trials = 2 ";
+const APPROVAL: &str = "[committee]
+approval = true       # validators read private entries, so a new one must be admitted
+";
 
 /// What `create` replaces in the released files.
-const EDITS: [(&str, &str, &str); 10] = [
+const EDITS: [(&str, &str, &str); 11] = [
     ("testnet.toml", "\npackage = \".\"\n", INSTALLED),
     // Room for a photograph, because size limits cannot change after the launch.
     ("testnet.toml", "max_input_bytes = 65536", "max_input_bytes = 2097152"),
@@ -58,6 +64,8 @@ const EDITS: [(&str, &str, &str); 10] = [
     ("ganglion.toml", r#"# exclude = ["tests"]"#, r#"exclude = ["useless.py"]"#),
     // The scenario submits better.py itself.
     ("testnet.toml", "# ganglion submit better.py", "# ganglion submit YOUR_FILE"),
+    // Nobody can copy an entry while it waits.
+    ("testnet.toml", "\ntrials = 2 ", PRIVATE),
     // On a busy machine, Python needs a second to start in the sandbox.
     ("testnet.toml", r#"time_limit = "2s""#, r#"time_limit = "5s""#),
 ];
@@ -121,6 +129,9 @@ impl Template {
             for (_, from, to) in EDITS.iter().filter(|(name, ..)| *name == file.name) {
                 file.text = file.text.replace(from, to);
             }
+            if file.text.contains(PRIVATE) {
+                file.text = file.text.replace("[committee]\n", APPROVAL);
+            }
         }
         Self(all)
     }
@@ -175,6 +186,20 @@ fn additions(kind: Kind) -> Vec<File> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_create_makes_entries_private() {
+        let has = |all: &Template, part| all.0.iter().filter(|it| it.text.contains(part)).count();
+        for kind in [Kind::Competition, Kind::Episodes] {
+            let created = Template::recommended(kind);
+            assert_eq!(
+                ["\nprivate_epochs = ", "approval = true"].map(|it| has(&created, it)),
+                [2, 1]
+            );
+            assert_eq!(has(&Template::released(kind), "private_epochs"), 0);
+        }
+        assert_eq!(has(&Template::recommended(Kind::Task), "approval = true"), 0);
+    }
 
     #[test]
     fn only_create_installs_and_packs_arrays_and_it_does_so_in_every_worker() {

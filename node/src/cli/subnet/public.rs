@@ -98,6 +98,7 @@ type Read = fn(&Found<'_>) -> Result<String, String>;
 fn flag_fields() -> Vec<(Field, Read)> {
     let duration: Read = |found| take::duration_ms(found).map(show_ms);
     let count: Read = |found| Ok(take::number::<u64>("", 1, u32::MAX.into())(found)?.to_string());
+    let epochs: Read = |found| Ok(take::number::<u64>("", 0, u32::MAX.into())(found)?.to_string());
     let share: Read = |found| Ok(show_millionths(take::millionths(found)?.into()));
     let amount: Read = |found| Ok(take::amount(found)?.to_string());
 
@@ -107,6 +108,7 @@ fn flag_fields() -> Vec<(Field, Read)> {
     all.extend(
         ["least_stake", "margin"].map(|key| (field(key, "a decimal", "such as 0.02"), share)),
     );
+    all.push((field("private_epochs", "a number", "0 makes all entries public"), epochs));
     all.push((field("emission", "units per epoch", "such as \"0.005\""), amount));
     all.push((field("owner", "a coldkey", "an address, or a local key's name"), take::text));
     all
