@@ -91,7 +91,7 @@ step_sim() {
     run cargo run "${SIM[@]}" -- --seeds 200..240 --long-absences
     run cargo run "${SIM[@]}" -- --seeds 0..60 --tracks --repeat-every 10
     run cargo run "${SIM[@]}" -- marking --warm-up 32 --epochs 16
-    local duels=(leader --rules 4 --validators 4 --setting "default,cartel" --attempts 100)
+    local duels=(leader --rules 5 --validators 4 --setting "default,cartel" --attempts 100)
     run cargo run "${SIM[@]}" -- "${duels[@]}" --duels --tasks 32
     run cargo run "${SIM[@]}" -- "${duels[@]}" --scenario level --tasks 2
     run cargo run "${SIM[@]}" -- seats

@@ -6,7 +6,7 @@ const OPEN_MESSAGES: &str = "
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
     CommitteeRules RewardRules Heartbeat Admit Restake SeatRow Withdraw ByHotkey
     LeadRow RecentScore Reign WinningEntry
-    Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
+    Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender PrizeTerms
     Outage TrialScores Root
     SetTrack ReviseTracks Tracks Track TrackMiner TracksRow PlacementRow TrackResult
     Revoke UpgradeRow RevocationRow

@@ -25,3 +25,4 @@ pub use crate::runner::timed::{TimedHost, fire_until, handle_arrived};
 pub fn awaits_history(reason: &str) -> bool {
     crate::close::voting::AWAITING_HISTORY.contains(&reason)
 }
+pub use crate::round::expiry::evaluations_expire;

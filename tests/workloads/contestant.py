@@ -66,6 +66,8 @@ def handle(method: str, params: dict[str, Any], word: str, hello: dict[str, Any]
             features = ["episodes"] if "server" in params.get("params", {}) else []
             return {"name": "contestant", "tasks": [params["task"]], "features": features}
         case "make_task":
+            if hello.get("has_no_tasks"):
+                raise ValueError("the task generator is broken")
             return {"tasks": [{"input": task, "secret": 0}] * params["n"]}
         case "forward":
             misbehave(word, "crashes", "times-out")
@@ -81,6 +83,9 @@ def handle(method: str, params: dict[str, Any], word: str, hello: dict[str, Any]
             if answer == "damages-scorer" or hello.get("is_damaged"):
                 hello["is_damaged"] = True
                 raise ValueError("the process pool is broken")
+            if answer == "damages-tasks":
+                hello["has_no_tasks"] = True
+                return {"scores": [0]}
             if answer == "voids-round":
                 return {"scores": [None], "void": "the answer cannot be judged"}
             return {"scores": [float(answer)]}

@@ -187,7 +187,52 @@ def server_outages(context: Context) -> Figures:
         return {"paid": until - since}
 
 
+def prize_from_submission(context: Context) -> Figures:
+    words = {"copy": "0.501", "bad": "damages-tasks", "better": BETTER}
+    nodes: list[Json] = [{"name": name, "role": "miner"} for name in ("leader", *words)]
+    nodes.append({"name": "v", "role": "validator", "count": 2, "command": command(0)})
+    limits = {"trials": 1, "fetch_epochs": 1, "work": 10, "time_limit": "1500ms"}
+    tables: dict[str, Json] = {"payout": {"leader": True, "hold": 1}, "competition": limits}
+    cutoff = {"activity_cutoff": 3}
+    spec = CrowdSpec({}, nodes, task(4), hyperparameters=cutoff, extensions=tables, rules=5)
+    with running(context, spec) as net:
+        judge = net.nodes["v-1"]
+        net.first_round(net.role("validator"))
+        first = submit(net, "leader", LEADER)
+        since = wait_for_lead(net, first, 120)
+        *_, better = (submit(net, name, word) for name, word in words.items())
+
+        def statement(source: str) -> Json:
+            flags = ["--from", "genesis", "--pool", "1000", "--from-submission", "--json"]
+            report: Json = json.loads(net.nodes[source].cli("earnings", *flags))
+            return report
+
+        require(bool(statement("v-1")["unsettled"]), "every epoch is settled while entries wait")
+        until = wait_for_lead(net, better, 80 * net.epoch_seconds)
+        require_only_paid(net, first, range(since, until))
+        for epoch in range(since, until):
+            rows = judge.get(f"/v1/epochs/{epoch}")["rows"]
+            unpaid = [r["uid"] for r in rows if r["validator_permit"] and not int(r["paid_rao"])]
+            require(not unpaid, f"epoch {epoch} paid the validators {unpaid} nothing")
+
+        coldkey = judge.get(f"/v1/participants/{better['uid']}")["coldkey"]
+        for source in ("v-1", "v-2"):
+            report = statement(source)
+            epochs = report["period"]["epochs"]
+            prize = next(int(r["pool_rao"]) for r in report["rows"] if r["coldkey"] == coldkey)
+            due = 10**12 // epochs * (epochs - better["submitted_at"] + 1)
+            require(prize == due and not report["unsettled"], f"{prize}, not {due}: {report}")
+        return {"waited": until - better["submitted_at"], "prize": prize}
+
+
 SCENARIOS = [
+    Scenario(
+        "prize-from-submission",
+        "crowd",
+        "a winner gets the prize for its wait behind a near-copy, and validators stay paid",
+        prize_from_submission,
+        900,
+    ),
     Scenario(
         "bad-agents",
         "agents",

@@ -51,7 +51,8 @@ pub struct Share {
     /// Cross-marking factors are already applied.
     pub validating: u64,
     /// Whether `validating` is 0 because the uid signed two weight vectors or commits with the same
-    /// sequence number, or let a commit expire without revealing it.
+    /// sequence number, let a commit expire without revealing it, or has stopped evaluating while
+    /// entries wait.
     pub forfeited: bool,
 }
 

@@ -12,7 +12,9 @@ pub use crate::privacy::{Privacy, former_winners, private_epochs, reads_all, rei
 pub use crate::proof_cut::ProofCut;
 pub use crate::revisions::{HotkeyVoter, LastUpgrade, RevisionsReport, Revocable};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
-pub use crate::statement::{StatementPage, StatementPeriod, StatementRow, StatementTotals};
+pub use crate::statement::{
+    StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
+};
 pub use crate::track_text::track_changes;
 pub use crate::tracks::{
     MinerTrack, OwnTrack, ProposedTracks, TrackOutcome, TrackRow, TrackRule, TracksReport,

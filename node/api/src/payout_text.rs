@@ -128,10 +128,12 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     );
 
     if extensions.competition.is_some() && extensions.rules >= Rules::V4 {
+        // This crate can be built without the ledger, whose `shortest_win` this is.
+        let clear = if extensions.rules >= Rules::V5 { rules.hold.max(16) } else { 12 };
         text = format!(
             "A challenger takes the lead once validators are sure that its mean score on the same \
              tasks exceeds the leader's by more than {margin} divided by score_power, or by less \
-             near a perfect score. A clear win takes about 12 epochs, and a close one hundreds."
+             near a perfect score. A clear win takes about {clear} epochs, and a close one hundreds."
         );
     } else if extensions.competition.is_some() && extensions.rules >= Rules::V3 {
         text = format!(

@@ -15,6 +15,9 @@ pub struct StatementPage {
     pub totals: StatementTotals,
     /// The coldkeys that this page's epochs paid.
     pub rows: Vec<StatementRow>,
+    /// With `from_submission`, this page's epochs whose prize is in no row yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unsettled: Vec<UnsettledEpochs>,
     /// The value of `page` for the next page; null on the last.
     pub next: Option<u64>,
 }
@@ -72,4 +75,31 @@ pub struct StatementRow {
     pub delegators_rao: Amount,
     /// The coldkey's part of the sponsor's pool, in billionths of the pool's currency.
     pub pool_rao: Amount,
+}
+
+/// Consecutive epochs of one track in which an entry that still waits had been submitted.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UnsettledEpochs {
+    /// The track; null without tracks.
+    pub track: Option<String>,
+    /// The first of the epochs.
+    pub first_epoch: u64,
+    /// The last of the epochs.
+    pub last_epoch: u64,
+    /// Their part of the sponsor's pool, without what is burned.
+    pub pool_rao: Amount,
+}
+
+impl UnsettledEpochs {
+    /// Adds these epochs to `all`, as part of a range that they continue, if there is one.
+    pub fn add_to(self, all: &mut Vec<Self>) {
+        let before = self.first_epoch.checked_sub(1);
+        match all.iter_mut().rfind(|it| it.track == self.track && Some(it.last_epoch) == before) {
+            Some(range) => {
+                range.last_epoch = self.last_epoch;
+                range.pool_rao.0 = range.pool_rao.0.saturating_add(self.pool_rao.0);
+            }
+            None => all.push(self),
+        }
+    }
 }

@@ -1,4 +1,5 @@
-//! Certified scores in the API and the CLI, and `submit --give-up-lead`, over the real ledger.
+//! Certified scores in the API and the CLI, `submit --give-up-lead` and a prize from submission,
+//! over the real ledger.
 
 use std::sync::Arc;
 
@@ -15,13 +16,17 @@ use crate::leaderboard::{board, sealed, send};
 use crate::marking::{assert_shows, screen};
 use crate::model_server::listen;
 use crate::support::run::{CommandOutput, Ganglion};
-use crate::support::world::{World, hot, hotkey, secret};
+use crate::support::world::{World, coldkey, hot, hotkey, secret};
 
 /// The size of a small file's archive.
 const SIZE: u64 = 2_048;
 
 /// Returns a competition under rules 2, in which uids 2 and 3 are queued.
 fn queued() -> Arc<World> {
+    queued_under(Rules::V2)
+}
+
+fn queued_under(version: Rules) -> Arc<World> {
     let (mut rules, mut table) = (PayoutRules::LEADER, Competition::DEFAULT);
     (rules.hold, table.trials, table.fetch_epochs, table.work, table.time_limit_ms) =
         (3, 1, 1, 1, 100);
@@ -29,7 +34,7 @@ fn queued() -> Arc<World> {
         manifest.hyperparameters.commit_reveal_weights_enabled = true;
         let extensions = &mut manifest.hyperparameters.extensions;
         (extensions.payout, extensions.competition) = (Some(rules), Some(table));
-        (extensions.rules, extensions.records_per_uid) = (Rules::V2, 1);
+        (extensions.rules, extensions.records_per_uid) = (version, 1);
     });
     send(&world, 2, ExtensionOp::SetRecord { name: "name".into(), value: b"Ada".into() });
     world.close();
@@ -44,7 +49,7 @@ fn queued() -> Arc<World> {
 /// Closes epochs until `uid` has a verdict. Uid 2 scores 0.4, and uid 3 each of `rival` in turn.
 fn decide(world: &World, uid: u16, rival: &[u32]) {
     let mut reveals = Vec::new();
-    for score in rival.iter().cycle().take(20) {
+    for score in rival.iter().cycle().take(30) {
         if world.view.state().submissions()[&Uid::new(uid)].decided_at.is_some() {
             return;
         }
@@ -146,4 +151,38 @@ fn only_the_flag_gives_up_a_lead() {
     assert_eq!((board.leader, board.queue[0].uid, board.queue[0].place), (None, 2, 2));
     assert_eq!(board.former_leaders[0].name.as_deref(), Some("Ada"));
     assert_shows(&screen(&world, &["leaderboard"]), &["The lead is vacant"]);
+}
+
+#[test]
+fn a_prize_from_submission_is_held_while_an_entry_waits_and_then_goes_to_the_winner() {
+    let world = queued_under(Rules::V5);
+    let warning = |flags: &[&str]| {
+        as_miner(&world, &[&["submit", "new.py", "--dry-run"], flags].concat(), |_| ()).err
+    };
+    assert_shows(&warning(&[]), &["prize counts from submission", "not from epoch 2"]);
+    decide(&world, 2, &[0]);
+    assert_shows(&warning(&["--give-up-lead"]), &["without having to beat yours"]);
+
+    // Each epoch has a prize of 1.
+    let earnings = |world: &World, flags: &[&str]| {
+        let (pool, api) = (world.view.state().epoch().to_string(), world.api());
+        let args = ["earnings", "--from", "genesis", "--pool", &pool, "--api", &api];
+        Ganglion::new().run(&[&args, ["--from-submission"].as_slice(), flags].concat())
+    };
+    let json = || serde_json::from_str::<serde_json::Value>(&earnings(&world, &["--json"]).out);
+    let waited = world.view.state().epoch().get();
+    let held = format!("unsettled  {} for epochs 2 to {waited}", waited - 1);
+    assert_shows(&earnings(&world, &[]).out, &["of which 0 to miners", &held, "left over  1:"]);
+    assert_eq!(json().unwrap()["pool"]["unsettled_rao"], (waited - 1) * 1_000_000_000);
+
+    decide(&world, 3, &[800_000]);
+    let settled = json().unwrap();
+    assert_eq!(settled["unsettled"], serde_json::json!([]));
+    assert_eq!(settled["rows"][0]["coldkey"], coldkey(3).to_string());
+    let epochs = world.view.state().epoch().get();
+    assert_eq!(settled["rows"][0]["pool_rao"], (epochs - 1) * 1_000_000_000);
+
+    assert_eq!(earnings(&world, &["--eras"]).code, 2);
+    let refused = earnings(&queued(), &[]);
+    assert!(refused.code == 2 && refused.err.contains("under rules 5"), "{refused:?}");
 }

@@ -113,6 +113,12 @@ fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
     } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_PROMISES.contains(&bug)) {
         let facts = crate::leader::promises::check(seed).err();
         facts.map(|facts| Violation { checker: "promises", facts })
+    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_RULES_5.contains(&bug)) {
+        let facts = crate::leader::promises::check_rules_5(seed).err();
+        facts.map(|facts| Violation { checker: "promises", facts })
+    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_PRIZES.contains(&bug)) {
+        let facts = crate::leader::strategies::check_rules_5(seed).err();
+        facts.map(|facts| Violation { checker: "strategies", facts })
     } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_SCORING.contains(&bug)) {
         crate::scoring::check(seed).err().map(|facts| Violation { checker: "scoring", facts })
     } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_LAG.contains(&bug)) {

@@ -153,6 +153,15 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::LowScoreWins, "consensus/src/ledger/contest/sequential.rs", any),
     (RuleBug::MarginClearedByLuck, "consensus/src/ledger/contest/evidence.rs", any),
     (RuleBug::TrialNeverEnds, "consensus/src/ledger/contest/sequential.rs", any),
+    (RuleBug::LeaderFailureIsNoise, "consensus/src/ledger/contest/monotone.rs", any),
+    (RuleBug::RoundsNotCounted, "consensus/src/ledger/contest/monotone.rs", any),
+    (RuleBug::LargeGainIgnored, "consensus/src/ledger/contest/monotone.rs", any),
+    (RuleBug::ReserveDropped, "consensus/src/ledger/contest/monotone.rs", any),
+    (RuleBug::CopyOutlastsPace, "consensus/src/ledger/contest/monotone.rs", any),
+    (RuleBug::PrizeFromVerdict, "consensus/src/ledger/contest/prize.rs", any),
+    (RuleBug::PrizeSettledEarly, "consensus/src/ledger/contest/prize.rs", any),
+    (RuleBug::BurnedPrizeNotClaimed, "consensus/src/ledger/contest/prize.rs", any),
+    (RuleBug::IdleValidatorPaid, "consensus/src/ledger/contest/mod.rs", any),
 ];
 
 /// The bugs that `leader::strategies` must find, in place of a simulated network.
@@ -171,6 +180,20 @@ pub(super) const OF_PROMISES: [RuleBug; 9] = [
     RuleBug::MarginClearedByLuck,
     RuleBug::TrialNeverEnds,
 ];
+
+/// Likewise for the promises of rules 5.
+pub(super) const OF_RULES_5: [RuleBug; 6] = [
+    RuleBug::LeaderFailureIsNoise,
+    RuleBug::RoundsNotCounted,
+    RuleBug::LargeGainIgnored,
+    RuleBug::ReserveDropped,
+    RuleBug::CopyOutlastsPace,
+    RuleBug::IdleValidatorPaid,
+];
+
+/// Likewise for the strategies under rules 5.
+pub(super) const OF_PRIZES: [RuleBug; 3] =
+    [RuleBug::PrizeFromVerdict, RuleBug::PrizeSettledEarly, RuleBug::BurnedPrizeNotClaimed];
 
 /// Likewise for `scoring`.
 pub(super) const OF_SCORING: [RuleBug; 6] = [

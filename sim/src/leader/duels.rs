@@ -18,7 +18,47 @@ struct Round<'a> {
     tasks: u64,
     /// A random number below 1,000 that all validators share in this epoch.
     shared: u64,
+    conditions: &'a Conditions,
     random: &'a mut Random,
+}
+
+/// What stays the same in a run, or changes slowly.
+#[derive(Clone)]
+struct Conditions {
+    /// A standard normal value that is drawn once.
+    luck: f64,
+    /// One that forgets its past within 164 epochs, which is an hour.
+    drift: f64,
+    /// A number of rounds below 200.
+    phase: u64,
+    random: Random,
+}
+
+impl Conditions {
+    fn new(seed: u64) -> Self {
+        let mut random = Random::new(!seed);
+        let [luck, drift] = [0; 2].map(|_| normal(&mut random));
+        Self { luck, drift, phase: random.below(200), random }
+    }
+
+    fn advance(&mut self) {
+        let kept: f64 = 1.0 - 1.0 / 164.0;
+        self.drift = kept * self.drift + (1.0 - kept * kept).sqrt() * normal(&mut self.random);
+    }
+}
+
+/// Draws from above 0 up to 1.
+fn uniform(random: &mut Random) -> f64 {
+    (random.below(PERFECT) + 1) as f64 / PERFECT as f64
+}
+
+/// Draws a value that is nearly standard normal.
+fn normal(random: &mut Random) -> f64 {
+    (0..12).map(|_| uniform(random)).sum::<f64>() - 6.0
+}
+
+fn millionths(score: f64) -> u64 {
+    (score.clamp(0.0, 1.0) * PERFECT as f64) as u64
 }
 
 impl Round<'_> {
@@ -48,6 +88,42 @@ impl Round<'_> {
             passed[1] += u64::from(task < 700);
         }
         passed.map(|count| count * PERFECT / self.tasks)
+    }
+
+    /// Draws the mean of `task` over the round's tasks.
+    fn mean(&mut self, task: impl Fn(f64) -> f64) -> u64 {
+        let sum: f64 = (0..self.tasks).map(|_| task(uniform(self.random)).min(1.0)).sum();
+        millionths(sum / self.tasks as f64)
+    }
+
+    /// Draws a score whose tasks have a Pareto distribution of shape 1.2.
+    fn heavy(&mut self) -> u64 {
+        self.mean(|drawn| 0.01 * (drawn.powf(-1.0 / 1.2) - 1.0))
+    }
+
+    /// Draws the score of a model whose loss on a task is exponential with this mean.
+    fn with_loss(&mut self, loss: f64) -> u64 {
+        PERFECT - self.mean(|drawn| -loss * drawn.ln())
+    }
+
+    fn with_timeouts(&mut self, accuracy: u64) -> u64 {
+        let score = self.model(accuracy);
+        self.either(10, 0, score)
+    }
+
+    /// Like [`Self::retrained`], for an equal model that is ahead by chance.
+    fn advantaged(&mut self, advantage: f64) -> [u64; 2] {
+        self.retrained((700.5 + 1_000.0 * advantage).clamp(500.0, 900.0) as u64)
+    }
+
+    /// Draws the scores of equal models on a fixed set, where they differ on a fifth of the tasks.
+    fn on_fixed_set(&mut self, size: f64) -> [u64; 2] {
+        self.advantaged(self.conditions.luck * (0.2 / size).sqrt())
+    }
+
+    fn drifting(&mut self, accuracies: [u64; 2]) -> [u64; 2] {
+        let ease = (0.7 + 0.2 * self.conditions.drift).clamp(0.1, 1.0);
+        accuracies.map(|accuracy| self.model((accuracy as f64 * ease) as u64))
     }
 
     /// Draws two scores after scaling both accuracies by the epoch's common factor of 20 to 100 %.
@@ -93,6 +169,25 @@ impl Duel {
             S::LeaderDownLong => other(|r| [r.model(950), r.impaired(0..9, 0)]),
             S::RareAhead => better(|r| [r.either(100, PERFECT, 480_000), HALF]),
             S::RareLeader => other(|r| [140_000, r.either(50, PERFECT, 100_000)]),
+            S::LeaderFails => better(|r| {
+                let fails = r.number.is_some_and(|number| number % 200 == r.conditions.phase);
+                [PERFECT, if fails { 0 } else { r.with_loss(0.005) }]
+            }),
+            S::Timeouts => better(|r| [r.with_timeouts(970), r.with_timeouts(950)]),
+            S::NearCopy => other(|r| {
+                let leader = 0.75 + 0.03 * normal(r.random);
+                [leader + 0.01 * normal(r.random), leader].map(millionths)
+            }),
+            S::HeavyLevel => other(|r| [r.heavy(), r.heavy()]),
+            S::HeavyAhead => better(|r| [r.heavy() * 11 / 10, r.heavy()]),
+            S::DriftLevel => other(|r| r.drifting([800, 800])),
+            S::DriftAhead => better(|r| r.drifting([850, 800])),
+            S::LossLevel => other(|r| [r.with_loss(0.001), r.with_loss(0.001)]),
+            S::LossHalved => better(|r| [r.with_loss(0.0005), r.with_loss(0.001)]),
+            S::SmallSet => other(|r| r.on_fixed_set(1_000.0)),
+            S::LargeSet => other(|r| r.on_fixed_set(10_000.0)),
+            S::Wandering => other(|r| r.advantaged(0.03 * r.conditions.drift)),
+            S::RarePerfect => better(|r| [r.either(29, PERFECT, 95_000), 100_000]),
             S::Identical => other(|r| [r.model(950); 2]),
             S::Behind => other(|r| [r.model(800), r.model(950)]),
             S::Level => other(|r| [r.model(950), r.model(950)]),
@@ -133,6 +228,7 @@ struct Run {
     /// The number of validators, counted from the last, that report nothing during the trial.
     silent: u16,
     tasks: u64,
+    conditions: Conditions,
     random: Random,
 }
 
@@ -150,7 +246,9 @@ impl Run {
         let random = Random::new(u64::MAX);
         let cartel = cartel.max((setting == Setting::Hostile).into());
         let silent = (setting == Setting::Silent).into();
-        let mut run = Self { duel, subnet, uids, validators, cartel, silent, tasks, random };
+        let conditions = Conditions::new(u64::MAX);
+        let mut run =
+            Self { duel, subnet, uids, validators, cartel, silent, tasks, conditions, random };
         while run.subnet.state.leader().is_none() {
             // Under the older rules, an entry that often scores 0 can lose even without a leader.
             if run.subnet.state.queue().is_empty() {
@@ -171,7 +269,9 @@ impl Run {
     fn close(&mut self, number: Option<u64>) -> Result<(), String> {
         let contestants = self.subnet.state.contestants();
         let shared = self.random.below(1_000);
-        let mut round = Round { number, tasks: self.tasks, shared, random: &mut self.random };
+        self.conditions.advance();
+        let Self { tasks, conditions, random, .. } = self;
+        let mut round = Round { number, tasks: *tasks, shared, conditions, random };
         let reporting = self.validators - number.map_or(0, |_| self.silent);
         let means = (0..reporting).map(|at| {
             if number.is_some() && at < self.cartel {
@@ -201,7 +301,10 @@ impl Run {
 
 pub(super) fn measure(duel: Duel, setting: Setting, options: &Options) -> Result<Figures, String> {
     let start = Run::new(duel, setting, options)?;
-    let verdict = |seed| Run { random: Random::new(seed), ..start.clone() }.verdict();
+    let verdict = |seed| {
+        Run { conditions: Conditions::new(seed), random: Random::new(seed), ..start.clone() }
+            .verdict()
+    };
     let verdicts = (0..options.attempts).map(verdict).collect::<Result<Vec<_>, _>>()?;
     Ok(Figures::Duel {
         runs: options.attempts,

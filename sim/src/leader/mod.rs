@@ -132,6 +132,32 @@ pub enum Scenario {
     RareAhead,
     /// Duel: challenger scores 0.14; leader scores 0.10, but 1 in 5 % of the rounds
     RareLeader,
+    /// Duel: challenger scores 1; leader has a loss of 0.005, and scores 0 once in 200 rounds
+    LeaderFails,
+    /// Duel: `just-ahead`, and each times out in 1 % of its turns
+    Timeouts,
+    /// Duel: the leader's scores with noise of their own
+    NearCopy,
+    /// Duel: equal, and a task's score has heavy tails
+    HeavyLevel,
+    /// Duel: like `heavy-level`, but the challenger is 10 % better
+    HeavyAhead,
+    /// Duel: both 80 % accurate, on tasks whose difficulty drifts
+    DriftLevel,
+    /// Duel: like `drift-level`, but the challenger is 85 % accurate
+    DriftAhead,
+    /// Duel: both have a loss of 0.001
+    LossLevel,
+    /// Duel: the challenger halves a loss of 0.001
+    LossHalved,
+    /// Duel: `retrained-level`, on a fixed set of 1,000 tasks
+    SmallSet,
+    /// Duel: `retrained-level`, on a fixed set of 10,000 tasks
+    LargeSet,
+    /// Duel: `retrained-level`, but the advantage wanders by 3 points within an hour
+    Wandering,
+    /// Duel: challenger scores 0.095, but 1 in 2.9 % of the rounds; leader scores 0.10
+    RarePerfect,
 }
 
 /// The leader rule's margin, and whether a cartel of validators reports false scores.
@@ -194,7 +220,7 @@ pub struct Options {
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=200))]
     pub queued: u16,
     /// Version of the ledger's rules
-    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=4))]
+    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=5))]
     pub rules: u8,
     /// Validators in a duel
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u16).range(2..=16))]

@@ -1,6 +1,8 @@
-//! Scripted trials, one for each promise of rules 4 (`docs/spec/competitions.md`, "Trials").
+//! Scripted trials, one for each promise of rules 4 and 5 (`docs/spec/competitions.md`, "Trials").
 //!
 //! The fault simulator's runs are shorter than a close trial, so these find its injected bugs.
+
+mod rules_5;
 
 use ganglion_consensus::internal::longest_trial;
 use ganglion_consensus::ledger::SubmissionStatus::{self, Leading, Lost};
@@ -30,14 +32,40 @@ const PROMISES: [Promise; 9] = [
     a_later_entry_does_not_shorten_a_trial,
 ];
 
+const PROMISES_OF_RULES_5: [Promise; 12] = [
+    rules_5::a_leader_survives_15_failed_rounds,
+    a_run_without_crashes_does_not_win,
+    one_of_three_has_no_veto,
+    a_perfect_entry_wins,
+    a_copy_waits_for_its_original,
+    a_copy_must_beat_an_unproven_original,
+    a_low_score_does_not_win,
+    a_later_entry_does_not_shorten_a_trial,
+    rules_5::a_failing_leader_falls_no_later,
+    rules_5::copies_and_withheld_entries_lose_soon,
+    rules_5::a_lower_score_never_helps,
+    rules_5::an_idle_validator_is_unpaid_only_while_entries_wait,
+];
+
 /// Checks the promise and the `hold` that `seed` selects. Seeds below 27 cover all.
 ///
 /// # Errors
 /// Describes the wrong verdict.
 pub fn check(seed: u64) -> Checked {
-    let seed = seed as usize;
-    let hold = [48, 8, 100][seed / PROMISES.len() % 3];
-    PROMISES[seed % PROMISES.len()](Contest::new(hold)?)
+    check_one(&PROMISES, Rules::V4, seed)
+}
+
+/// Like [`check`], under rules 5. Seeds below 36 cover all, and later ones draw other duels.
+///
+/// # Errors
+/// Describes the wrong verdict.
+pub fn check_rules_5(seed: u64) -> Checked {
+    check_one(&PROMISES_OF_RULES_5, Rules::V5, seed)
+}
+
+fn check_one(promises: &[Promise], rules: Rules, seed: u64) -> Checked {
+    let hold = [48, 8, 100][seed as usize / promises.len() % 3];
+    promises[seed as usize % promises.len()](Contest::new(rules, hold, seed)?)
 }
 
 fn a_leader_survives_failed_rounds(mut contest: Contest) -> Checked {
@@ -118,7 +146,9 @@ fn a_later_entry_does_not_shorten_a_trial(mut contest: Contest) -> Checked {
 }
 
 /// A competition with a `least_score` of 0.1, whose leader has won with 0.5.
+#[derive(Clone)]
 struct Contest {
+    seed: u64,
     subnet: Subnet,
     hold: usize,
     /// The only entry that the first validator scores, if it is hostile.
@@ -126,16 +156,16 @@ struct Contest {
 }
 
 impl Contest {
-    fn new(hold: u16) -> Result<Self, String> {
+    fn new(rules: Rules, hold: u16, seed: u64) -> Result<Self, String> {
         let mut extensions = Extensions::default();
-        extensions.rules = Rules::V4;
+        extensions.rules = rules;
         extensions.payout.insert(PayoutRules::LEADER).hold = hold;
         extensions.competition.insert(Competition::DEFAULT).work = 1;
         let name = "only".into();
         let track = Track { name, share: 1_000_000, least_score: 100_000, ..Track::default() };
 
         let subnet = Subnet::with_tracks(&[100; 3], 3, extensions, vec![track])?;
-        let mut contest = Self { subnet, hold: hold.into(), favourite: None };
+        let mut contest = Self { seed, subnet, hold: hold.into(), favourite: None };
         contest.run(&[LEADER], |_| [500, 0, 0])?;
         contest.expect(LEADER, Leading)?;
         Ok(contest)
@@ -151,18 +181,30 @@ impl Contest {
         }
 
         for round in 0..entries.len() * usize::from(longest_trial(&self.subnet.state) + 1) {
-            let scores = scores(round).map(|score| 1_000 * score);
-            let honest: Means = [LEADER, FIRST, SECOND].into_iter().zip(scores).collect();
-            let mut means = vec![honest; 3];
-            if let Some(favourite) = self.favourite {
-                means[0].retain(|uid, _| *uid == favourite);
-            }
-            self.subnet.evaluate(&means)?;
+            self.epoch(scores(round))?;
             if self.subnet.state.queue().is_empty() {
                 return Ok(());
             }
         }
         Err("a trial outlasts the longest trial".into())
+    }
+
+    fn epoch(&mut self, scores: [u64; 3]) -> Checked {
+        let scores = scores.map(|score| 1_000 * score);
+        let honest: Means = [LEADER, FIRST, SECOND].into_iter().zip(scores).collect();
+        let mut means = vec![honest; 3];
+        if let Some(favourite) = self.favourite {
+            means[0].retain(|uid, _| *uid == favourite);
+        }
+        self.subnet.evaluate(&means)
+    }
+
+    /// Returns whether one challenger would win, and the epochs of its trial.
+    fn duel(&self, scores: impl Fn(usize) -> [u64; 3]) -> Result<(bool, u16), String> {
+        let mut contest = self.clone();
+        contest.run(&[FIRST], scores)?;
+        let row = &contest.subnet.state.submissions()[&FIRST];
+        Ok((row.status == Leading, row.epochs))
     }
 
     fn expect(&self, uid: Uid, expected: SubmissionStatus) -> Checked {

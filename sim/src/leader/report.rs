@@ -154,7 +154,7 @@ impl Outcome {
         is_missed.then_some(target)
     }
 
-    /// The wins in 1,000 duels that rules 4 must give with four validators.
+    /// The wins in 1,000 duels that rules 4 and 5 must give with four validators.
     fn duel_target(&self, options: &Options) -> Option<RangeInclusive<u64>> {
         let has_cartel = self.setting == Setting::Cartel;
         let has_targets = options.rules >= 4
@@ -167,6 +167,8 @@ impl Outcome {
             Scenario::CrashesTogether => 0..=60,
             _ if options.tasks < 32 => return None,
             Scenario::LeaderDownLong => 0..=10,
+            Scenario::LeaderFails if options.rules >= 5 => 950..=1_000,
+            Scenario::Timeouts if options.rules >= 5 && !has_cartel => 800..=1_000,
             Scenario::RetrainedAhead if has_cartel => 800..=1_000,
             Scenario::BarelyAhead if has_cartel => 750..=1_000,
             Scenario::BarelyAhead => 900..=1_000,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
-use ganglion_consensus::internal::RoundScores;
+use ganglion_consensus::internal::{EXPIRED_WEIGHTS, RoundScores};
 use ganglion_consensus::ledger::{EpochResult, Outcome, State, execute};
 use ganglion_types::internal::{Track, TrackId, Tracks};
 use ganglion_types::op::PowChallenge;
@@ -42,6 +42,8 @@ pub(crate) struct Subnet {
     pub(crate) cut: Vec<Item>,
     /// Operations that have failed so far.
     pub(crate) refused: u64,
+    /// A validator that flags its weights as expired.
+    pub(super) idle: Option<Uid>,
     /// The items of the next cut: reveals and operations.
     pending: Vec<Item>,
 }
@@ -97,7 +99,7 @@ impl Subnet {
             registry: None,
         };
         let state = State::genesis(Arc::new(manifest)).map_err(|rules| format!("{rules:?}"))?;
-        Ok(Self { state, cut: Vec::new(), refused: 0, pending: Vec::new() })
+        Ok(Self { state, cut: Vec::new(), refused: 0, idle: None, pending: Vec::new() })
     }
 
     /// Adds an operation by a uid's hotkey to the next cut.
@@ -175,9 +177,10 @@ impl Subnet {
         let task_preimage = *SEEDS.get(epoch.get() as usize).ok_or("the run does not end")?;
         self.cut = std::mem::take(&mut self.pending);
         let rows = self.state.participants().zip(rows).filter(|(_, (row, _))| !row.is_empty());
-        for ((_, validator), (entries, sheet)) in rows {
+        for ((uid, validator), (entries, sheet)) in rows {
             let signer = validator.hotkey;
-            let seq = 2 * epoch.get();
+            let flag = if self.idle == Some(uid) { EXPIRED_WEIGHTS } else { 0 };
+            let seq = flag + 2 * epoch.get();
             let reveal = WeightReveal {
                 signer,
                 mechid: 0,

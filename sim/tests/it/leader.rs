@@ -92,3 +92,18 @@ fn trials_keep_the_promises_of_rules_4() {
         assert_eq!(ganglion_sim::leader::promises::check(seed), Ok(()), "seed {seed}");
     }
 }
+
+#[test]
+fn trials_keep_the_promises_of_rules_5() {
+    // Each promise once, with a short `hold`. The `slow` tests have every `hold`.
+    for seed in 12..24 {
+        assert_eq!(ganglion_sim::leader::promises::check_rules_5(seed), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn no_strategy_takes_a_prize_that_counts_from_submission() {
+    for seed in 0..2 {
+        assert_eq!(ganglion_sim::leader::strategies::check_rules_5(seed), Ok(()), "seed {seed}");
+    }
+}

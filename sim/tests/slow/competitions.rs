@@ -52,3 +52,17 @@ fn trials_keep_the_promises_of_rules_4_with_every_hold() {
         assert_eq!(promises::check(seed), Ok(()), "seed {seed}");
     }
 }
+
+#[test]
+fn no_strategy_of_many_takes_a_prize_that_counts_from_submission() {
+    let broken = (0..1_000).filter_map(|seed| Some((seed, strategies::check_rules_5(seed).err()?)));
+    assert_eq!(broken.take(10).collect::<Vec<_>>(), []);
+}
+
+#[test]
+fn trials_keep_the_promises_of_rules_5_with_every_hold_and_in_many_duels() {
+    let duels = (3..200).map(|number| 12 * number + 10);
+    for seed in (0..36).chain(duels) {
+        assert_eq!(promises::check_rules_5(seed), Ok(()), "seed {seed}");
+    }
+}

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::has_weights;
+use ganglion_consensus::internal::{EXPIRED_WEIGHTS, has_weights};
 use ganglion_consensus::ledger::State;
 use ganglion_types::weights::score_root;
 use ganglion_types::{Body, Epoch, Hotkey, Item, Sheet, Uid, WeightReveal};
@@ -38,7 +38,7 @@ impl Freshness {
         match self {
             Self::Repeated => 1 << 62,
             Self::Scored => 2 << 62,
-            Self::Expired => 3 << 62,
+            Self::Expired => EXPIRED_WEIGHTS,
         }
     }
 

@@ -10,9 +10,10 @@ use ganglion_consensus::internal::{RoundScores, TrackState};
 use ganglion_consensus::ledger::State;
 use ganglion_types::extensions::MILLION;
 use ganglion_types::weights::{score_leaf, score_root};
-use ganglion_types::{Digest, Hotkey, ItemId, Uid, average};
+use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, average};
 
 use super::event::{RoundEvent, VoidReason};
+use super::expiry::evaluations_expire;
 use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report};
@@ -61,6 +62,20 @@ impl Validator {
         let leaves = score_root(env.round.scored.clone());
         self.current.evaluated = Some(RoundScores { leaves, means });
         env.ctx.report(Report::Scored { miners, void: false });
+        if evaluations_expire(env.ctx.state()) {
+            self.scores.note_scored(env.ctx.closing());
+            // The date is stored after the weights, so that a slow disk cannot make them late.
+            self.current.has_unsaved_excuse = true;
+        }
+    }
+
+    /// Counts the time without an evaluation from now, if there is no date or nothing to evaluate.
+    pub(super) fn date_evaluations(&mut self, ctx: &Context) {
+        let state = ctx.state();
+        let has_no_date = self.scores.scored_at() == Epoch::GENESIS;
+        if evaluations_expire(state) && (has_no_date || state.contestants().is_empty()) {
+            self.scores.note_scored(ctx.closing());
+        }
     }
 
     /// The weights of this round; empty if it is void.

@@ -29,11 +29,21 @@ impl Validator {
         age(state, self.scores.scored_at()) > state.hyperparameters().activity_cutoff
     }
 
+    fn has_stopped_evaluating(&self, state: &State) -> bool {
+        evaluations_expire(state) && self.is_stale(state)
+    }
+
     /// What to sign in place of scores, if a minority could otherwise decide pay.
     pub(super) fn stand_in(&self, env: &RoundEnv<'_>, uid: Uid) -> Option<(Content, Freshness)> {
         let state = env.ctx.state();
         if !self.is_needed(state, uid) {
             return None;
+        }
+
+        if self.has_stopped_evaluating(state) {
+            // Kept weights leave Yuma as it is, so that the rest neither decides nor takes its part.
+            let content = self.kept(env.ctx, uid).or_else(|| withdrawal(env.ctx, uid))?;
+            return Some((content, Freshness::Expired));
         }
 
         // If the majority lapses, a minority that signed needlessly would take the whole emission.
@@ -69,7 +79,8 @@ impl Validator {
         Some((content, Freshness::Expired))
     }
 
-    /// Whether it is time for `uid` to sign, because at most half of the stake scores.
+    /// Whether it is time for `uid` to sign, because at most half of the stake scores, or its own
+    /// round goes on.
     fn is_needed(&self, state: &State, uid: Uid) -> bool {
         let is_due = (self.has_stood_in(state, uid) || is_lapsing(state, uid))
             && age(state, state.last_statement(uid)) >= state.hyperparameters().weights_rate_limit;
@@ -77,9 +88,9 @@ impl Validator {
         let has_begun = state
             .participants()
             .any(|(_, member)| member.is_member() && member.last_update > member.registered_at);
-        is_due
-            && has_begun
-            && !is_majority(state, stake_of(state, |uid| self.activity.is_scoring(state, uid)))
+        let is_in_long_round = evaluations_expire(state) && self.current.is_excused;
+        let scoring = stake_of(state, |uid| self.activity.is_scoring(state, uid));
+        is_due && has_begun && (is_in_long_round || !is_majority(state, scoring))
     }
 
     /// Whether another member's weights would outlast those of `uid`.
@@ -124,9 +135,10 @@ impl Validator {
     /// Whether this validator's last weights were flagged as expired. After a restart, their epoch
     /// tells.
     fn has_stood_in(&self, state: &State, uid: Uid) -> bool {
-        let is_late = state.last_statement(uid).get() > self.valid_until(state);
-        state.hyperparameters().extensions.competition.is_none()
-            && (self.activity.is_expired(uid) || is_late)
+        if state.hyperparameters().extensions.competition.is_some() {
+            return self.has_stopped_evaluating(state);
+        }
+        self.activity.is_expired(uid) || state.last_statement(uid).get() > self.valid_until(state)
     }
 
     /// Whether this validator has no weights because of the miners, and not of its own worker.
@@ -173,6 +185,13 @@ impl Validator {
         let row = fitted(row, &rules);
         rules.admit(&row).is_ok().then_some(Content::Row(row))
     }
+}
+
+/// Whether a validator that stops evaluating must say so, as in a competition under `rules = 5`.
+#[must_use]
+pub fn evaluations_expire(state: &State) -> bool {
+    let extensions = state.hyperparameters().extensions;
+    extensions.competition.is_some() && extensions.rules >= Rules::V5
 }
 
 /// The members whose weights or withdrawal, revealed or not, will outlast those of `uid`.

@@ -11,7 +11,7 @@ mod counting;
 mod env;
 mod evaluation;
 pub mod event;
-mod expiry;
+pub(crate) mod expiry;
 mod heartbeat;
 pub(crate) mod marking;
 pub(crate) mod means;
@@ -93,7 +93,9 @@ struct RoundWeights {
     /// The tracks for which the worker made no tasks.
     skipped: Vec<TrackId>,
     unmeasured: Unmeasured,
-    /// Whether an excuse has yet to be stored.
+    /// Whether this epoch does not age the scores.
+    is_excused: bool,
+    /// Whether an excuse, or the date of an evaluation, has yet to be stored.
     has_unsaved_excuse: bool,
 }
 
@@ -174,6 +176,7 @@ impl Validator {
         // A validator without a permit has no round, so its seed element may be revealed at once.
         self.seed_chains.maintain_seed_chain(env, !permit);
         send_heartbeat(env);
+        self.date_evaluations(env.ctx);
 
         let rules = env.ctx.state().hyperparameters().extensions;
         match role {

@@ -155,7 +155,10 @@ impl Validator {
     /// Puts off by one epoch the expiry of the averages, and of a vector from `weigh`.
     fn excuse_round(&mut self, ctx: &mut Context, only: Option<&[TrackId]>) {
         self.scores.note_unanswered(ctx.closing());
-        self.scores.excuse_tracks(ctx.closing(), only);
+        self.current.is_excused = true;
+        if !ctx.is_competition() {
+            self.scores.excuse_tracks(ctx.closing(), only);
+        }
 
         let rules = ctx.state().hyperparameters();
         let latest = Epoch::new(ctx.closing().get().saturating_add(rules.activity_cutoff));
@@ -167,7 +170,7 @@ impl Validator {
         }
 
         // A miner can cause an excuse, which must not delay the tasks.
-        self.current.has_unsaved_excuse = ctx.has_slow_disk();
+        self.current.has_unsaved_excuse = ctx.has_slow_disk() || ctx.is_competition();
         if !self.current.has_unsaved_excuse {
             self.save_excuse(ctx);
         }

@@ -319,24 +319,73 @@ fn a_valid_vector_is_neither_repeated_nor_withdrawn_where_each_counts_as_an_eval
 
 /// A competition after epoch 10, in which miner 3 leads.
 fn competition() -> Cluster {
-    let mut manifest = described([49, 49, 2], Kind::Hidden, Rules::V4);
+    competition_under(Rules::V4, [49, 49, 2])
+}
+
+fn competition_under(version: Rules, stakes: [u64; 3]) -> Cluster {
+    let mut manifest = described(stakes, Kind::Hidden, version);
     let rules = &mut manifest.hyperparameters.extensions;
     rules.payout.insert(PayoutRules::LEADER).hold = 2;
     let competition = rules.competition.insert(Competition::DEFAULT);
     (competition.work, competition.time_limit_ms) = (1, 500);
     let mut cluster = Cluster::new(85, manifest, &[0, 0], 0);
     result(&mut cluster, 1);
-    let submit = ExtensionOp::Submit { commitment: Digest::new([1; 32]), size: 1, pow_nonce: 0 };
-    let op = RegistryOp {
-        signer: *cluster.nodes[3].hotkey.as_bytes(),
-        nonce: 0,
-        valid_until: Epoch::new(5),
-        operation: Operation::Extension(submit),
-    };
-    let item = Item::sign(*cluster.state(0).subnet(), Body::RegistryOp(op), &key(4));
-    cluster.submit(0, item.to_bytes());
+    enter(&mut cluster, 3);
     assert_eq!(paid(&mut cluster, 10), [true, false]);
     cluster
+}
+
+fn enter(cluster: &mut Cluster, miner: u8) {
+    let commitment = Digest::new([miner; 32]);
+    let op = RegistryOp {
+        signer: *cluster.nodes[usize::from(miner)].hotkey.as_bytes(),
+        nonce: 0,
+        valid_until: Epoch::new(cluster.state(0).epoch().get() + 4),
+        operation: Operation::Extension(ExtensionOp::Submit { commitment, size: 1, pow_nonce: 0 }),
+    };
+    let item = Item::sign(*cluster.state(0).subnet(), Body::RegistryOp(op), &key(miner + 1));
+    cluster.submit(0, item.to_bytes());
+}
+
+#[test]
+fn under_rules_5_idle_validators_earn_nothing_while_an_entry_waits() {
+    let mut cluster = competition_under(Rules::V5, [49, 49, 2]);
+    let earning = |cluster: &mut Cluster, epoch| {
+        [0, 1, 2, 3].map(|uid| !row(cluster, epoch, uid).paid.is_zero())
+    };
+    cluster.workers.without_scores = [0, 1].into();
+    assert_eq!(earning(&mut cluster, 20), [true; 4], "nothing waits");
+
+    enter(&mut cluster, 4);
+    for epoch in 24..30 {
+        assert_eq!(earning(&mut cluster, epoch), [false, false, true, true], "epoch {epoch}");
+        let emitted = result(&mut cluster, epoch).header.emitted.get();
+        assert!(row(&mut cluster, epoch, 2).paid.get() * 20 < emitted, "the minority takes all");
+    }
+    restart(&mut cluster, 1);
+    assert_eq!(earning(&mut cluster, 33), [false, false, true, true]);
+
+    cluster.workers.without_scores.clear();
+    assert_eq!(earning(&mut cluster, 37), [true; 4]);
+}
+
+#[test]
+fn under_rules_5_a_long_round_keeps_its_pay_whoever_else_evaluates() {
+    for slow in [vec![2], vec![0, 1]] {
+        let mut cluster = competition_under(Rules::V5, [34, 33, 33]);
+        enter(&mut cluster, 4);
+        cluster.workers.without_scores = slow.iter().copied().collect();
+        for epoch in 11..11 + 3 * CUTOFF {
+            for at in &slow {
+                let uid = u16::try_from(*at).unwrap();
+                assert!(!row(&mut cluster, epoch, uid).paid.is_zero(), "{slow:?}, epoch {epoch}");
+            }
+            cluster.run_until(EPOCH_MS / 10, |_| false);
+            for at in &slow {
+                cluster.give(*at, Input::Extension(InputExtension::RoundExcused));
+            }
+        }
+    }
 }
 
 #[test]

@@ -280,4 +280,22 @@ bugs! {
     BlamedAfterRival = "blamed-after-rival",
     /// A task that was not scored for lack of time counts as 0.
     UnmeasuredScoresZero = "unmeasured-scores-zero",
+    /// Rounds in which the leader fails count as noise against its challenger.
+    LeaderFailureIsNoise = "leader-failure-is-noise",
+    /// A gain wins, however few rounds it comes from.
+    RoundsNotCounted = "rounds-not-counted",
+    /// An entry that wins half of its rounds never passes, however large its gain.
+    LargeGainIgnored = "large-gain-ignored",
+    /// Under rules 5, an entry wins before its rare failures can show.
+    ReserveDropped = "reserve-dropped",
+    /// An entry that wins no rounds stays on trial.
+    CopyOutlastsPace = "copy-outlasts-pace",
+    /// A prize follows the ledger's pay while the winner waits.
+    PrizeFromVerdict = "prize-from-verdict",
+    /// A prize is given out while earlier entries still wait.
+    PrizeSettledEarly = "prize-settled-early",
+    /// A winner gets no prize for epochs whose pay was burned.
+    BurnedPrizeNotClaimed = "burned-prize-not-claimed",
+    /// A validator that has stopped evaluating is paid while entries wait.
+    IdleValidatorPaid = "idle-validator-paid",
 }

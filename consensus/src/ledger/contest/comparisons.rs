@@ -26,7 +26,9 @@ pub(super) fn advance(state: &mut State, hold: u16, evaluations: &Evaluations) {
     let mut is_first = true;
     for uid in state.track(TrackId::FIRST).on_trial() {
         let Some(mut trial) = state.submissions.get(&uid).cloned() else { continue };
-        compare(state, uid, &mut trial, evaluations, state.margin());
+        compare(state, uid, &mut trial, evaluations, |tally, own, leader| {
+            tally.compare(own, leader, state.margin());
+        });
 
         match verdict(state, &trial, hold) {
             Some(false) => {
@@ -53,14 +55,13 @@ pub(super) fn advance(state: &mut State, hold: u16, evaluations: &Evaluations) {
     }
 }
 
-/// Adds each evaluation that has scores for both the challenger and the leader. The squares are
-/// those of the excesses over `margin`.
+/// Calls `add` for each evaluation that has scores for both the challenger and the leader.
 pub(super) fn compare(
     state: &State,
     uid: Uid,
     trial: &mut Submission,
     evaluations: &Evaluations,
-    margin: u32,
+    add: impl Fn(&mut Tally, u32, u32),
 ) {
     for (validator, evaluation) in evaluations {
         let leader = match state.track(state.track_of(uid)).leader_uid() {
@@ -75,7 +76,7 @@ pub(super) fn compare(
                 RuleBug::SharedZeroDefeats,
                 leader = if *own == 0 && leader == 0 { MILLION } else { leader }
             );
-            trial.tallies.entry(*validator).or_default().compare(*own, leader, margin);
+            add(trial.tallies.entry(*validator).or_default(), *own, leader);
         }
     }
 
@@ -140,15 +141,22 @@ fn lead(own: u64, leader: u64) -> i32 {
 }
 
 impl Tally {
-    fn compare(&mut self, own: u32, leader: u32, margin: u32) {
+    /// Adds a round, and the square of its excess over `margin`.
+    pub(super) fn compare(&mut self, own: u32, leader: u32, margin: u32) {
+        self.add_round(own, leader, excess(own.into(), leader.into(), margin));
+    }
+
+    /// Adds a round, and the square of `noise`. Returns whether there was room for it.
+    pub(super) fn add_round(&mut self, own: u32, leader: u32, noise: i128) -> bool {
         // A validator can report alone for ever. Its sums must still match its count.
-        let Some(epochs) = self.epochs.checked_add(1) else { return };
-        let square = excess(own.into(), leader.into(), margin).saturating_pow(2);
+        let Some(epochs) = self.epochs.checked_add(1) else { return false };
+        let square = noise.saturating_pow(2);
         self.epochs = epochs;
         self.own = self.own.saturating_add(own.into());
         self.leader = self.leader.saturating_add(leader.into());
         self.squares = self.squares.saturating_add(square.try_into().unwrap_or(u64::MAX));
         self.sum = i64::from(lead(self.own, self.leader)).saturating_mul(epochs.into());
+        true
     }
 
     /// Whether the total `excess` is too large for sampling error.

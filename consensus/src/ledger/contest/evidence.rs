@@ -14,7 +14,7 @@ use ganglion_types::internal::inject;
 use super::Tally;
 
 /// A perfect score, and a fraction of 1.
-const ONE: i128 = 1_000_000;
+pub(super) const ONE: i128 = 1_000_000;
 /// A shorter `hold` than this does not shorten the time that an entry has to prove itself.
 pub(super) const USUAL_HOLD: u16 = 48;
 /// The ratio for a win by over half of the stake. With a cartel that may be one honest validator, so
@@ -31,7 +31,7 @@ const OVER_MARGIN: i128 = 3;
 /// sometimes fails gets that far without a failure once in e^5 trials.
 const UNSEEN_FAILURES: i128 = 5;
 /// Likewise for perfect rounds of a leader whose usual score is low.
-const UNSEEN_SUCCESSES: i128 = 3;
+pub(super) const UNSEEN_SUCCESSES: i128 = 3;
 
 /// The comparisons after which a trial without a verdict is lost.
 #[must_use]

@@ -9,7 +9,9 @@ mod claims;
 mod comparisons;
 mod evidence;
 mod leaders;
+mod monotone;
 pub(crate) mod outage;
+mod prize;
 mod queue;
 mod recent;
 mod round_scores;
@@ -29,6 +31,8 @@ use ganglion_types::{Digest, Epoch, Hotkey, Role, Uid};
 pub use claims::steady_pay;
 pub(super) use claims::{TOTAL_INCENTIVE, redistribute};
 pub use evidence::longest as longest_sequential_trial;
+pub use monotone::shortest_win;
+pub use prize::{PrizeError, Recipient, Settlement};
 pub use queue::{Submission, SubmissionStatus, Tally, fetch_epochs};
 pub(super) use recent::RecentScore;
 pub use round_scores::RoundScores;
@@ -47,6 +51,9 @@ use super::tracks::TrackState;
 
 /// The maximum number of former leaders that the state stores.
 pub const FORMER_LEADERS_MAX: usize = 32;
+
+/// The bits of a sequence number by which a validator states that it has no valid scores.
+pub const EXPIRED_WEIGHTS: u64 = 3 << 62;
 
 /// The validators whose weights in this cut come from a new evaluation.
 pub(super) type Evaluations = BTreeMap<Uid, Evaluation>;
@@ -118,6 +125,15 @@ pub(super) struct Lead {
 impl State {
     fn compares_mean_scores(&self) -> bool {
         self.rules() >= Rules::V3 && self.hyperparameters().extensions.competition.is_some()
+    }
+
+    /// Whether a commit with this sequence number costs its epoch's dividend. Only the validator
+    /// can tell a long round from none, so nobody else can trigger this.
+    pub(super) fn is_idle_while_entries_wait(&self, seq: u64) -> bool {
+        inject!(RuleBug::IdleValidatorPaid, return false);
+        self.rules() >= Rules::V5
+            && seq & EXPIRED_WEIGHTS == EXPIRED_WEIGHTS
+            && self.submissions.values().any(|submission| submission.status.is_pending())
     }
 
     /// A uid's payment in the last epoch or, with `[payout]`, its incentive.
@@ -255,7 +271,8 @@ pub(super) fn advance(
         }
         streaks::top_challenger(state.track(track), consensus)
     };
-    Some(standings(state.track(track), counted, challenger))
+    let prize = prize::PrizeTerms::of(state.track(track), &rules);
+    Some(Standings { prize, ..standings(state.track(track), counted, challenger) })
 }
 
 fn standings(track: TrackState<'_>, counted: bool, challenger: Option<Contender>) -> Standings {
@@ -263,7 +280,8 @@ fn standings(track: TrackState<'_>, counted: bool, challenger: Option<Contender>
         let age = track.state.next_epoch().get().saturating_sub(reign.since.get());
         Some(Contender { uid: reign.uid?, epochs: age.saturating_add(1), lead: reign.lead })
     });
-    Standings { counted, margin: track.margin(), hold: track.deciding_epochs(), leader, challenger }
+    let hold = track.deciding_epochs();
+    Standings { counted, margin: track.margin(), hold, leader, challenger, prize: None }
 }
 
 /// Returns `(weight − other) / base` in millionths, saturating. If `base` is 0, returns `i32::MIN`

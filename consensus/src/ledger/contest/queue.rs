@@ -83,8 +83,12 @@ pub struct Tally {
     /// Under `rules = 2`, the sum of the leader's scores.
     pub leader: u64,
     /// Under `rules = 2`, the sum of the squared differences between the two. Only under `rules = 3`,
-    /// each difference is less the margin.
+    /// each difference is less the margin. Under `rules = 5`, only those in the leader's favour count.
     pub squares: u64,
+    /// Under `rules = 5`, the comparisons in which the submission exceeded the margin.
+    pub(in crate::ledger) rounds_won: u16,
+    /// Under `rules = 5`, the comparisons in which it scored below the leader.
+    pub(in crate::ledger) rounds_lost: u16,
 }
 
 impl Tally {

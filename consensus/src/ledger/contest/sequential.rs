@@ -1,6 +1,7 @@
-//! Trials under `rules = 4` (`docs/spec/competitions.md`, "Trials").
+//! Trials from `rules = 4` on (`docs/spec/competitions.md`, "Trials").
 //!
-//! A trial goes on until enough validators' [`Evidence`] decides it.
+//! A trial goes on until enough validators' tallies decide it. Rules 4 read them as [`Evidence`],
+//! and rules 5 as [`Sums`].
 
 use ganglion_types::Uid;
 use ganglion_types::internal::{Rules, TrackId, inject};
@@ -9,12 +10,17 @@ use super::super::state::State;
 use super::super::tracks::TrackState;
 use super::comparisons::{compare, has_quorum};
 use super::evidence::{self, DEFEAT, EARLY_DEFEAT, EARLY_WIN, Evidence, Terms, USUAL_HOLD};
+use super::monotone::{OF_HALF, OF_TWO_THIRDS, Sums};
 use super::trials::decide;
 use super::{Evaluations, Submission, Tally, recent};
 
 impl State {
     pub(super) fn has_sequential_trials(&self) -> bool {
         self.rules() >= Rules::V4 && self.compares_mean_scores()
+    }
+
+    fn has_monotone_trials(&self) -> bool {
+        self.rules() >= Rules::V5
     }
 }
 
@@ -37,7 +43,14 @@ pub(super) fn advance(state: &mut State, track: TrackId, hold: u16, evaluations:
     let mut is_first = true;
     for uid in state.track(track).on_trial() {
         let Some(mut row) = state.submissions.get(&uid).cloned() else { continue };
-        compare(state, uid, &mut row, evaluations, 0);
+        let terms = Trial::new(state.track(track), &row, hold).terms;
+        compare(state, uid, &mut row, evaluations, |tally, own, leader| {
+            if state.has_monotone_trials() {
+                tally.count_round(own, leader, terms);
+            } else {
+                tally.compare(own, leader, 0);
+            }
+        });
 
         let trial = Trial::new(state.track(track), &row, hold);
         match trial.verdict() {
@@ -97,6 +110,10 @@ impl<'a> Trial<'a> {
     /// Whether the challenger has passed; `None` while the trial goes on.
     fn verdict(&self) -> Option<bool> {
         let Some(leader) = self.track.leader() else { return self.verdict_without_leader() };
+        if self.track.state.has_monotone_trials() {
+            return self.monotone_verdict();
+        }
+
         let hold = self.terms.hold;
         let is_held = self.row.epochs >= hold;
         inject!(RuleBug::ThirdVetoesTrial, is_held = false);
@@ -122,12 +139,36 @@ impl<'a> Trial<'a> {
         is_lost.then_some(false)
     }
 
+    fn monotone_verdict(&self) -> Option<bool> {
+        if self.quorum_finds(|sums| sums.is_ahead(OF_TWO_THIRDS))
+            || self.majority_finds(|sums| sums.is_ahead(OF_HALF))
+        {
+            return Some(true);
+        }
+
+        // An unproven score comes from other tasks, and the leader can cause one by failing. So it
+        // can delay a win, but only the deadline makes it a defeat.
+        let judged = self.unbound();
+        let is_old = self.row.epochs >= evidence::longest(self.terms.hold) / 4;
+        let is_behind =
+            |sums: &Sums| sums.is_behind(OF_TWO_THIRDS) || (is_old && !sums.exceeds_margin());
+        let is_lost = self.is_out_of_time()
+            || judged.quorum_finds(is_behind)
+            || judged.majority_finds(|sums| sums.is_behind(OF_HALF));
+        is_lost.then_some(false)
+    }
+
     /// Pay is burned meanwhile and nobody is displaced, so any working entry passes.
     fn verdict_without_leader(&self) -> Option<bool> {
         if self.row.epochs >= self.terms.hold {
             return Some(self.score() >= self.terms.least_score.max(1));
         }
-        if self.has_quorum(|sums| sums.is_ahead(EARLY_WIN)) {
+        let works = if self.track.state.has_monotone_trials() {
+            self.quorum_finds(Sums::works)
+        } else {
+            self.has_quorum(|sums| sums.is_ahead(EARLY_WIN))
+        };
+        if works {
             return Some(true);
         }
         let is_broken = |tally: &Tally| tally.epochs >= EARLY_WIN && tally.own == 0;
@@ -136,8 +177,12 @@ impl<'a> Trial<'a> {
 
     /// The score of an entry that lost only for lack of evidence or to an earlier entry, or else 0.
     fn unproven_score(&self) -> u32 {
-        let is_unproven = self.unbound().has_majority(Evidence::exceeds_margin)
-            || (self.is_out_of_time() && self.row.lead > 0);
+        let has_margin = if self.track.state.has_monotone_trials() {
+            self.unbound().majority_finds(Sums::exceeds_margin)
+        } else {
+            self.unbound().has_majority(Evidence::exceeds_margin)
+        };
+        let is_unproven = has_margin || (self.is_out_of_time() && self.row.lead > 0);
         if is_unproven { self.score() } else { 0 }
     }
 
@@ -160,8 +205,19 @@ impl<'a> Trial<'a> {
     }
 
     fn has_majority(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
-        let tallies = self.row.tallies.iter();
-        let members = tallies.filter(|(_, tally)| holds(&Evidence::new(tally, self.terms)));
+        self.is_majority(|tally| holds(&Evidence::new(tally, self.terms)))
+    }
+
+    fn quorum_finds(&self, holds: impl Fn(&Sums) -> bool) -> bool {
+        has_quorum(self.track.state, self.row, |tally| holds(&Sums::new(tally, self.terms)))
+    }
+
+    fn majority_finds(&self, holds: impl Fn(&Sums) -> bool) -> bool {
+        self.is_majority(|tally| holds(&Sums::new(tally, self.terms)))
+    }
+
+    fn is_majority(&self, holds: impl Fn(&Tally) -> bool) -> bool {
+        let members = self.row.tallies.iter().filter(|(_, tally)| holds(tally));
         self.track.state.is_majority(members.map(|(uid, _)| *uid))
     }
 }

@@ -6,6 +6,7 @@ use ganglion_types::{Rao, Uid, proto};
 use super::super::eras::HistoryRoots;
 use super::super::message;
 use super::super::tracks::{TrackResult, TrackResults};
+use super::prize::PrizeTerms;
 
 /// The part of a result's header that comes from optional rules. The default adds no bytes to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -50,6 +51,7 @@ pub struct Standings {
     pub leader: Option<Contender>,
     /// The live miner with the longest streak, or the first submission on trial.
     pub challenger: Option<Contender>,
+    pub(in crate::ledger) prize: Option<PrizeTerms>,
 }
 
 /// A leader or a challenger. Its keys are in the result row of its uid.
@@ -73,6 +75,7 @@ impl Standings {
             hold: self.hold.into(),
             leader: self.leader.map(contender_to_proto),
             challenger: self.challenger.map(contender_to_proto),
+            prize: self.prize.map(PrizeTerms::to_proto),
         })
     }
 
@@ -83,6 +86,7 @@ impl Standings {
             hold: proto.hold.try_into().ok()?,
             leader: proto.leader.and_then(read_contender),
             challenger: proto.challenger.and_then(read_contender),
+            prize: proto.prize.map(PrizeTerms::from_proto),
         })
     }
 }

@@ -52,6 +52,9 @@ impl Execution {
             // The reveal is checked against this seed and these marks, even if they change later.
             let commit = Commit { hotkey, commitment, seq, seed, seed_epoch, marks };
             self.state.commits.insert(key, commit);
+            if self.state.is_idle_while_entries_wait(seq) {
+                self.forfeits.insert(*uid);
+            }
             self.receipts.insert(id, Outcome::Applied);
         }
     }

@@ -446,7 +446,9 @@ impl Value for Submission {
                 sum: tally.sum,
                 own: tally.own,
                 leader: tally.leader,
-                squares: tally.squares
+                squares: tally.squares,
+                rounds_won: tally.rounds_won.into(),
+                rounds_lost: tally.rounds_lost.into(),
             })
         });
         message!(SubmissionRow {
@@ -473,7 +475,10 @@ impl Value for Submission {
         let tallies = proto.tallies.into_iter().filter(|tally| tally.epochs > 0).map(|tally| {
             let proto::Tally { sum, own, leader, squares, .. } = tally;
             let epochs = tally.epochs.try_into().ok()?;
-            Some((uid(tally.validator)?, Tally { epochs, sum, own, leader, squares }))
+            let rounds_won = tally.rounds_won.try_into().ok()?;
+            let rounds_lost = tally.rounds_lost.try_into().ok()?;
+            let read = Tally { epochs, sum, own, leader, squares, rounds_won, rounds_lost };
+            Some((uid(tally.validator)?, read))
         });
         Some(Self {
             author: Hotkey::from_slice(&proto.author)?,

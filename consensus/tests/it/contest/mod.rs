@@ -4,6 +4,7 @@ mod burn_uid;
 pub(crate) mod frozen;
 mod live;
 mod outage;
+mod prizes;
 mod properties;
 mod records;
 mod relaunch;
@@ -17,8 +18,8 @@ use std::collections::BTreeMap;
 
 use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::{
-    Executed, ExtensionRefusal, Failure, Outcome, Standings, State, SubmissionStatus, admissible,
-    execute,
+    EpochResult, Executed, ExtensionRefusal, Failure, Outcome, Standings, State, SubmissionStatus,
+    admissible, execute,
 };
 use ganglion_types::weights::max_upscale;
 use ganglion_types::{
@@ -44,6 +45,7 @@ struct Contest {
     /// The reveals that are due in the next cut.
     reveals: Vec<Item>,
     last: Option<Executed>,
+    results: Vec<EpochResult>,
 }
 
 fn payout(manifest: &mut Manifest) -> &mut PayoutRules {
@@ -65,7 +67,7 @@ impl Contest {
             change(manifest);
         });
         let state = State::genesis(subnet.manifest.clone()).unwrap();
-        Self { subnet, state, reveals: Vec::new(), last: None }
+        Self { subnet, state, reveals: Vec::new(), last: None, results: Vec::new() }
     }
 
     /// A competition with two trials at once, of 6 epochs each.
@@ -153,6 +155,7 @@ impl Contest {
         self.state = decide(executed.clone());
         let (manifest, rows) = (self.state.manifest().clone(), self.state.rows());
         assert_eq!(State::from_rows(manifest, self.state.head(), &rows).as_ref(), Ok(&self.state));
+        self.results.push(executed.result.clone());
         self.last = Some(executed);
     }
 

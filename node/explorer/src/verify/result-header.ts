@@ -11,13 +11,18 @@ function readContender(contender: Message): Contender {
 }
 
 function readStandings(standings: Message): Standings {
-  return {
+  const read = {
     counted: standings.uint(1, 1n) === 1n,
     margin_ppm: Number(standings.uint(2, 32n)),
     hold: Number(standings.uint(3, 16n)),
     leader: standings.message(4, readContender),
     challenger: standings.message(5, readContender),
   };
+  // Under rules 5, the terms for a sponsor's prize follow.
+  standings.message(6, (terms) => {
+    terms.skipAfter(0);
+  });
+  return read;
 }
 
 function readTrack(track: Message): TrackOutcome {

@@ -65,6 +65,13 @@ test("a proof's header gives the burned pay and the standings", async () => {
   assert.equal((await verify(short.text)).payout, null);
 });
 
+test("the terms of a prize do not hide the standings", async () => {
+  for (const terms of [Buffer.alloc(0), message({ 1: 5, 4: 9, 5: 2 })]) {
+    const { text, checkpoint } = withHeader(message({ 2: message({ 3: 48, 6: terms }) }));
+    assert.equal((await verify(text, checkpoint)).payout.standings.hold, 48);
+  }
+});
+
 test("a header gives each track's pay, unless a name is invalid", async () => {
   function track(name) {
     const words = name.padEnd(32, "\0").match(/.{8}/g);

@@ -8,6 +8,7 @@
 mod answers;
 mod custom_sandbox;
 mod episodes;
+mod excuses;
 mod history;
 mod turns;
 
@@ -242,6 +243,7 @@ impl JobContext {
             }
         };
 
+        self.excuse_epoch();
         self.problem(
             Cause::Late,
             format!(
@@ -307,6 +309,9 @@ impl JobContext {
             let is_out_of_time =
                 round.has_run && !waiting.is_empty() && !round.is_scorer_ready().await;
             if let Err(void) = played {
+                if matches!(void, VoidRound(Some((Cause::InputUnavailable, _)))) {
+                    self.excuse_epoch();
+                }
                 self.void_track(track, void)?;
                 scheduler.track_is_down(track.id);
             }
@@ -383,6 +388,7 @@ impl JobContext {
             let own: Vec<_> =
                 entries.values().filter(|entry| track.contains(entry.uid())).collect();
             if self.is_unscored(&own, &mut history.scheduler) {
+                self.excuse_epoch();
                 let reason = "the scorer gave no score to any answer. See the node's log";
                 self.void_track(track, VoidRound::new(Cause::ScorerFailed, reason.into()))?;
                 entries.retain(|uid, _| !track.contains(*uid));

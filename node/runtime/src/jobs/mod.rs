@@ -18,7 +18,7 @@ mod shares;
 mod validating;
 mod weighing;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -70,6 +70,8 @@ struct JobContext {
     scoring: BTreeMap<TrackId, scoring::ScoringQueue>,
     /// In a competition, how soon each submission's errors may restart the scorer again.
     restarts: Arc<Mutex<BTreeMap<Uid, Backoff>>>,
+    /// In a competition, the tracks whose scorer has met a submission since it last made tasks.
+    touched: Arc<Mutex<BTreeSet<TrackId>>>,
     call_bytes: Arc<Semaphore>,
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
@@ -102,6 +104,7 @@ pub async fn run(
         made: Arc::default(),
         scorer_lock: Arc::default(),
         restarts: Arc::default(),
+        touched: Arc::default(),
         scoring: BTreeMap::new(),
         call_bytes: Arc::new(Semaphore::new(CALL_BYTES as usize)),
         batches: Arc::default(),

@@ -68,6 +68,9 @@ impl JobContext {
 
         let drawn = self.draw(draw, deadline).await;
         drawn.skipped.iter().for_each(|(track, error)| self.report_no_tasks(*track, error));
+        if self.is_competition() {
+            self.recover_scorers(&drawn).await;
+        }
         let is_full = drawn.skipped.values().any(|error| matches!(error, MakeError::Spool(_)));
         if is_full && drawn.tracks.is_empty() {
             self.free_spool();

@@ -11,7 +11,7 @@ use ganglion_api::condition::{Presence, Scoring};
 use ganglion_api::types::Amount;
 use ganglion_consensus::internal::{TrackState, has_weights, scored_since, tracks};
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::internal::Freshness;
+use ganglion_subnet::internal::{Freshness, evaluations_expire};
 use ganglion_types::{Body, Epoch, Hotkey, Item, Uid};
 
 use super::LISTED_MAX;
@@ -166,6 +166,13 @@ pub(super) fn notice(
         let own =
             "This validator is one of them. Stale scores earn nothing while most stake scores.";
         sentences.push(own.into());
+        if evaluations_expire(state) {
+            sentences.push(format!(
+                "While entries wait, it also forfeits its dividends once its own failures have cost \
+                 more than {} epochs.",
+                rules.activity_cutoff
+            ));
+        }
     }
     let who = if is_own { "To find the cause," } else { "Ask their operators to" };
     let remedy = if rules.extensions.external_weights {

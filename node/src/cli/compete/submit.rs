@@ -201,7 +201,7 @@ fn current(
     let stays = args.track.is_none() || args.track == row.track;
     match (row.status.as_str(), stays && is_recorded(index, &row)) {
         ("queued" | "on_trial" | "leading", true) => Ok(Some(row)),
-        ("leading", false) if may_give_up_lead(&sender.client)? => {
+        ("leading", false) if rules_in_force(&sender.client)? >= 2 => {
             if args.give_up_lead {
                 return Ok(None);
             }
@@ -214,7 +214,8 @@ fn current(
                 "cannot submit: this miner's submission leads, and replacing it would end its pay{also}"
             );
             Err(Failure::check(Code::RULE_FROZEN, message).with_hint(
-                "Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.",
+                "Use a second hotkey to stay paid. `ganglion submit --give-up-lead` also risks a \
+                 sponsor's prize for the epochs in which other entries have waited.",
             ))
         }
         (status @ ("on_trial" | "leading"), false) => {
@@ -225,10 +226,10 @@ fn current(
     }
 }
 
-fn may_give_up_lead(client: &Client) -> Result<bool, Failure> {
+fn rules_in_force(client: &Client) -> Result<u64, Failure> {
     let now: InForce = unless_busy(|| client.get("/v1/parameters"))?;
     let rules = Declaration::known("rules").number;
-    Ok(now.parameters.iter().any(|row| row.number == rules && row.value.0 >= 2))
+    Ok(now.parameters.iter().find(|row| row.number == rules).map_or(1, |row| row.value.0))
 }
 
 fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
@@ -248,6 +249,17 @@ fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), 
         _ if is_recorded(index, &old) => "These files have had their trial; entering them again.",
         _ => return Ok(()),
     });
+
+    let loss = match old.status.as_str() {
+        "queued" => format!("it will count from now, not from epoch {}", old.submitted_at),
+        "leading" => "the next entry that works takes the lead without having to beat yours, and \
+                      gets the prize for all epochs since it was submitted"
+            .into(),
+        _ => return Ok(()),
+    };
+    if rules_in_force(&sender.client)? >= 5 {
+        output::note(&format!("warning: if a sponsor's prize counts from submission, {loss}."));
+    }
     Ok(())
 }
 

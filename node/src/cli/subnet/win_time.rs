@@ -1,13 +1,13 @@
 //! How long a better submission takes to win, for `subnet show`.
 
-use ganglion_consensus::internal::{fetch_epochs, longest_sequential_trial};
+use ganglion_consensus::internal::{fetch_epochs, longest_sequential_trial, shortest_win};
 use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
 use serde_json::{Value, json};
 
 use crate::units::show_ms;
 
-/// The counted epochs after which the ledger can decide a clear win.
+/// The counted epochs after which the ledger can decide a clear win, under rules 2 to 4.
 const EARLY_EPOCHS: u16 = 12;
 
 /// Returns the epochs from submitting to leading, for a close win and for a clear one. Assumes that
@@ -20,7 +20,8 @@ fn epochs(manifest: &Manifest) -> Option<[u64; 2]> {
         1 => (hold, hold),
         2 => (hold, hold.min(EARLY_EPOCHS)),
         3 => (2 * hold, hold.min(EARLY_EPOCHS)),
-        _ => (longest_sequential_trial(hold), EARLY_EPOCHS),
+        4 => (longest_sequential_trial(hold), EARLY_EPOCHS),
+        _ => (longest_sequential_trial(hold), shortest_win(hold)),
     };
     // The trial starts after the epoch of the record, and its last scores are revealed one later.
     let total = |(size, trial)| fetch_epochs(extensions.rules, &table, size) + u64::from(trial) + 2;

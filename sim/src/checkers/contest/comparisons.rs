@@ -78,7 +78,11 @@ pub(super) fn count(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u
         tally.epochs += 1;
         tally.own += evaluation.score(uid);
         tally.leader += leader;
-        tally.squares += excess(step, evaluation.score(uid), leader).pow(2) as u64;
+        if step.before.has_rules_5() {
+            super::monotone::add_round(step, tally, evaluation.score(uid), leader);
+        } else {
+            tally.squares += excess(step, evaluation.score(uid), leader).pow(2) as u64;
+        }
         tally.sum = lead(tally) * i64::from(tally.epochs);
     }
     let epochs = count.tallies.values().map(|tally| (tally.validator, tally.epochs.into()));

@@ -8,6 +8,7 @@ mod count;
 mod events;
 mod leader;
 mod links;
+mod monotone;
 mod pay;
 mod pruning;
 mod queue;

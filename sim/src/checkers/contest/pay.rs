@@ -25,7 +25,45 @@ pub(super) fn check(step: &Step) -> Check {
         let is_pruned = step.before.participants.contains_key(&uid) && step.is_pruned(uid);
         require(!is_taken && !is_pruned, || "a registration takes the burn uid".into())?;
     }
+    idle_validators(step)?;
+    step.by_track().iter().try_for_each(prize_terms)?;
     amounts(step)
+}
+
+fn idle_validators(step: &Step) -> Check {
+    // Evidence can remove a waiting entry before the commits are read.
+    let applies = step.before.has_rules_5() && step.evaluations.is_some();
+    let is_paid = |uid: &&u32| {
+        step.after.has_expired_commit(**uid, step.epoch) && step.results[*uid].paid > 0
+    };
+    let paid = step.results.keys().find(is_paid);
+    require(!applies || step.before.queue().is_empty() || paid.is_none(), || {
+        format!("uid {paid:?} is paid, although it has stopped evaluating and entries wait")
+    })
+}
+
+/// Checks what a track's standings state for a prize that counts from submission.
+fn prize_terms(step: &Step) -> Check {
+    let terms = step.standings().and_then(|standings| standings.prize);
+    let is_due = step.before.has_rules_5() && step.before.is_competition();
+    require(terms.is_some() == is_due, || format!("the prize's terms are {terms:?}"))?;
+    let Some(terms) = terms else { return Ok(()) };
+
+    let lead = &step.before.lead;
+    let won_at = match step.winner() {
+        Some(_) => step.epoch,
+        None => lead.leader.as_ref().or(lead.former.first()).map_or(0, |reign| reign.since),
+    };
+    let entry = step.paid_leader().and_then(|uid| step.before.submissions.get(&uid));
+    let is_dated = |row: &ganglion_types::proto::SubmissionRow| {
+        !row.kept_as_winner || row.submitted_at == terms.submitted_at
+    };
+    let rules = step.before.payout();
+    let is_right = terms.won_at == won_at
+        && entry.is_none_or(is_dated)
+        && terms.burn == rules.burn
+        && terms.shared == (i64::from(rules.share_1) != MILLION);
+    require(is_right, || format!("the prize's terms are {terms:?}; the last win was in {won_at}"))
 }
 
 /// Returns each uid's share of the miners' emission. The remainder up to 1 is burned.

@@ -1,12 +1,12 @@
-//! The verdicts of rules 4 (`docs/spec/competitions.md`, "Trials"), with the specification's symbols.
+//! The verdicts from rules 4 on (`docs/spec/competitions.md`, "Trials"), with the specification's symbols.
 
 use std::collections::BTreeMap;
 
 use ganglion_types::proto::Tally;
 
-use super::comparisons;
 use super::count::Count;
 use super::step::{Evaluation, Step};
+use super::{comparisons, monotone};
 
 const ONE: i128 = 1_000_000;
 
@@ -70,8 +70,22 @@ pub(super) fn judge(
     let scores = count.scores.unwrap_or_default();
     let is_held = count.epochs >= hold;
     let is_over = count.epochs >= 16 * hold.max(48);
-    let is_clear = view.is_quorum(who(&|one| one.ahead >= 12));
-    let (passes, fails) = if step.incumbent().is_some() {
+    let has_margin = |tally: &Tally| {
+        if view.has_rules_5() {
+            monotone::excess(step, tally, 0) > 0
+        } else {
+            opinion(step, tally, 0).exceeds_margin
+        }
+    };
+    let is_clear = if view.has_rules_5() {
+        view.is_quorum(count.validators_where(|tally| tally.rounds_won >= 12 && has_margin(tally)))
+    } else {
+        view.is_quorum(who(&|one| one.ahead >= 12))
+    };
+    let (passes, fails) = if step.incumbent().is_some() && view.has_rules_5() {
+        let (passes, is_behind) = monotone::against_leader(step, &count);
+        (passes, is_behind || is_over)
+    } else if step.incumbent().is_some() {
         let record = view.lead.leader.as_ref().and_then(|reign| reign.scores).unwrap_or_default();
         let is_early = is_clear && scores.own > record.own && count.epochs <= hold.max(48);
         let is_ahead = view.is_majority(who(&|one| one.ahead >= (hold / 4).max(18).into()));
@@ -89,7 +103,7 @@ pub(super) fn judge(
         return (count, is_first.then_some(true));
     }
 
-    let above_margin = count.validators_where(|tally| opinion(step, tally, 0).exceeds_margin);
+    let above_margin = count.validators_where(has_margin);
     let is_unproven = view.is_majority(above_margin) || (is_over && scores.lead > Some(0));
     if fails && is_unproven {
         *unproven = (*unproven).max(scores.own);

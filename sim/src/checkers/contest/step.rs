@@ -139,6 +139,15 @@ impl View {
         self.extensions().rules >= 4
     }
 
+    pub(super) fn has_rules_5(&self) -> bool {
+        self.extensions().rules >= 5
+    }
+
+    /// Returns whether `uid` has an open commit of `epoch` that is flagged as expired.
+    pub(super) fn has_expired_commit(&self, uid: u32, epoch: u64) -> bool {
+        self.commits.get(&(uid, epoch)).is_some_and(|commit| commit.seq >> 62 == 3)
+    }
+
     pub(super) fn compares_means(&self) -> bool {
         self.is_competition() && self.extensions().rules >= 3
     }

@@ -4,6 +4,7 @@
 //! sandbox are modelled. The checks are the invariants of `docs/spec/competitions.md`.
 
 mod entries;
+mod prizes;
 mod validator;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +15,7 @@ use ganglion_types::internal::{Rules, Track};
 use ganglion_types::{Competition, ExtensionOp, Extensions, Operation, PayoutRules, Uid};
 
 use self::entries::{Entry, Tasks};
+use self::prizes::Prizes;
 use self::validator::Validator;
 use super::subnet::Subnet;
 use crate::random::Random;
@@ -31,6 +33,8 @@ struct Run {
     /// The first byte of the last commitment, and of each one that has led.
     content: u8,
     winners: BTreeSet<u8>,
+    /// Under rules 5, the prize that counts from submission.
+    prizes: Option<Prizes>,
     random: Random,
 }
 
@@ -49,6 +53,15 @@ pub fn check(seed: u64) -> Result<(), String> {
 /// Describes the first invariant that is broken.
 pub fn check_rules_4(seed: u64) -> Result<(), String> {
     Run::new(seed, Rules::V4, 1 + (seed % 2) as usize)?.check()
+}
+
+/// Like [`check_rules_4`], under rules 5. Whatever the tricksters and their leader do, the better
+/// entry must get the whole prize from its submission on, and an honest leader all before that.
+///
+/// # Errors
+/// Describes the first invariant that is broken.
+pub fn check_rules_5(seed: u64) -> Result<(), String> {
+    Run::new(seed, Rules::V5, 1 + (seed % 2) as usize)?.check()
 }
 
 impl Run {
@@ -84,6 +97,7 @@ impl Run {
             entries: (count as u16..).map(Uid::new).zip(entries).collect(),
             content: 0,
             winners: BTreeSet::new(),
+            prizes: (rules >= Rules::V5).then(Prizes::default),
             random,
         })
     }
@@ -102,8 +116,38 @@ impl Run {
 
         tricksters.iter().for_each(|uid| self.submit(*uid));
         self.epoch()?;
+        if self.prizes.is_some() {
+            for _ in 0..[0, 20, 300][self.random.index(3)] {
+                self.play_tricks(others);
+                self.epoch()?;
+            }
+        }
+
+        let submitted_at = self.subnet.state.next_epoch().get();
         better.iter().for_each(|uid| self.submit(*uid));
-        better.iter().try_for_each(|uid| self.until_lead(*uid, others))
+        better.iter().try_for_each(|uid| self.until_lead(*uid, others))?;
+        self.check_prizes(leaders, better, submitted_at)
+    }
+
+    /// Waits until all epochs are settled, and checks the prizes of the honest entries.
+    fn check_prizes(&mut self, leaders: &[Uid], better: &[Uid], from: u64) -> Result<(), String> {
+        let Some(prizes) = &mut self.prizes else { return Ok(()) };
+        prizes.settle(&self.subnet.state)?;
+        self.epoch()?;
+        while !self.subnet.state.queue().is_empty() {
+            self.epoch()?;
+        }
+
+        let state = &self.subnet.state;
+        let Some(prizes) = &mut self.prizes else { return Ok(()) };
+        prizes.settle(state)?;
+        let first = leaders.iter().map(|uid| (uid, 1..from));
+        for (uid, epochs) in first.chain(better.iter().map(|uid| (uid, from..u64::MAX))) {
+            if let Some(miner) = state.participant(*uid).filter(|_| self.entries[uid].is_honest()) {
+                prizes.expect(miner.coldkey, TrackState::of_miner(state, *uid).share(), epochs)?;
+            }
+        }
+        Ok(())
     }
 
     fn submit(&mut self, uid: Uid) {
@@ -133,22 +177,26 @@ impl Run {
                 }
                 _ => {}
             }
-            for other in others {
-                if self.entries[other].is_honest() || !self.random.permille(10) {
-                    continue;
-                }
-                if self.random.permille(200) {
-                    self.subnet.operate(*other, Operation::Deregister);
-                } else if self.tracks > 1 && self.random.permille(300) {
-                    let track = ["large", "small"][self.random.index(2)].into();
-                    self.subnet
-                        .operate(*other, Operation::Extension(ExtensionOp::SetTrack { track }));
-                } else {
-                    self.submit(*other);
-                }
-            }
+            self.play_tricks(others);
         }
         Err(format!("uid {uid} is starved of its trial"))
+    }
+
+    /// Lets each trickster among `others` submit again, switch tracks or leave, now and then.
+    fn play_tricks(&mut self, others: &[Uid]) {
+        for other in others {
+            if self.entries[other].is_honest() || !self.random.permille(10) {
+                continue;
+            }
+            if self.random.permille(200) {
+                self.subnet.operate(*other, Operation::Deregister);
+            } else if self.tracks > 1 && self.random.permille(300) {
+                let track = ["large", "small"][self.random.index(2)].into();
+                self.subnet.operate(*other, Operation::Extension(ExtensionOp::SetTrack { track }));
+            } else {
+                self.submit(*other);
+            }
+        }
     }
 
     fn epoch(&mut self) -> Result<(), String> {
@@ -169,6 +217,12 @@ impl Run {
             let is_burned = self.tracks == 1 && !outcome.burned_pay.is_zero();
             if (is_unpaid || is_burned) && self.entries[leader].is_honest() {
                 return Err(format!("the pay of the honest leader {leader} is burned"));
+            }
+        }
+        if let Some(prizes) = &mut self.prizes {
+            prizes.record(result);
+            if self.subnet.state.epoch().get().is_power_of_two() {
+                prizes.settle(&self.subnet.state)?;
             }
         }
         self.check_releases()

@@ -51,7 +51,7 @@ function paid({ row }: Profile, { result, detail }: Standing): Finding {
     const text =
       result.marking?.factor === 0 && isPenalised(result.marking)
         ? `Its factor of 0 withheld all of its dividends of ${formatFraction(result.dividends)}.`
-        : "It forfeited this epoch’s dividends, by signing conflicting weights or by not revealing committed ones.";
+        : "It forfeited this epoch’s dividends, by signing conflicting weights, by not revealing committed ones, or by no longer evaluating while entries wait.";
     return { title, text, urgent: true };
   }
   const pool = sumRao(detail.rows.filter(validates).map((one) => one.paid_rao));

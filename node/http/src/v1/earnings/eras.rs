@@ -44,7 +44,7 @@ pub(super) fn read_page(
         }
     }
     let next = rest.next().map(|era| era.first);
-    Ok(StatementPage { period, totals: sums.totals, rows: sums.into_rows(state), next })
+    Ok(sums.into_page(state, period, next))
 }
 
 /// Returns the eras that end in the selected period, and the period that they cover. Both bounds

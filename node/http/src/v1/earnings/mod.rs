@@ -9,7 +9,11 @@ use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use ganglion_api::competition::DisplayName;
-use ganglion_api::internal::{StatementPage, StatementRow, StatementTotals};
+use ganglion_api::internal::{
+    StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
+};
+use ganglion_api::types::Amount;
+use ganglion_consensus::internal::{PrizeError, Recipient, Settlement, TrackState};
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
 use ganglion_storage::Reader;
 use ganglion_types::{Coldkey, Epoch};
@@ -40,6 +44,9 @@ pub(crate) struct Selection {
     /// Counts the whole eras that end in the period, which works at any age. Needs rules 3 or
     /// later.
     eras: Option<bool>,
+    /// Gives each epoch's prize to the last winner that had been submitted by then. Needs a
+    /// competition under rules 5 with `payout.shares = [1]`, and all results since the period.
+    from_submission: Option<bool>,
 }
 
 /// A period's certified pay by coldkey, and each coldkey's part of a prize.
@@ -53,6 +60,9 @@ pub(crate) async fn get(
     selection: Result<Query<Selection>, QueryRejection>,
 ) -> Result<Json<StatementPage>, ApiError> {
     let Query(selection) = selection?;
+    if selection.eras == Some(true) && selection.from_submission == Some(true) {
+        return Err(ApiError::bad_request("from_submission cannot be used with eras"));
+    }
     app.read(move |app| {
         let now = app.now();
         super::shares::refuse_if_forked(&now)?;
@@ -81,19 +91,34 @@ fn read_page(
     let end = epochs.end.min(next + PAGE_EPOCHS);
     let mut sums = Sums::default();
     let mut rows_read = 0;
+    let mut settlement = Settlement::new(state, |epoch| period::certified_result(reader, epoch));
     while next < end && rows_read < PAGE_ROWS {
         let result = period::certified_result(reader, Epoch::new(next))?;
-        sums.add(&result, prize);
+        if selection.from_submission == Some(true) {
+            sums.add(&result, 0);
+            for (recipient, part) in settlement.divide(&result, prize)? {
+                sums.add_prize(state, next, recipient, part);
+            }
+        } else {
+            sums.add(&result, prize);
+        }
         next += 1;
         rows_read += result.rows.len();
     }
     let next = (next < epochs.end).then_some(next);
-    Ok(StatementPage { period, totals: sums.totals, rows: sums.into_rows(state), next })
+    Ok(sums.into_page(state, period, next))
+}
+
+impl From<PrizeError> for ApiError {
+    fn from(error: PrizeError) -> Self {
+        Self::bad_request(format!("the prize cannot count from submission: {error}"))
+    }
 }
 
 #[derive(Default)]
 struct Sums {
     totals: StatementTotals,
+    unsettled: Vec<UnsettledEpochs>,
     rows: BTreeMap<Coldkey, StatementRow>,
 }
 
@@ -125,6 +150,32 @@ impl Sums {
             sum.pool_rao.0 += prize_for(mining);
             totals.estimated_payments += u64::from(0 < mining && mining < row.paid.get());
         }
+    }
+
+    /// Adds a part of an epoch's prize that counts from submission.
+    fn add_prize(&mut self, state: &Ledger, epoch: u64, recipient: Recipient, part: u64) {
+        match recipient {
+            Recipient::Coldkey(key) => self.rows.entry(key).or_default().pool_rao.0 += part,
+            Recipient::Burned => self.totals.pool_burned_rao.0 += part,
+            Recipient::Unearned => self.totals.pool_unearned_rao.0 += part,
+            Recipient::Unsettled(track) => UnsettledEpochs {
+                track: TrackState::of(state, track).name().map(String::from),
+                first_epoch: epoch,
+                last_epoch: epoch,
+                pool_rao: Amount(part),
+            }
+            .add_to(&mut self.unsettled),
+        }
+    }
+
+    fn into_page(
+        mut self,
+        state: &Ledger,
+        period: StatementPeriod,
+        next: Option<u64>,
+    ) -> StatementPage {
+        let unsettled = std::mem::take(&mut self.unsettled);
+        StatementPage { period, totals: self.totals, rows: self.into_rows(state), unsettled, next }
     }
 
     /// Returns the rows, each with the display name of the coldkey's oldest participant. Newer ones

@@ -156,6 +156,7 @@ impl<'a> Round<'a> {
         let slot = slot.ok_or(Stop::Postponed)?;
 
         self.has_run = true;
+        self.context.touched().insert(self.made.track);
         let played = if self.rules.max_steps > 0 {
             Box::pin(self.play_episodes(entry, &files, slot)).await
         } else {

@@ -23,12 +23,17 @@ An epoch counts if its certified time is at or after --from, and before --to. St
 the end of the last, and every epoch counts once. The node must have all of the period's results.
 With --eras it needs none: an era counts as a whole if its last epoch is in the period.
 
+With --from-submission, an epoch is settled once every entry submitted by then has won, lost or
+left. It goes to the last of them that took the lead afterwards, or else follows the ledger's pay.
+Unsettled epochs are listed apart. Repeat the command until none is left; totals never fall.
+
 TIME is a date, which means 00:00, a date and time, a Unix time, or an age such as 7d or 12h.
 It is in UTC unless it has an offset.
 
 Examples:
   ganglion earnings --from 24h
   ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000 --eras
+  ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000 --from-submission
   ganglion earnings --from 2026-01-05T09:00+01:00 --to 2026-01-12T09:00+01:00 --csv")]
 pub(crate) struct EarningsArgs {
     /// Start of the period, or `genesis`
@@ -40,6 +45,10 @@ pub(crate) struct EarningsArgs {
     /// Prize to divide, in any currency: an equal part per epoch, split by the miners' pay
     #[arg(long, value_name = "AMOUNT")]
     pool: Option<Rao>,
+    /// Count the prize from each winner's submission, so that delay earns nothing. Needs a
+    /// competition under rules 5 that pays only the leader
+    #[arg(long, requires = "pool", conflicts_with = "eras")]
+    from_submission: bool,
     /// Round the period to whole eras, whose totals every node has at any age. Needs rules 3 or
     /// later
     #[arg(long)]

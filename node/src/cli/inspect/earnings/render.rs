@@ -1,7 +1,7 @@
 //! Renders an earnings statement as text, CSV or JSON, always with exact amounts.
 
 use comfy_table::Cell;
-use ganglion_api::internal::StatementRow;
+use ganglion_api::internal::{StatementRow, UnsettledEpochs};
 use ganglion_base::text;
 use ganglion_base::units::show_time;
 use ganglion_types::Rao;
@@ -19,7 +19,7 @@ pub(super) fn json(statement: &Statement) -> Value {
 }
 
 pub(super) fn summary(
-    Statement { period, totals, pool, rounded_to_eras, .. }: &Statement,
+    Statement { period, totals, pool, rounded_to_eras, unsettled, .. }: &Statement,
 ) -> String {
     let from = show_time(period.from_ms);
     let to = show_time(period.to_ms);
@@ -48,11 +48,26 @@ pub(super) fn summary(
         let [burned, unearned, rounding] =
             [totals.pool_burned_rao, totals.pool_unearned_rao, pool.rounding_rao].map(units);
         lines.push(format!("pool       {amount}, of which {paid} to miners"));
+        if let Some(unsettled) = unsettled {
+            lines.push("counted    from each winner's submission".into());
+            lines.extend(unsettled.iter().map(unsettled_line));
+            lines.extend(unsettled.is_empty().then(|| "unsettled  nothing".into()));
+        }
         lines.push(format!(
             "left over  {left}: {burned} burned shares, {unearned} unearned, {rounding} rounding"
         ));
     }
     lines.join("\n")
+}
+
+fn unsettled_line(epochs: &UnsettledEpochs) -> String {
+    let UnsettledEpochs { track, first_epoch, last_epoch, pool_rao } = epochs;
+    let track = track.as_deref().map(|name| format!(" of track {}", text::line(name)));
+    format!(
+        "unsettled  {} for epochs {first_epoch} to {last_epoch}{}, whose entries still wait",
+        units(*pool_rao),
+        track.unwrap_or_default()
+    )
 }
 
 pub(super) fn warnings(

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::{StatementPage, StatementPeriod, StatementRow, StatementTotals};
+use ganglion_api::internal::{
+    StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
+};
 use ganglion_types::{Coldkey, Rao};
 use serde::Serialize;
 
@@ -17,6 +19,8 @@ use crate::cli::exit::Failure;
 use crate::diagnostics::{Code, Diagnose as _};
 
 const COLDKEYS_MAX: usize = 100_000;
+/// A track has one range of unsettled epochs, unless it settles or its emission stops meanwhile.
+const UNSETTLED_MAX: usize = 4_096;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Statement {
@@ -25,6 +29,9 @@ pub(super) struct Statement {
     pub(super) rounded_to_eras: bool,
     pub(super) totals: StatementTotals,
     pub(super) pool: Option<Pool>,
+    /// `None` unless the prize counts from submission.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) unsettled: Option<Vec<UnsettledEpochs>>,
     /// One row per coldkey, sorted by descending pay.
     pub(super) rows: Vec<StatementRow>,
 }
@@ -34,6 +41,8 @@ pub(super) struct Statement {
 pub(super) struct Pool {
     pub(super) amount_rao: Amount,
     pub(super) paid_rao: Amount,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) unsettled_rao: Option<Amount>,
     pub(super) left_over_rao: Amount,
     /// The part of `left_over_rao` that is neither burned nor unearned.
     pub(super) rounding_rao: Amount,
@@ -48,10 +57,11 @@ impl Statement {
             let query =
                 query.iter().filter_map(|(name, value)| Some(format!("{name}={}", (*value)?)));
             let query = query.chain(args.eras.then(|| "eras=true".into()));
+            let query = query.chain(args.from_submission.then(|| "from_submission=true".into()));
             let path = format!("/v1/earnings?{}", query.collect::<Vec<_>>().join("&"));
             let page = client.get_value_within(&path, REQUEST_TIMEOUT);
             page.and_then(|page| client.typed::<StatementPage>(page))
-                .map_err(|error| statement_error(error, args.eras))
+                .map_err(|error| statement_error(error, args))
         };
 
         let mut page = get(args.to.0, None)?;
@@ -78,22 +88,33 @@ impl Statement {
         if period.epochs == 0 {
             totals.pool_unearned_rao = Amount(pool.unwrap_or(0));
         }
+        let unsettled = args.from_submission.then_some(sums.unsettled);
         let pool = pool.map(|amount| {
-            Pool::of(amount, &totals, &rows).ok_or_else(|| invalid("its parts exceed the pool"))
+            let pool = Pool::of(amount, &totals, &rows, unsettled.as_deref());
+            pool.ok_or_else(|| invalid("its parts exceed the pool"))
         });
-        Ok(Self { pool: pool.transpose()?, period, rounded_to_eras: args.eras, totals, rows })
+        let pool = pool.transpose()?;
+        Ok(Self { pool, unsettled, period, rounded_to_eras: args.eras, totals, rows })
     }
 }
 
 impl Pool {
-    fn of(amount: u64, totals: &StatementTotals, rows: &[StatementRow]) -> Option<Self> {
-        let left = rows.iter().map(|row| row.pool_rao.0).try_fold(amount, u64::checked_sub)?;
-        let unpaid = totals.pool_burned_rao.0.checked_add(totals.pool_unearned_rao.0)?;
+    fn of(
+        amount: u64,
+        totals: &StatementTotals,
+        rows: &[StatementRow],
+        unsettled: Option<&[UnsettledEpochs]>,
+    ) -> Option<Self> {
+        let unpaid = rows.iter().map(|row| row.pool_rao.0).try_fold(amount, u64::checked_sub)?;
+        let mut held = unsettled.into_iter().flatten().map(|epochs| epochs.pool_rao.0);
+        let left = held.try_fold(unpaid, u64::checked_sub)?;
+        let explained = totals.pool_burned_rao.0.checked_add(totals.pool_unearned_rao.0)?;
         Some(Self {
             amount_rao: Amount(amount),
-            paid_rao: Amount(amount - left),
+            paid_rao: Amount(amount - unpaid),
+            unsettled_rao: unsettled.map(|_| Amount(unpaid - left)),
             left_over_rao: Amount(left),
-            rounding_rao: Amount(left.checked_sub(unpaid)?),
+            rounding_rao: Amount(left.checked_sub(explained)?),
         })
     }
 }
@@ -101,6 +122,7 @@ impl Pool {
 #[derive(Default)]
 struct Sums {
     totals: StatementTotals,
+    unsettled: Vec<UnsettledEpochs>,
     rows: BTreeMap<Coldkey, StatementRow>,
 }
 
@@ -128,6 +150,12 @@ impl Sums {
             add(&mut sum.delegators_rao.0, row.delegators_rao.0)?;
             add(&mut sum.pool_rao.0, row.pool_rao.0)?;
         }
+        for epochs in &page.unsettled {
+            epochs.clone().add_to(&mut self.unsettled);
+            if self.unsettled.len() > UNSETTLED_MAX {
+                return Err(invalid("too many ranges of unsettled epochs"));
+            }
+        }
         if self.rows.len() > COLDKEYS_MAX {
             return Err(too_long(&format!("it paid more than {COLDKEYS_MAX} coldkeys")));
         }
@@ -149,10 +177,15 @@ fn invalid(reason: &str) -> Failure {
     Failure::check(Code::NODE_ANSWER, format!("the node sent an invalid statement: {reason}"))
 }
 
-fn statement_error(error: ApiError, with_eras: bool) -> Failure {
+fn statement_error(error: ApiError, args: &EarningsArgs) -> Failure {
     match error.status() {
+        Some(400) if args.from_submission => Failure::input(Code::USAGE, error.to_string())
+            .with_hint(
+                "--from-submission needs a node of this version, and a period in which the subnet \
+                 was a competition under rules 5 with payout.shares = [1].",
+            ),
         Some(409) => Failure::input(Code::PERIOD_OPEN, error.to_string()),
-        Some(410) if !with_eras => {
+        Some(410) if !args.eras && !args.from_submission => {
             let hint = format!("{} From rules 3 on, --eras works on any node.", error.hint());
             with_hint(error, 410, &hint)
         }

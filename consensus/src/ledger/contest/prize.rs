@@ -1,0 +1,218 @@
+//! Divides a sponsor's prize as if every epoch were a deadline (`docs/spec/competitions.md`, "A
+//! prize from submission"). The ledger's own pay does not depend on it.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::extensions::MILLION;
+use ganglion_types::internal::{Rules, TrackId, inject};
+use ganglion_types::{Coldkey, Epoch, PayoutRules, proto};
+
+use super::super::message;
+use super::super::result::EpochResult;
+use super::super::split::split;
+use super::super::state::State;
+use super::super::tracks::TrackState;
+use super::{Standings, recent, track_results};
+
+/// What a track's standings add under `rules = 5`, so that results suffice to divide a prize.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::ledger) struct PrizeTerms {
+    burn: u32,
+    /// Whether `payout.shares` is other than `[1]`.
+    is_shared: bool,
+    /// Whether the leader's pay is burned for its scores.
+    has_failed: bool,
+    /// The epoch in which the lead was last taken, even if it has ended since; 0 if it never was.
+    won_at: Epoch,
+    /// The epoch in which that winner was submitted.
+    submitted_at: Epoch,
+}
+
+impl PrizeTerms {
+    pub(super) fn of(track: TrackState<'_>, rules: &PayoutRules) -> Option<Self> {
+        let winner = track.leader().or(track.former_leaders().first());
+        let entry = winner.and_then(|reign| reign.entry);
+        (track.state.rules() >= Rules::V5 && track.state.compares_mean_scores()).then(|| Self {
+            burn: rules.burn,
+            is_shared: rules.shares != PayoutRules::LEADER.shares,
+            has_failed: recent::has_failed(track, rules.hold),
+            won_at: winner.map_or(Epoch::GENESIS, |reign| reign.since),
+            // An entry from before rules 3 has no date, but is older than all epochs that count.
+            submitted_at: entry.map_or(Epoch::GENESIS, |entry| entry.submitted_at),
+        })
+    }
+
+    pub(super) fn to_proto(self) -> proto::PrizeTerms {
+        message!(PrizeTerms {
+            burn: self.burn,
+            shared: self.is_shared,
+            failed: self.has_failed,
+            won_at: self.won_at.get(),
+            submitted_at: self.submitted_at.get(),
+        })
+    }
+
+    pub(super) const fn from_proto(proto: proto::PrizeTerms) -> Self {
+        Self {
+            burn: proto.burn,
+            is_shared: proto.shared,
+            has_failed: proto.failed,
+            won_at: Epoch::new(proto.won_at),
+            submitted_at: Epoch::new(proto.submitted_at),
+        }
+    }
+}
+
+/// Why an epoch's prize cannot be counted from submission.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PrizeError {
+    /// Its result lacks the terms.
+    #[error("epoch {0} is not one of a competition under rules 5")]
+    NoTerms(Epoch),
+    /// Others than the leader had a share.
+    #[error("payout.shares was not [1] in epoch {0}")]
+    Shared(Epoch),
+}
+
+/// Where a part of a prize goes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Recipient {
+    /// To a winner's coldkey.
+    Coldkey(Coldkey),
+    /// To nobody, because of `payout.burn`, or for want of a leader that works.
+    Burned,
+    /// To nobody, because the epoch had no emission.
+    Unearned,
+    /// To nobody yet: an entry that was submitted to this track by then still waits.
+    Unsettled(TrackId),
+}
+
+/// The last of a track's winners that was submitted by some epoch.
+#[derive(Clone, Copy, Debug)]
+struct Claim {
+    /// The epochs for which that is the same winner, without the second.
+    epochs: (Epoch, Epoch),
+    won_at: Epoch,
+    /// `None` if it won too early to claim any of them.
+    coldkey: Option<Coldkey>,
+}
+
+/// Finds the recipients of epochs' prizes, as of a state.
+#[derive(Debug)]
+pub struct Settlement<'a, R> {
+    state: &'a State,
+    /// Returns the certified result of an epoch up to that of the state.
+    read: R,
+    claims: BTreeMap<TrackId, Claim>,
+}
+
+impl<'a, R, E> Settlement<'a, R>
+where
+    R: FnMut(Epoch) -> Result<EpochResult, E>,
+    E: From<PrizeError>,
+{
+    /// `read` is asked for a few results per winner, from the epoch being divided on.
+    pub const fn new(state: &'a State, read: R) -> Self {
+        Self { state, read, claims: BTreeMap::new() }
+    }
+
+    /// Divides the `prize` of one epoch, exactly. Only unsettled parts change with a later state.
+    ///
+    /// # Errors
+    /// The epoch's rules do not allow it, or `read` failed.
+    pub fn divide(&mut self, result: &EpochResult, prize: u64) -> Result<Vec<(Recipient, u64)>, E> {
+        let epoch = result.header.epoch;
+        let tracks = self.tracks_of(result);
+        let shares: Vec<u64> = tracks.iter().map(|(_, share, _)| (*share).into()).collect();
+
+        let mut parts = Vec::new();
+        for ((track, _, standings), part) in tracks.into_iter().zip(split(prize, &shares)) {
+            let terms = standings.and_then(|all| all.prize).ok_or(PrizeError::NoTerms(epoch))?;
+            if terms.is_shared {
+                return Err(PrizeError::Shared(epoch).into());
+            }
+            if result.header.emitted.is_zero() {
+                parts.push((Recipient::Unearned, part));
+                continue;
+            }
+
+            let paid = leader(result, standings).filter(|_| !terms.has_failed);
+            let recipient = if self.is_settled(track, epoch) {
+                let winner = self.winner(track, epoch)?;
+                inject!(RuleBug::BurnedPrizeNotClaimed, winner = paid.and(winner));
+                winner.or(paid).map_or(Recipient::Burned, Recipient::Coldkey)
+            } else {
+                Recipient::Unsettled(track)
+            };
+            let kept = [MILLION.saturating_sub(terms.burn), terms.burn].map(u64::from);
+            parts.extend([recipient, Recipient::Burned].into_iter().zip(split(part, &kept)));
+        }
+        Ok(parts)
+    }
+
+    /// Each track that was active in a result, with its share and standings.
+    fn tracks_of(&self, result: &EpochResult) -> Vec<(TrackId, u32, Option<Standings>)> {
+        let extensions = &result.header.extensions;
+        let named = track_results(extensions).filter_map(|track| {
+            Some((TrackState::named(self.state, track.name())?.id, track.share, track.standings))
+        });
+        let named: Vec<_> = named.collect();
+        if named.is_empty() { vec![(TrackId::FIRST, MILLION, extensions.standings)] } else { named }
+    }
+
+    fn is_settled(&self, track: TrackId, epoch: Epoch) -> bool {
+        inject!(RuleBug::PrizeSettledEarly, return true);
+        let mut waiting = self.state.submissions.iter().filter(|(_, row)| row.status.is_pending());
+        !waiting.any(|(uid, row)| row.submitted_at <= epoch && self.state.track_of(*uid) == track)
+    }
+
+    /// The last entry that was submitted by `epoch`, and took the lead afterwards.
+    fn winner(&mut self, track: TrackId, epoch: Epoch) -> Result<Option<Coldkey>, E> {
+        inject!(RuleBug::PrizeFromVerdict, return Ok(None));
+        let known = self.claims.get(&track).copied();
+        let claim = match known.filter(|claim| (claim.epochs.0..claim.epochs.1).contains(&epoch)) {
+            Some(claim) => claim,
+            None => self.find_claim(track, epoch)?,
+        };
+        self.claims.insert(track, claim);
+        Ok(claim.coldkey.filter(|_| claim.won_at > epoch))
+    }
+
+    /// Entries win in the order of their submission, so a binary search finds the last result whose
+    /// winner was submitted by `epoch`. A retired track has no later results.
+    fn find_claim(&mut self, track: TrackId, epoch: Epoch) -> Result<Claim, E> {
+        let mut low = epoch.get();
+        let mut high = self.state.next_epoch().get();
+        let mut won_at = Epoch::GENESIS;
+        let mut next_submitted = self.state.next_epoch();
+        while high.saturating_sub(low) > 1 {
+            let middle = low.midpoint(high);
+            let result = (self.read)(Epoch::new(middle))?;
+            match self.standings(&result, track).and_then(|standings| standings.prize) {
+                Some(terms) if terms.submitted_at <= epoch => {
+                    low = middle;
+                    won_at = terms.won_at;
+                }
+                later => {
+                    high = middle;
+                    next_submitted = later.map_or(next_submitted, |terms| terms.submitted_at);
+                }
+            }
+        }
+
+        let mut coldkey = None;
+        if won_at > epoch {
+            let result = (self.read)(won_at)?;
+            coldkey = leader(&result, self.standings(&result, track));
+        }
+        Ok(Claim { epochs: (epoch, next_submitted), won_at, coldkey })
+    }
+
+    fn standings(&self, result: &EpochResult, track: TrackId) -> Option<Standings> {
+        self.tracks_of(result).into_iter().find(|(id, ..)| *id == track)?.2
+    }
+}
+
+fn leader(result: &EpochResult, standings: Option<Standings>) -> Option<Coldkey> {
+    Some(result.row(standings?.leader?.uid)?.coldkey)
+}

@@ -1,0 +1,52 @@
+//! Keeps submissions from making a validator count as idle (`docs/spec/competitions.md`, "Idle
+//! validators").
+
+use std::collections::BTreeSet;
+use std::sync::{MutexGuard, PoisonError};
+
+use ganglion_subnet::internal::evaluations_expire;
+use ganglion_subnet::{Input, InputExtension};
+use ganglion_types::internal::TrackId;
+use ganglion_worker::{Launch, WorkerError, WorkerState};
+
+use crate::jobs::JobContext;
+use crate::jobs::drawing::{Drawn, MakeError};
+
+impl JobContext {
+    /// States that this epoch has no evaluation for a reason that a submission may have caused.
+    pub(super) fn excuse_epoch(&self) {
+        if evaluations_expire(&self.state) {
+            self.driver.input(Input::Extension(InputExtension::RoundExcused));
+        }
+    }
+
+    pub(super) fn touched(&self) -> MutexGuard<'_, BTreeSet<TrackId>> {
+        self.touched.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Restarts each scorer that an answer may have left unable to make tasks, and excuses the epoch
+    /// while one loads. A scorer that fails in a new process gets neither.
+    pub(in crate::jobs) async fn recover_scorers(&self, drawn: &Drawn) {
+        let touched = std::mem::take(&mut *self.touched());
+        let mut is_excused = false;
+        for (track, error) in &drawn.skipped {
+            let Some(scorer) = self.scorer_of(*track) else { continue };
+            let is_broken = matches!(
+                error,
+                MakeError::Worker(WorkerError::Refused { .. } | WorkerError::Malformed { .. })
+            );
+            if is_broken && touched.contains(track) {
+                scorer.restart().await;
+            } else if touched.contains(track) {
+                self.touched().insert(*track);
+            }
+
+            let is_starting = *scorer.state().borrow() == WorkerState::Starting;
+            let may_run = matches!(scorer.launch(), Launch::Run(_));
+            is_excused |= is_starting && may_run && scorer.start_failure().is_none();
+        }
+        if is_excused && drawn.tracks.is_empty() {
+            self.excuse_epoch();
+        }
+    }
+}
