@@ -215,7 +215,8 @@ def prize_from_submission(context: Context) -> Figures:
             unpaid = [r["uid"] for r in rows if r["validator_permit"] and not int(r["paid_rao"])]
             require(not unpaid, f"epoch {epoch} paid the validators {unpaid} nothing")
 
-        coldkey = judge.get(f"/v1/participants/{better['uid']}")["coldkey"]
+        rows = judge.get(f"/v1/epochs/{until}")["rows"]
+        coldkey = next(r["coldkey"] for r in rows if r["uid"] == better["uid"])
         for source in ("v-1", "v-2"):
             report = statement(source)
             epochs = report["period"]["epochs"]

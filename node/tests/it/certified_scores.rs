@@ -162,6 +162,8 @@ fn a_prize_from_submission_is_held_while_an_entry_waits_and_then_goes_to_the_win
     assert_shows(&warning(&[]), &["prize counts from submission", "not from epoch 2"]);
     decide(&world, 2, &[0]);
     assert_shows(&warning(&["--give-up-lead"]), &["without having to beat yours"]);
+    // The wait spans two pages.
+    while world.close().get() < 260 {}
 
     // Each epoch has a prize of 1.
     let earnings = |world: &World, flags: &[&str]| {
@@ -173,6 +175,7 @@ fn a_prize_from_submission_is_held_while_an_entry_waits_and_then_goes_to_the_win
     let waited = world.view.state().epoch().get();
     let held = format!("unsettled  {} for epochs 2 to {waited}", waited - 1);
     assert_shows(&earnings(&world, &[]).out, &["of which 0 to miners", &held, "left over  1:"]);
+    assert_shows(&earnings(&world, &[]).err, &["Ask again later with --from 20"]);
     assert_eq!(json().unwrap()["pool"]["unsettled_rao"], (waited - 1) * 1_000_000_000);
 
     decide(&world, 3, &[800_000]);

@@ -8,6 +8,7 @@ use ganglion_types::internal::{Rules, TrackId};
 use ganglion_types::{Epoch, Uid};
 
 use super::rules_2::led_by_a;
+use super::tracks::table;
 use super::{A, B, C, Contest, competition, payout};
 use crate::fixture::coldkey;
 
@@ -134,4 +135,25 @@ fn older_rules_and_shared_pay_are_refused_and_an_upgrade_keeps_a_waiting_entrys_
     contest.adopt(&scores, &[("payout.share_1", 900_000)]);
     contest.run(1, &scores);
     assert_eq!(totals(&contest, first), Err(PrizeError::Shared(contest.state.epoch())));
+}
+
+#[test]
+fn a_prize_follows_tracks_that_are_added_and_retired() {
+    let scores = [(A, 500), (B, 900), (C, 300)];
+    let mut contest = contest(Rules::V5);
+    contest.adopt_tracks(&scores, &table(&[50, 50]));
+    let added = contest.state.epoch().get();
+    contest.run_with(&scores, &[contest.switch(C, "b")]);
+    let other = submit(&mut contest, C, &scores);
+    let entered = submit(&mut contest, B, &scores);
+    drain(&mut contest, &scores);
+    contest.adopt_tracks(&scores, &table(&[100, 0]));
+    let retired = contest.state.epoch().get();
+    contest.run(5, &scores);
+
+    // Each of the two tracks has 4 per epoch.
+    let totals = totals(&contest, 1).unwrap();
+    assert_eq!(totals[&of(A)], 8 * added + 4 * (entered - 1 - added));
+    assert_eq!(totals[&of(B)], 4 * (retired - entered + 1) + 8 * 5);
+    assert_eq!(totals[&of(C)], 4 * (retired - other + 1));
 }

@@ -20,7 +20,7 @@ use crate::fixture::{coldkey, hotkey, model};
 const SECOND: TrackId = TrackId(1);
 const ALL: [(u16, u64); 4] = [(A, 500), (B, 500), (C, 500), (D, 500)];
 
-fn table(percents: &[u32]) -> Tracks {
+pub(super) fn table(percents: &[u32]) -> Tracks {
     let tracks = percents.iter().zip('a'..).map(|(percent, name)| Track {
         name: name.into(),
         share: percent * 10_000,
@@ -81,7 +81,7 @@ impl Contest {
             .collect()
     }
 
-    fn switch(&self, miner: u16, track: &str) -> Item {
+    pub(super) fn switch(&self, miner: u16, track: &str) -> Item {
         self.of_hotkey(miner, Operation::Extension(ExtensionOp::SetTrack { track: track.into() }))
     }
 
@@ -97,7 +97,7 @@ impl Contest {
         self.run(1, scores);
     }
 
-    fn adopt_tracks(&mut self, scores: &[(u16, u64)], table: &Tracks) {
+    pub(super) fn adopt_tracks(&mut self, scores: &[(u16, u64)], table: &Tracks) {
         let revision = self.state.chain().next_revision;
         self.run_with(scores, &[self.propose_tracks(0, table.clone())]);
         self.approve_all(scores, revision);

@@ -213,10 +213,13 @@ fn current(
             let message = format!(
                 "cannot submit: this miner's submission leads, and replacing it would end its pay{also}"
             );
-            Err(Failure::check(Code::RULE_FROZEN, message).with_hint(
-                "Use a second hotkey to stay paid. `ganglion submit --give-up-lead` also risks a \
-                 sponsor's prize for the epochs in which other entries have waited.",
-            ))
+            let mut hint = String::from(
+                "Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.",
+            );
+            if rules_in_force(&sender.client)? >= 5 {
+                hint += " That also risks a sponsor's prize for the epochs in which others have waited.";
+            }
+            Err(Failure::check(Code::RULE_FROZEN, message).with_hint(hint))
         }
         (status @ ("on_trial" | "leading"), false) => {
             let refusal = ExtensionRefusal::Frozen { is_leading: status == "leading" };

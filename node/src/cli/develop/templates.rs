@@ -50,7 +50,7 @@ approval = true       # validators read private entries, so a new one must be ad
 ";
 
 /// What `create` replaces in the released files.
-const EDITS: [(&str, &str, &str); 11] = [
+const EDITS: [(&str, &str, &str); 12] = [
     ("testnet.toml", "\npackage = \".\"\n", INSTALLED),
     // Room for a photograph, because size limits cannot change after the launch.
     ("testnet.toml", "max_input_bytes = 65536", "max_input_bytes = 2097152"),
@@ -64,6 +64,7 @@ const EDITS: [(&str, &str, &str); 11] = [
     ("ganglion.toml", r#"# exclude = ["tests"]"#, r#"exclude = ["useless.py"]"#),
     // The scenario submits better.py itself.
     ("testnet.toml", "# ganglion submit better.py", "# ganglion submit YOUR_FILE"),
+    ("testnet.toml", "on average over this many epochs", "the shortest trial; 16 against a leader"),
     // Nobody can copy an entry while it waits.
     ("testnet.toml", "\ntrials = 2 ", PRIVATE),
     // On a busy machine, Python needs a second to start in the sandbox.

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::{MutexGuard, PoisonError};
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_subnet::internal::evaluations_expire;
 use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::internal::TrackId;
@@ -24,7 +25,7 @@ impl JobContext {
         self.touched.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Restarts each scorer that an answer may have left unable to make tasks, and excuses the epoch
+    /// Restarts each scorer that an answer may have left unable to make tasks in time, and excuses the epoch
     /// while one loads. A scorer that fails in a new process gets neither.
     pub(in crate::jobs) async fn recover_scorers(&self, drawn: &Drawn) {
         let touched = std::mem::take(&mut *self.touched());
@@ -33,8 +34,13 @@ impl JobContext {
             let Some(scorer) = self.scorer_of(*track) else { continue };
             let is_broken = matches!(
                 error,
-                MakeError::Worker(WorkerError::Refused { .. } | WorkerError::Malformed { .. })
-            );
+                MakeError::Behind(_)
+                    | MakeError::Worker(
+                        WorkerError::Refused { .. }
+                            | WorkerError::Malformed { .. }
+                            | WorkerError::Timeout { .. }
+                    )
+            ) && matches!(*scorer.state().borrow(), WorkerState::Ready(_));
             if is_broken && touched.contains(track) {
                 scorer.restart().await;
             } else if touched.contains(track) {
@@ -45,7 +51,9 @@ impl JobContext {
             let may_run = matches!(scorer.launch(), Launch::Run(_));
             is_excused |= is_starting && may_run && scorer.start_failure().is_none();
         }
-        if is_excused && drawn.tracks.is_empty() {
+
+        let has_work = |id: &TrackId| !TrackState::of(&self.state, *id).contestants().is_empty();
+        if is_excused && !drawn.tracks.keys().any(has_work) {
             self.excuse_epoch();
         }
     }

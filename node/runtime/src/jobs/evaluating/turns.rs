@@ -86,7 +86,11 @@ impl<'a> Round<'a> {
 
     /// Records an incident, and ends the turn if it is to be repeated.
     pub(super) fn incident(&mut self, entry: &Entry, incident: Incident) -> Result<(), Stop> {
-        if self.scheduler.repeats(entry.uid(), incident) { Err(Stop::Postponed) } else { Ok(()) }
+        if !self.scheduler.repeats(entry.uid(), incident) {
+            return Ok(());
+        }
+        self.context.excuse_epoch();
+        Err(Stop::Postponed)
     }
 
     pub(super) fn left(&self) -> Duration {

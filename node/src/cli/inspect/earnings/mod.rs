@@ -25,7 +25,7 @@ With --eras it needs none: an era counts as a whole if its last epoch is in the 
 
 With --from-submission, an epoch is settled once every entry submitted by then has won, lost or
 left. It goes to the last of them that took the lead afterwards, or else follows the ledger's pay.
-Unsettled epochs are listed apart. Repeat the command until none is left; totals never fall.
+Unsettled epochs are listed apart. For the same two times, totals never fall.
 
 TIME is a date, which means 00:00, a date and time, a Unix time, or an age such as 7d or 12h.
 It is in UTC unless it has an offset.

@@ -71,13 +71,21 @@ fn unsettled_line(epochs: &UnsettledEpochs) -> String {
 }
 
 pub(super) fn warnings(
-    Statement { period, totals, rounded_to_eras, .. }: &Statement,
+    Statement { period, totals, rounded_to_eras, unsettled, .. }: &Statement,
 ) -> Vec<String> {
     let mut warnings = Vec::new();
     if period.epochs == 0 && *rounded_to_eras {
         warnings.push("no era ended in this period; widen it, or leave out --eras".into());
     } else if period.epochs == 0 {
         warnings.push("the subnet certified no epoch in this period".into());
+    }
+    if unsettled.as_ref().is_some_and(|all| !all.is_empty()) {
+        warnings.push(format!(
+            "some epochs are unsettled. Ask again later with --from {} --to {}; another period \
+             would divide the pool differently",
+            show_time(period.from_ms),
+            show_time(period.to_ms)
+        ));
     }
     if totals.epochs_without_leader_rule > 0 {
         warnings.push(format!(
