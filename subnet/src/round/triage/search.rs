@@ -66,7 +66,7 @@ pub(super) enum Phase {
     /// Tries each answer, in a process that others have touched.
     #[default]
     Sweep,
-    /// Tries a suspect in a process of its own.
+    /// Tries a suspect in a process of its own, unless it has failed in one already.
     Isolate(Suspect),
     /// Tries a control in the next process, and notes each duration.
     Control(Suspect, Answer, Vec<u64>),
@@ -137,7 +137,7 @@ impl Search {
     pub(super) fn replay(&self, clock: Clock) -> Option<(Part, u64, bool)> {
         let (answer, is_own) = match &self.phase {
             Phase::Sweep => (self.untried.front()?, false),
-            Phase::Isolate(it) => return Some((it.answer.part(), it.limit_ms, true)),
+            Phase::Isolate(it) => return Some((it.answer.part(), it.limit_ms, !it.fails_alone)),
             Phase::Control(_, control, _) => (control, false),
             Phase::Probe(probe) if probe.is_victims_turn => (&probe.victim.answer, false),
             Phase::Probe(probe) => (probe.rivals.front()?, probe.repeats > 0),

@@ -7,12 +7,12 @@ fn one_culprit_costs_no_more_rounds_than_the_specification_states() {
     let table = [
         (5_000, 1, Crashes, 3),
         (5_000, 4, Crashes, 3),
-        (5_000, 1, HANGS, 4),
-        (5_000, 4, HANGS, 4),
+        (5_000, 1, HANGS, 3),
+        (5_000, 4, HANGS, 3),
         (60_000, 1, Crashes, 21),
         (60_000, 4, Crashes, 21),
-        (60_000, 1, HANGS, 32),
-        (60_000, 4, HANGS, 32),
+        (60_000, 1, HANGS, 26),
+        (60_000, 4, HANGS, 26),
     ];
     for (load_ms, slots, bad, lost) in table {
         for (miners, culprit, honest) in [(2, 0, 1), (2, 1, 0), (240, 0, 239), (240, 239, 0)] {

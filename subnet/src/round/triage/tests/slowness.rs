@@ -107,8 +107,8 @@ fn a_scorer_that_loads_in_its_first_call_gets_the_time() {
     }
     let world = World { lazy_ms: 20_000, ..world(3, 100) };
     let world = world
-        .run(30, |epoch, uid, _| if uid == 0 && (10..22).contains(&epoch) { HANGS } else { Good });
-    assert_eq!((world.missed(1, 23..30), world.barred), (0, [0].into()));
+        .run(30, |epoch, uid, _| if uid == 0 && (10..17).contains(&epoch) { HANGS } else { Good });
+    assert_eq!((world.missed(1, 22..30), world.barred), (0, [0].into()));
 }
 
 #[test]
