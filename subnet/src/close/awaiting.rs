@@ -69,8 +69,8 @@ impl Close {
         self.schedule_resend(ctx);
     }
 
-    /// Returns the members whose list a lean miner would have received, and did not. If it had to
-    /// ask for the epoch, the member that owed it a push may be one that has stalled since its list.
+    /// Returns the members whose list a lean miner would have received, and did not. If the
+    /// epoch became overdue, the member that owed it a push may be one that has stalled since its list.
     pub(crate) fn absent_members(&self, ctx: &Context) -> BTreeSet<Hotkey> {
         if !self.awaiting.was_lean || !ctx.committee().is_quorum(self.stake_seen(ctx.committee())) {
             return BTreeSet::new();
@@ -78,9 +78,10 @@ impl Close {
         let is_older =
             |member: &Hotkey| ctx.connected().contains(member) && !ctx.serves_lean(member);
         let members = ctx.committee().members().iter().map(|member| member.hotkey);
-        let Awaiting { asked, ahead, .. } = &self.awaiting;
+        let Awaiting { next_turn_at, ahead, .. } = &self.awaiting;
+        let was_overdue = *next_turn_at > 0;
         let is_silent = |member: &Hotkey| {
-            !self.first.contains_key(member) || (!asked.is_empty() && !ahead.contains(member))
+            !self.first.contains_key(member) || (was_overdue && !ahead.contains(member))
         };
         members.filter(|member| is_silent(member) && !is_older(member)).collect()
     }

@@ -85,8 +85,14 @@ fn a_source_that_pushes_nothing_costs_a_miner_no_round() {
 fn a_miner_without_a_push_does_not_wait_to_the_last_moment_for_a_stalled_member() {
     let mut cluster = cluster(&[]);
     cluster.drops_decisions = true;
-    cluster.workers.without_tasks.insert(3);
-    assert!(cluster.run_to_epoch(&[0], 2, 4 * EPOCH_MS));
+    assert!(cluster.run_to_epoch(&ALL, 1, 3 * EPOCH_MS));
+
+    // Member 3 stalls after its list, so it cannot tell the miner that it has the decision.
+    let lists = |cluster: &Cluster| cluster.host(4).received_steps["list"];
+    let all_lists = lists(&cluster) + 4;
+    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| lists(cluster) == all_lists));
+    cluster.kill(3);
+    assert!(cluster.run_to_epoch(&[0], 2, EPOCH_MS));
 
     let commits = |cluster: &Cluster| {
         let events = cluster.host(4).round_events.iter();
