@@ -89,7 +89,7 @@ impl Validator {
     }
 
     /// Takes a provisional round back before it enters a sheet, if members with a third of the stake
-    /// have sent tasks but no seed. The ledger keeps a sheet's scores, so the lists would come too late.
+    /// were there, but sent no seed. The ledger keeps a sheet's scores, so the lists would come too late.
     pub(super) fn check_task_seeds(&mut self, env: &mut RoundEnv<'_>) {
         let epoch = env.ctx.closing().get();
         let is_provisional = self.connectivity.before_round.is_some();
@@ -98,6 +98,7 @@ impl Validator {
         }
         let heard = env.round.signers_of(Kind::TaskSeed);
         let mut unheard = env.round.signers_of(Kind::TaskBatch);
+        unheard.extend(&self.connectivity.members);
         unheard.retain(|author| !heard.contains(author));
         if has_quorum_without(env.ctx, &unheard) {
             return;

@@ -179,8 +179,15 @@ fn void_rounds(cluster: &Cluster) -> usize {
 
 #[test]
 fn a_sheet_does_not_penalise_miners_that_an_unnoticed_partition_hides() {
+    assert_partition_costs_nothing(&[]);
+    assert_partition_costs_nothing(&[1, 2]);
+}
+
+fn assert_partition_costs_nothing(without_tasks: &[usize]) {
     // The others have no quorum, so the cut waits for validator 0 and contains its commit.
     let mut cluster = two_miners(&[34, 33, 33]);
+    cluster.workers.without_tasks.extend(without_tasks);
+    paid(&mut cluster, 5);
     let before = weight(&cluster, 4);
 
     // The partition begins when the tasks are out, before the last miner's answers are.
@@ -190,7 +197,7 @@ fn a_sheet_does_not_penalise_miners_that_an_unnoticed_partition_hides() {
     cluster.run_until(3 * EPOCH_MS, |_| false);
     links.into_iter().for_each(|(a, b)| cluster.partition(a, b, false));
 
-    paid(&mut cluster, 6);
+    paid(&mut cluster, 7);
     assert_eq!((void_rounds(&cluster), weight(&cluster, 4)), (1, before));
 }
 
@@ -214,6 +221,12 @@ fn withheld_seeds_void_no_round_below_a_third_of_the_stake_and_few_above() {
             });
             let item = Item::sign(cluster.manifest.subnet_id(), tasks, &key(2));
             cluster.inject(0, signer, Channel::Tasks, item.to_bytes());
+
+            // Validator 1's seed arrives only after the weights are due.
+            cluster.run_until(EPOCH_MS / 4, |_| false);
+            [0, 2].into_iter().for_each(|other| cluster.partition(1, other, true));
+            cluster.run_until(EPOCH_MS * 6 / 10, |_| false);
+            [0, 2].into_iter().for_each(|other| cluster.partition(1, other, false));
         }
         assert_eq!(void_rounds(&cluster), most, "{stakes:?}");
         assert!(weight(&cluster, 3) < weight(&cluster, 2) / 8, "{stakes:?}");

@@ -65,10 +65,8 @@ impl MarkingRound {
         ctx.set_timer(Timer::Batches, ctx.window_time(ctx.schedule().batches));
     }
 
+    /// A validator without tasks sends it too, because it shows the others that they are not cut off.
     pub(crate) fn publish_task_seed(&self, env: &mut RoundEnv<'_>) {
-        if env.round.made.is_none() {
-            return;
-        }
         let Some(signer) = env.ctx.me() else { return };
         let Some(seed) = self.seed else { return };
         let epoch = env.ctx.closing();
