@@ -59,6 +59,8 @@ impl Operator {
         if self.shape.is_competition {
             self.on(LAUNCHER, &format!("create {PROJECT} --competition"))?;
             self.edit("testnet.toml", "trials =", "trials = 1")?;
+            self.edit("testnet.toml", "time_limit =", "time_limit = \"2s\"")?;
+            self.append("testnet.toml", "\n[testnet]\nscoring_time = \"1s\"\n")?;
             self.edit("launch.toml", "hold =", "hold = 1")?;
             self.edit("launch.toml", "submission_work =", "submission_work = 1000")?;
             self.edit("launch.toml", "fetch_epochs =", "fetch_epochs = 1")?;
