@@ -131,7 +131,8 @@ fn evm_anchor_verifies_and_tampering_is_rejected() {
     let report: Value = serde_json::from_str(&good.out).unwrap_or_else(|_| panic!("{good:?}"));
     assert_eq!(report["anchor"]["chain"].as_str().unwrap(), format!("evm:31337:{contract}"));
     let checked = report["checked"].as_array().unwrap().len();
-    assert_eq!((checked, report["not_checked"].as_array().unwrap().len()), (9, 4));
+    assert_eq!((checked, report["not_checked"].as_array().unwrap().len()), (10, 4));
+    assert!(report["checked"].to_string().contains("the publisher sent"), "{report}");
     let other = home.json(&["anchor", "find", "3", "--node", "v"]);
     let cases = tampered(&found);
     assert!(cases.len() >= 20);
