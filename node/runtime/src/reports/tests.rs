@@ -9,6 +9,7 @@ use ganglion_services::fixture::{self, hotkey, key};
 use ganglion_services::internal::Measured;
 use ganglion_services::rounds::{Round, events};
 use ganglion_subnet::MinerScore;
+use ganglion_types::proto::{request::Request, response::Response};
 use ganglion_types::{
     Body, Digest, Epoch, GenesisParticipant, Item, Manifest, Rao, Role, WeightCommit, WeightReveal,
     Weights,
@@ -49,6 +50,8 @@ impl Subnet {
             ..manifest.participants[1].clone()
         });
         manifest.hyperparameters.commit_reveal_weights_enabled = false;
+        // Surveys are a quarter of an epoch apart.
+        manifest.epoch_ms = 4_000;
         change(&mut manifest);
 
         let state = Arc::new(State::genesis(Arc::new(manifest)).unwrap());
@@ -80,13 +83,16 @@ impl Subnet {
         serving.spawn(async move {
             while let Some(event) = events.recv().await {
                 let Event::Request { request, token, .. } = event else { continue };
-                let Some(proto::request::Request::Extension(asked)) = request.request else {
-                    continue;
+                let response = match request.request {
+                    Some(Request::Extension(asked)) => {
+                        let mut answer = proto::ExtensionResponse::default();
+                        answer.card = asked.card.map(|asked| this.answer(&asked));
+                        Response::Extension(answer)
+                    }
+                    // A survey connects by asking for the status.
+                    _ => Response::Status(proto::Status::default()),
                 };
-                let mut answer = proto::ExtensionResponse::default();
-                answer.card = asked.card.map(|asked| this.answer(&asked));
-                let response = Some(proto::response::Response::Extension(answer));
-                network.respond(token, proto::Response { response });
+                network.respond(token, proto::Response { response: Some(response) });
             }
         });
         self.nodes.push(Node { number, reports: reports.clone(), _serving: serving });
