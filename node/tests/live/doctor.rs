@@ -3,7 +3,6 @@
 use std::fs;
 use std::net::TcpListener;
 use std::path::Path;
-use std::process::Command;
 
 use serde_json::Value;
 
@@ -391,7 +390,7 @@ fn reports_file_limit_and_unsynchronised_clock() {
     let fixture = Fixture::new();
     let program = env!("CARGO_BIN_EXE_ganglion");
     let line = format!("ulimit -n 64; exec '{program}' doctor --node v --json --offline");
-    let output = Command::new("sh")
+    let output = std::process::Command::new("sh")
         .args(["-c", &line])
         .current_dir(fixture.home.path(""))
         .env("GANGLION_HOME", fixture.home.path("home"))

@@ -2,6 +2,7 @@
 //! memory.
 
 use std::path::{Path, PathBuf};
+#[cfg(target_os = "linux")]
 use std::process::{Command, Stdio};
 
 /// Source files that only tests use.
@@ -56,6 +57,7 @@ fn no_source_reads_a_file_without_a_limit() {
 
 /// Runs a command with 1 GB of address space, expects it to reject its input, and returns standard
 /// error.
+#[cfg(target_os = "linux")]
 fn refusal(dir: &Path, words: &str) -> String {
     let output = Command::new("/bin/sh")
         .args(["-c", r#"ulimit -v 976562 && exec "$@""#, "sh", env!("CARGO_BIN_EXE_ganglion")])

@@ -1,14 +1,16 @@
 //! Commands write through the links and into the pipes that users name.
 
 use std::fs;
-use std::os::unix::fs::{FileTypeExt as _, symlink};
-use std::process::Command;
+use std::os::unix::fs::symlink;
 
 use crate::backup_checks::node_with;
 
 #[test]
 #[cfg(target_os = "linux")]
 fn a_link_a_pipe_and_standard_output_get_all_of_the_file_and_no_report() {
+    use std::os::unix::fs::FileTypeExt as _;
+    use std::process::Command;
+
     let (home, ..) = node_with(2);
     symlink("target", home.path("link")).unwrap();
     symlink("/proc/self/fd/1", home.path("stdout")).unwrap();

@@ -258,8 +258,6 @@ impl JobContext {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_sandbox::Settings;
-
     use super::*;
 
     /// Builds a set of contestants. Each entry of `trials` is a uid and its trial's first epoch.
@@ -292,6 +290,8 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn submissions_stay_loaded_only_if_all_their_limits_fit_in_memory() {
+        use ganglion_sandbox::Settings;
+
         let mut rules = Competition::DEFAULT;
         let mut settings = Settings::default();
         rules.memory_bytes = 1 << 50;
