@@ -42,12 +42,17 @@ pub mod cli;
 mod compat;
 pub mod diagnostics;
 pub mod doctor;
+mod download;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 pub mod history;
+mod last_run;
+mod portable;
 mod progress;
+mod recover;
 mod relaunch;
 mod safety;
+mod service;
 mod stopped;
 pub mod yuma;
 

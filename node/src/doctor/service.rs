@@ -5,8 +5,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
 use super::{Report, Target};
-use crate::cli::service::{Service, last_failure, of_node};
 use crate::diagnostics::Code;
+use crate::service::{Service, of_node};
 
 pub(super) fn check(target: &Target, report: &mut Report) {
     let dir = &target.config.data_dir;
@@ -41,7 +41,7 @@ pub(super) fn check(target: &Target, report: &mut Report) {
                 "the executable was replaced, and the node still runs the old one",
             );
         }
-    } else if let Some(error) = last_failure(dir) {
+    } else if let Some(error) = crate::last_run::failure(dir) {
         let text = format!("the service's last start failed: {error}");
         if service.is_some_and(|service| service.supplies_password())
             && error.contains(Code::WRONG_PASSWORD.name())

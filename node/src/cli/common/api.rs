@@ -18,7 +18,6 @@ use crate::api::types::Amount;
 use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
-use crate::cli::operate::last_run;
 use crate::config::{self, ConfigArgs};
 use crate::diagnostics::Code;
 use crate::files::{FileError, shell_word};
@@ -133,7 +132,7 @@ impl ApiArgs {
             data_dir = crate::cli::paths::variable("GANGLION_DATA_DIR");
         }
         let args = ConfigArgs { node: self.node.clone(), data_dir, ..ConfigArgs::default() };
-        Ok(config::resolve(&args, &home, &last_run::environment(&args, &home))?)
+        Ok(config::resolve(&args, &home, &crate::last_run::environment(&args, &home))?)
     }
 
     /// Creates an API client for the selected node.

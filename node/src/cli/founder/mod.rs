@@ -445,7 +445,7 @@ impl Enrollment {
         output::note(&format!(
             "Epoch {epoch} is certified, and this validator's worker is ready. The node runs until Ctrl-C."
         ));
-        if crate::cli::service::has_systemd() {
+        if crate::service::has_systemd() {
             let flags = summary::flags(&self.global, &self.args);
             output::note(&format!(
                 "To keep it running, stop it and run `ganglion service install{flags}`."

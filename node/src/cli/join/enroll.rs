@@ -216,7 +216,7 @@ impl Enrollment {
             return Ok(());
         }
         output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
-        if crate::cli::service::has_systemd() {
+        if crate::service::has_systemd() {
             let flags = summary::flags(&self.global, &self.args);
             output::note(&format!(
                 "To keep it running, stop it and run `ganglion service install{flags}`."

@@ -34,7 +34,7 @@ use crate::cli::common::meter::Meter;
 use crate::cli::common::{address, progress};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::founder;
-use crate::cli::operate::{self, init, last_run, run};
+use crate::cli::operate::{self, init, run};
 use crate::cli::{Global, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::diagnostics::Code;
@@ -131,7 +131,7 @@ pub(crate) fn resolve(global: &Global, args: &JoinArgs) -> Result<Config, Failur
 /// Whether a service or a container configures and starts the node.
 fn is_managed(global: &Global, args: &JoinArgs) -> bool {
     let names_key = args.config.hotkey.is_some() || std::env::var_os("GANGLION_HOTKEY").is_some();
-    !names_key && last_run::applies(&args.config, &global.home())
+    !names_key && crate::last_run::applies(&args.config, &global.home())
 }
 
 /// Returns the selected node if it exists, once it has completed any pending move to a successor.
@@ -171,8 +171,7 @@ fn find_manifest(
     if let Some(parent) = successor::parent_node(args, &manifest, own.as_ref(), others)? {
         args.config.node.clone_from(&parent.name);
         let is_running = successor::switch(global, args, parent, (invitation, &manifest))?;
-        let is_service =
-            is_managed || crate::cli::service::of_node(&parent.config.data_dir).is_some();
+        let is_service = is_managed || crate::service::of_node(&parent.config.data_dir).is_some();
         if is_service && !is_running {
             output::note("The node now belongs to the successor. Start its service again.");
         }
@@ -305,7 +304,7 @@ pub(crate) fn prepare(
     }
     ganglion_config::internal::intend_track(&dir, args.track.as_deref())?;
     ganglion_worker::internal::remember_interpreter(&dir)?;
-    crate::cli::service::directory::remember(&config)?;
+    crate::service::directory::remember(&config)?;
 
     // After a relaunch, the parent subnet's peers and checkpoint do not apply to the successor.
     if invitation.subnet == subnet {

@@ -1,7 +1,5 @@
 //! `ganglion model download`: downloads the subnet's model and prints the commands that serve it.
 
-mod download;
-mod http;
 mod servers;
 mod source;
 
@@ -16,6 +14,7 @@ use self::servers::SLOTS;
 pub(crate) use self::source::{Model, chosen_track, track_params};
 use crate::api::about::SubnetInfo;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tracks;
 use crate::cli::{Global, join, output, paths};
@@ -107,7 +106,9 @@ pub(crate) fn run(
     if !file.exists() {
         output::note(&line(&format!("Getting {} from {url}", model.name)));
     }
-    let downloaded = in_directory(&dir, || download::fetch(&url, &digest, &file))?;
+    let downloaded = in_directory(&dir, || {
+        crate::download::fetch(&url, &digest, &file, &mut ProgressLine::new())
+    })?;
 
     let command = servers::llama_server(&model, &file);
     let modelfile_path = file.with_extension("Modelfile");

@@ -58,7 +58,7 @@ pub(crate) fn resolve_with(
         (false, _) => Some("trace"),
     };
     args.log_level = args.log_level.or(level.map(str::to_owned));
-    let env = super::last_run::environment(&args, &global.home());
+    let env = crate::last_run::environment(&args, &global.home());
     let mut config = config::resolve_with(&args, extra, &global.home(), &env)?;
     config.follow_relaunch();
     Ok(config)

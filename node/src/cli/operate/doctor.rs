@@ -44,7 +44,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let runtime = runtime.map_err(anyhow::Error::new)?;
 
     let home = global.home();
-    let env = super::last_run::environment(&args.config, &home);
+    let env = crate::last_run::environment(&args.config, &home);
     let mut config = crate::config::resolve_with(&args.config, &args.extra, &home, &env);
     if let Ok(config) = &mut config {
         let bootnodes = config.bootnodes.clone();

@@ -1,12 +1,11 @@
 //! `ganglion init`: creates a node's data directory from a manifest and a hotkey.
 
 use std::fs::File;
-use std::path::Path;
 
 use clap::Args;
 use ganglion_base::internal::lock_settings;
-use ganglion_config::internal::{remote_worker_files, write_settings};
-use ganglion_config::{intended_role, paths};
+use ganglion_config::intended_role;
+use ganglion_config::internal::write_settings;
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
@@ -16,18 +15,15 @@ use crate::cli::exit::Failure;
 use crate::cli::wallet::role::RoleFlag;
 use crate::cli::{Global, output};
 use crate::config::{
-    self, Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, Worker,
+    self, Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source,
 };
 use crate::diagnostics::Code;
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::files::{self, Access};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
+use crate::portable::{WORKER_SETTINGS, command_line, portable};
 use crate::{manifest, units};
-
-/// Settings that exclude each other.
-pub(super) const WORKER_SETTINGS: [&str; 4] =
-    ["worker", "worker_command", "worker_url", "package_worker"];
 
 /// Create a node's data directory.
 #[derive(Debug, Args)]
@@ -115,7 +111,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     write_settings(&file, &given)?;
     args.role.map(|role| intended_role::write(&data_dir, role.into())).transpose()?;
     ganglion_worker::internal::remember_interpreter(&data_dir)?;
-    crate::cli::service::directory::remember(&config)?;
+    crate::service::directory::remember(&config)?;
 
     // Resolve the settings again without flags, to check that `run` can load them.
     let without_flags = ConfigArgs {
@@ -196,38 +192,6 @@ fn stored_settings(
         stored.push((shown.key, values));
     }
     Ok(stored)
-}
-
-/// Makes a setting's value independent of the working directory.
-pub(super) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
-    let is_key_name = |value: &String| !value.contains('/') && !value.ends_with(".json");
-    let competition = config.competition();
-    let absolute =
-        |words| Ok(vec![command_line(&paths::command::make_absolute(words, Path::new("."))?)]);
-    match (shown.key, &shown.path, &config.worker) {
-        ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
-        (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
-        // Its paths are on the other machine.
-        ("worker_command", ..) if remote_worker_files(config).is_some() => Ok(shown.values.clone()),
-        ("worker_command", _, Worker::Command(words)) => {
-            let words = paths::command::portable(words, Path::new("."))?;
-            Ok(vec![command_line(&words)])
-        }
-        ("runner_command", ..) => absolute(&competition.runner_command),
-        ("sandbox_command", ..) => absolute(&competition.sandbox_command),
-        ("package_paths", ..) => {
-            let paths = &ganglion_config::internal::package_settings(config).paths;
-            paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
-        }
-        ("runner_paths", ..) => {
-            competition.runner_paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
-        }
-        _ => Ok(shown.values.clone()),
-    }
-}
-
-fn command_line(words: &[String]) -> String {
-    words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
 }
 
 fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {

@@ -6,7 +6,6 @@ pub(crate) mod config;
 pub(crate) mod db;
 pub(crate) mod doctor;
 pub(crate) mod init;
-pub(crate) mod last_run;
 pub(crate) mod recover;
 pub(crate) mod restore;
 pub(crate) mod run;

@@ -78,15 +78,15 @@ impl RunArgs {
 
 pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let dir = args.config.data_dir(&global.home())?;
-    super::last_run::note_failure(&dir, None);
+    crate::last_run::note_failure(&dir, None);
     load_and_serve(global, args)
-        .inspect_err(|failure| super::last_run::note_failure(&dir, Some(failure)))
+        .inspect_err(|failure| crate::last_run::note_failure(&dir, Some(failure)))
 }
 
 fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut settings = args.config.clone();
     settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
-    if super::last_run::applies(&settings, &global.home())
+    if crate::last_run::applies(&settings, &global.home())
         && crate::doctor::is_of_another_user(&settings.data_dir(&global.home())?)
     {
         let message =
@@ -113,7 +113,7 @@ fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
 
     // Save the settings only after startup, which confirms that the manifest is correct.
     let record = async {
-        if let Err(failure) = super::last_run::record(&config, &manifest) {
+        if let Err(failure) = crate::last_run::record(&config, &manifest) {
             tracing::warn!(
                 error = failure.render().trim_end(),
                 "cannot record the settings for other commands"
@@ -171,7 +171,7 @@ pub(crate) fn serve(
     crate::cli::founder::forget_new_key(global, &hotkey.hotkey());
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
-    crate::cli::service::directory::warn_if_elsewhere(&config);
+    crate::service::directory::warn_if_elsewhere(&config);
 
     let runtime = runtime()?;
     runtime.spawn(suppressed.report());

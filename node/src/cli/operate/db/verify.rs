@@ -13,10 +13,10 @@ use crate::backup::damage::beside_store;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
-use crate::cli::operate::recover::damaged_files;
 use crate::cli::{Global, output};
 use crate::diagnostics::{Code, Diagnostic};
 use crate::node::NodeError;
+use crate::recover::damaged_files;
 use crate::relaunch::handover;
 
 #[derive(Debug, Args)]

@@ -14,8 +14,8 @@ use crate::api::types::Status;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
-use crate::cli::operate::{last_run, run};
-use crate::cli::{Global, output, service};
+use crate::cli::operate::run;
+use crate::cli::{Global, output};
 use crate::config::{Config, Relaunched};
 use crate::diagnostics::Code;
 use crate::relaunch::handover::{self, Request};
@@ -156,8 +156,8 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
     crate::cli::subnet::safety::note(&successor, "");
     let parent =
         successor.succession().map(|succession| handover::parent_dir(&dir, &succession.subnet));
-    let is_service = last_run::applies(&args.node.settings(), &global.home())
-        || service::of_node(&dir).is_some();
+    let is_service = crate::last_run::applies(&args.node.settings(), &global.home())
+        || crate::service::of_node(&dir).is_some();
     let moved = Moved {
         id,
         parent: parent.filter(|dir| dir.exists()),

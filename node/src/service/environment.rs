@@ -1,11 +1,11 @@
 //! Chooses the variables of the user's shell that a service keeps.
 
+use ganglion_base::exit::Failure;
 use ganglion_base::text::redact_command;
 
-use crate::cli::exit::Failure;
-use crate::cli::operate::last_run::{self, Variables};
 use crate::config::{Config, all_settings};
 use crate::diagnostics::Code;
+use crate::last_run::{self, Variables};
 
 /// Variables that decide which programs, devices, models and servers a worker finds.
 const NAMES: &str = "PATH LANG LD_LIBRARY_PATH PYTHONPATH VIRTUAL_ENV CONDA_PREFIX CONDA_DEFAULT_ENV \
@@ -16,7 +16,7 @@ const PREFIXES: [&str; 9] =
 
 /// The environment of a service.
 #[derive(Debug, Default)]
-pub(super) struct Environment {
+pub(crate) struct Environment {
     /// Variables written to the unit file, which is world-readable.
     pub(super) public: Variables,
     /// Variables that may contain secrets, written to a private file.
@@ -51,7 +51,7 @@ impl Environment {
     }
 
     /// Returns the contents of the `EnvironmentFile`, if one is needed.
-    pub(super) fn private_file(&self) -> Option<String> {
+    pub(crate) fn private_file(&self) -> Option<String> {
         let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
         let line = |(name, value): (&String, &String)| {
             format!(

@@ -4,7 +4,8 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::cli::exit::Failure;
+use ganglion_base::exit::Failure;
+
 use crate::files::FileError;
 
 /// A user of this machine.
@@ -42,7 +43,7 @@ pub(super) fn is_root() -> bool {
 }
 
 /// Under `sudo`, returns the invoking user's Ganglion home, unless root has nodes of its own.
-pub(super) fn home_before_sudo() -> Option<PathBuf> {
+pub(crate) fn home_before_sudo() -> Option<PathBuf> {
     let uid = std::env::var("SUDO_UID").ok()?.parse().ok()?;
     if !is_root() || crate::home::Home::new(None).nodes().exists() {
         return None;

@@ -2,12 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use ganglion_base::exit::Failure;
 use ganglion_config::internal::remote_worker_files;
 
-use crate::cli::exit::Failure;
 use crate::config::{Config, Source, Worker};
 use crate::files::{self, Access};
 
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::cli::service::directory";
 const FILE: &str = "working-directory";
 
 fn source(config: &Config) -> Option<&Source> {
@@ -56,6 +58,7 @@ pub(crate) fn warn_if_elsewhere(config: &Config) {
     let names_it = words.iter().any(|word| given == Path::new(word));
     if !names_it && given.canonicalize().is_ok_and(|given| given != here) {
         tracing::warn!(
+            target: LOG,
             "the worker runs in {}, but its command was given in {}. If it opens files by relative \
              paths, start the node there",
             here.display(),

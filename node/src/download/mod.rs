@@ -1,19 +1,21 @@
 //! Downloads a file with a known digest. The file gets its final name only after verification.
 
+mod http;
+
 use std::fs::{self, File};
 use std::io::{self, Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
+use ganglion_base::exit::Failure;
 use ganglion_base::internal::pause;
+use ganglion_project::internal::Progress;
 use sha2::{Digest as _, Sha256};
 use ureq::Body;
 use ureq::http::Response;
 
-use super::http::{self, IDLE_TIMEOUT};
-use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
+use self::http::IDLE_TIMEOUT;
 use crate::diagnostics::Code;
 use crate::files::FileError;
 use crate::units::{now_ms, show_bytes, show_ms};
@@ -82,7 +84,7 @@ struct Download<'a> {
     size: Option<u64>,
     /// A sentence about the last response that would explain a wrong digest, or nothing.
     suspicion: &'static str,
-    line: ProgressLine,
+    line: &'a mut dyn Progress,
 }
 
 fn file_error(path: &Path) -> impl Fn(io::Error) -> Failure {
@@ -97,9 +99,8 @@ fn failed(why: &str) -> Failure {
     Failure::environment(Code::MODEL_DOWNLOAD, format!("cannot download the model: {why}"))
 }
 
-fn digest_of(mut file: &File) -> io::Result<String> {
+fn digest_of(mut file: &File, line: &mut dyn Progress) -> io::Result<String> {
     let mut hasher = Sha256::new();
-    let mut line = ProgressLine::new();
     line.show(&format!("checking the digest of {}", show_bytes(file.metadata()?.len())));
     file.rewind()?;
     io::copy(&mut io::BufReader::with_capacity(CHUNK_BYTES, file), &mut hasher)?;
@@ -108,9 +109,14 @@ fn digest_of(mut file: &File) -> io::Result<String> {
 
 /// Downloads and verifies `target`, unless it exists with this digest. Returns whether it was
 /// downloaded.
-pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Failure> {
+pub(crate) fn fetch(
+    url: &str,
+    digest: &str,
+    target: &Path,
+    line: &mut dyn Progress,
+) -> Result<bool, Failure> {
     if target.exists() {
-        let found = File::open(target).and_then(|file| digest_of(&file));
+        let found = File::open(target).and_then(|file| digest_of(&file, line));
         if found.map_err(file_error(target))? == digest {
             return Ok(false);
         }
@@ -136,7 +142,7 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
         ranges: Ranges::Open,
         size: None,
         suspicion: "",
-        line: ProgressLine::new(),
+        line,
     };
 
     let result = download.download_and_verify(digest);
@@ -158,8 +164,7 @@ impl Download<'_> {
     fn download_and_verify(&mut self, digest: &str) -> Result<(), Failure> {
         loop {
             self.complete()?;
-            self.line.clear();
-            let found = digest_of(&self.file).map_err(file_error(&self.path))?;
+            let found = digest_of(&self.file, self.line).map_err(file_error(&self.path))?;
             if found == digest {
                 return Ok(());
             }
@@ -181,10 +186,7 @@ impl Download<'_> {
     /// is wrong.
     fn restart(&mut self) -> Result<(), Failure> {
         if self.inherited > 0 {
-            self.line.clear();
-            crate::cli::output::note(
-                "Cannot continue the earlier download from this URL; starting again.",
-            );
+            self.line.note("Cannot continue the earlier download from this URL; starting again.");
             self.file.set_len(self.inherited).map_err(file_error(&self.path))?;
             let path = self.path.with_extension(RESTARTED);
             self.earlier = Some(std::mem::replace(&mut self.file, open(&path)?));
@@ -212,8 +214,7 @@ impl Download<'_> {
                     self.ranges = self.ranges.fallback().ok_or_else(|| failed(&why))?;
                 }
                 Err(AttemptError::RateLimit(answer, seconds)) => {
-                    self.line.clear();
-                    wait_for_limit(&answer, seconds, waits)?;
+                    wait_for_limit(&answer, seconds, waits, self.line)?;
                     waits += 1;
                 }
                 Err(AttemptError::Network(_)) if self.downloaded > furthest => {
@@ -366,7 +367,12 @@ impl Download<'_> {
 }
 
 /// Waits out a rate limit, after `earlier` waits that brought no progress.
-fn wait_for_limit(answer: &str, requested: Option<u64>, earlier: u32) -> Result<(), Failure> {
+fn wait_for_limit(
+    answer: &str,
+    requested: Option<u64>,
+    earlier: u32,
+    line: &mut dyn Progress,
+) -> Result<(), Failure> {
     let seconds = requested.unwrap_or((1 << earlier).min(60)).max(1);
     let time = show_ms(seconds.saturating_mul(1_000));
     if earlier == WAITS_MAX || seconds > WAIT_SECONDS_MAX {
@@ -374,7 +380,7 @@ fn wait_for_limit(answer: &str, requested: Option<u64>, earlier: u32) -> Result<
             "Repeat the command in {time} to resume, or give a mirror with --url."
         )));
     }
-    crate::cli::output::note(&format!("Waiting {time} for a rate limit: {answer}."));
+    line.note(&format!("Waiting {time} for a rate limit: {answer}."));
     pause(Duration::from_secs(seconds));
     Ok(())
 }

@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::exit::Failure;
 use rustix::fs::{Mode, OFlags};
 
-use super::init;
-use crate::cli::exit::Failure;
 use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, all_settings};
 use crate::files::{self, Access};
 use crate::home::Home;
 use crate::manifest;
+use crate::portable::{WORKER_SETTINGS, portable};
 
 const RECORD: &str = "last-run.json";
 const FAILURE: &str = "last-error";
@@ -27,7 +27,7 @@ pub(crate) type Variables = BTreeMap<String, String>;
 
 /// Returns the settings that came from flags or the environment, with absolute paths.
 pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
-    let is_worker = |shown: &Shown| init::WORKER_SETTINGS.contains(&shown.key);
+    let is_worker = |shown: &Shown| WORKER_SETTINGS.contains(&shown.key);
     let has_worker_flag = config
         .shown()
         .iter()
@@ -42,14 +42,14 @@ pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
         if let Some(setting) =
             all_settings().iter().find(|setting| counts && setting.field.key == shown.key)
         {
-            variables.insert(setting.env.into(), init::portable(shown, config)?.join(","));
+            variables.insert(setting.env.into(), portable(shown, config)?.join(","));
         }
     }
     Ok(variables)
 }
 
 /// Records the settings and the manifest of a node that has started.
-pub(super) fn record(config: &Config, running: &ganglion_types::Manifest) -> Result<(), Failure> {
+pub(crate) fn record(config: &Config, running: &ganglion_types::Manifest) -> Result<(), Failure> {
     let dir = &config.data_dir;
     if dir.join(FILE_NAME).exists() {
         return Ok(());
@@ -71,7 +71,7 @@ pub(super) fn record(config: &Config, running: &ganglion_types::Manifest) -> Res
 }
 
 /// Stores or clears the reason why a service stopped, for `doctor`, which may not read the journal.
-pub(super) fn note_failure(dir: &Path, failure: Option<&Failure>) {
+pub(crate) fn note_failure(dir: &Path, failure: Option<&Failure>) {
     let path = dir.join(FAILURE);
     // Errors are ignored, because the journal has the reason too.
     let _ = std::fs::remove_file(&path);

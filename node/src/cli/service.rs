@@ -1,12 +1,5 @@
 //! `ganglion service`: runs an existing node under systemd, as its own user and with its data in place.
 
-mod account;
-pub(crate) mod directory;
-mod environment;
-mod systemd;
-mod unit;
-
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
@@ -15,23 +8,21 @@ use ganglion_config::internal::node_flag;
 use ganglion_storage::{DirectoryLock, Holder};
 use serde_json::json;
 
-pub(crate) use self::systemd::{Service, has_systemd, of_node};
-use self::unit::Unit;
 use crate::api::types::Status;
 use crate::api::{Client, reachable};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
-pub(crate) use crate::cli::operate::last_run::failure as last_failure;
 use crate::cli::{Global, operate, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME};
 use crate::diagnostics::Code;
 use crate::keys::{KeyFile, Password};
+use crate::service::unit::{self, Unit};
+use crate::service::{Service, account, checked_name, default_name, of_node, systemd};
 
 /// How long the command watches a service that is starting.
 const START_WAIT: Duration = Duration::from_secs(30);
 const POLL: Duration = Duration::from_millis(250);
-const NAME_BYTES_MAX: usize = 64;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ServiceCommand {
@@ -69,21 +60,6 @@ pub(crate) struct InstallArgs {
     password_file: Option<String>,
     #[command(flatten)]
     node: NodeArgs,
-}
-
-fn is_name_char(c: char) -> bool {
-    c.is_ascii_alphanumeric() || "._-".contains(c)
-}
-
-fn checked_name(text: &str) -> Result<String, String> {
-    let fits = (1..=NAME_BYTES_MAX).contains(&text.len()) && text.chars().all(is_name_char);
-    fits.then(|| text.into())
-        .ok_or_else(|| format!("must be 1 to {NAME_BYTES_MAX} letters, digits, dots, - and _"))
-}
-
-fn default_name(data_dir: &Path) -> String {
-    let name = data_dir.file_name().unwrap_or_default().to_string_lossy();
-    name.chars().map(|c| if is_name_char(c) { c } else { '-' }).take(NAME_BYTES_MAX).collect()
 }
 
 pub(crate) fn run(global: &Global, command: &ServiceCommand) -> Result<(), Failure> {

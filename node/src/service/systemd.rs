@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fmt, fs};
 
+use ganglion_base::exit::Failure;
+
 use super::{account, unit};
-use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
 use crate::files;
 
@@ -30,7 +31,7 @@ pub(crate) fn of_node(data_dir: &Path) -> Option<Service> {
 }
 
 /// Fails, before anything is changed, if there is no systemd or the user cannot become root.
-pub(super) fn require_access() -> Result<(), Failure> {
+pub(crate) fn require_access() -> Result<(), Failure> {
     if !has_systemd() {
         return Err(Failure::environment(Code::SERVICE_MANAGER, "this machine does not run systemd")
             .with_hint("Start `ganglion run` from its own service manager, or use a container; see docs/DEPLOYING.md."));
@@ -75,7 +76,7 @@ impl fmt::Display for Service {
 }
 
 impl Service {
-    pub(super) fn named(name: &str) -> Self {
+    pub(crate) fn named(name: &str) -> Self {
         Self(format!("{PREFIX}{name}"))
     }
 
@@ -83,7 +84,7 @@ impl Service {
         format!("{self}.service")
     }
 
-    pub(super) fn unit_file(&self) -> String {
+    pub(crate) fn unit_file(&self) -> String {
         format!("{UNITS}/{}", self.unit())
     }
 
@@ -122,27 +123,27 @@ impl Service {
         })
     }
 
-    pub(super) fn exists(&self) -> bool {
+    pub(crate) fn exists(&self) -> bool {
         let dirs =
             [UNITS, "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system"];
         dirs.iter().any(|dir| Path::new(dir).join(self.unit()).symlink_metadata().is_ok())
     }
 
-    pub(super) fn is_active(&self) -> bool {
+    pub(crate) fn is_active(&self) -> bool {
         let words = ["systemctl", "is-active", &self.unit()];
         let queried = Command::new(words[0]).args(&words[1..]).output();
         // Without D-Bus, only root can query systemd.
         queried.is_ok_and(|output| output.status.success()) || as_root(&words, &[]).is_ok()
     }
 
-    pub(super) fn last_lines(&self) -> String {
+    pub(crate) fn last_lines(&self) -> String {
         let words =
             ["journalctl", "--lines=12", "--output=cat", "--since=-1min", "--unit", &self.unit()];
         as_root(&words, &[]).unwrap_or_default()
     }
 
     /// Writes the unit's files, then enables and starts it.
-    pub(super) fn install(
+    pub(crate) fn install(
         &self,
         unit: &str,
         environment: Option<&str>,
@@ -155,7 +156,7 @@ impl Service {
 
     /// Writes the given files. The password is copied, because systemd would follow a symlink in
     /// the user's directory as root.
-    pub(super) fn write(
+    pub(crate) fn write(
         &self,
         unit: &str,
         environment: Option<&str>,
@@ -174,7 +175,7 @@ impl Service {
         as_root(&["systemctl", "daemon-reload"], &[]).map(drop)
     }
 
-    pub(super) fn remove(&self) -> Result<(), Failure> {
+    pub(crate) fn remove(&self) -> Result<(), Failure> {
         // These commands fail for a partly installed unit, which is harmless unless it still runs.
         let stopped = as_root(&["systemctl", "stop", &self.unit()], &[]);
         if self.is_active() {

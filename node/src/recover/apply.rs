@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use ganglion_base::exit::Failure;
 use ganglion_persist::internal::{
     ensure_rebuildable, last_break, mark_copied, renew_mark, restore_snapshot_cuts,
 };
@@ -14,10 +15,9 @@ use ganglion_storage::{Keep, OpenError, Part, Repair, Store};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::Manifest;
 
-use crate::cli::exit::Failure;
-use crate::cli::output;
 use crate::diagnostics::Code;
 use crate::node::NodeError;
+use crate::progress::Progress;
 
 /// A repair action.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,10 +47,11 @@ pub(super) fn apply_steps(
     dir: &Path,
     manifest: &Arc<Manifest>,
     steps: &[Step],
+    progress: &mut dyn Progress,
 ) -> Result<Vec<PathBuf>, Failure> {
     let mut kept = repair_files(dir, manifest, steps)?;
     if steps.contains(&Step::Rebuild) {
-        rebuild_tables(dir, manifest, &mut kept)?;
+        rebuild_tables(dir, manifest, &mut kept, progress)?;
     }
     Ok(kept)
 }
@@ -94,18 +95,19 @@ fn rebuild_tables(
     dir: &Path,
     manifest: &Arc<Manifest>,
     kept: &mut Vec<PathBuf>,
+    progress: &mut dyn Progress,
 ) -> Result<(), Failure> {
     let mut removed = Vec::new();
     loop {
         let has_lost_epochs = removed.iter().any(|obstacle| *obstacle != Obstacle::Tables);
-        let Some((obstacle, error)) = try_start(dir, manifest, has_lost_epochs)? else {
+        let Some((obstacle, error)) = try_start(dir, manifest, has_lost_epochs, progress)? else {
             return Ok(());
         };
         if removed.contains(&obstacle) {
             return Err(error.into());
         }
         removed.push(obstacle);
-        kept.extend(remove(obstacle, dir, manifest)?);
+        kept.extend(remove(obstacle, dir, manifest, progress)?);
     }
 }
 
@@ -114,6 +116,7 @@ fn try_start(
     dir: &Path,
     manifest: &Arc<Manifest>,
     has_lost_epochs: bool,
+    progress: &mut dyn Progress,
 ) -> Result<Option<(Obstacle, NodeError)>, Failure> {
     let (mut store, found) = match Store::open(dir, *manifest.subnet_id().as_bytes()) {
         Err(error @ OpenError::Damaged { part: Part::State, .. }) => {
@@ -149,7 +152,7 @@ fn try_start(
     ensure_rebuildable(store.reader(), &state).map_err(|error| {
         Failure::check(Code::DAMAGED, format!("cannot take a snapshot of the ledger: {error}"))
     })?;
-    output::note(&format!("The ledger is intact after epoch {}.", state.epoch()));
+    progress.note(&format!("The ledger is intact after epoch {}.", state.epoch()));
     Ok(None)
 }
 
@@ -157,6 +160,7 @@ fn remove(
     obstacle: Obstacle,
     dir: &Path,
     manifest: &Manifest,
+    progress: &mut dyn Progress,
 ) -> Result<Option<PathBuf>, NodeError> {
     let repair = Repair::open(dir, *manifest.subnet_id().as_bytes())?;
     if obstacle != Obstacle::Tables {
@@ -166,7 +170,7 @@ fn remove(
 
     if let Obstacle::Break(epoch) = obstacle {
         salvage(dir, manifest).cut_back(epoch)?;
-        output::note(&format!(
+        progress.note(&format!(
             "No intact snapshot leads past epoch {}, so the node must fetch the later ledger from \
              its peers. It keeps its later cuts and results.",
             epoch.saturating_sub(1)

@@ -12,21 +12,23 @@ use ganglion_types::Manifest;
 
 use super::Diagnosis;
 use super::apply::{Step, salvage};
-use crate::cli::common::stopped_node::open_store;
 use crate::node::NodeError;
+use crate::progress::Progress;
+use crate::stopped::open_store;
 
 /// Finds the damage that can be seen now. Some shows only once other damage is repaired.
 pub(super) fn check(
     dir: &Path,
     manifest: &Arc<Manifest>,
     dry_run: bool,
+    progress: &mut dyn Progress,
 ) -> Result<Diagnosis, NodeError> {
     let subnet = *manifest.subnet_id().as_bytes();
     let mut diagnosis = Diagnosis::default();
     let opened = if dry_run {
         look(dir, subnet)
     } else {
-        open_store(dir, subnet).map(|(store, found)| (store.reader().clone(), found))
+        open_store(dir, subnet, progress).map(|(store, found)| (store.reader().clone(), found))
     };
 
     let opened = match opened {
@@ -51,10 +53,14 @@ pub(super) fn check(
 }
 
 /// Like [`check`], for a directory that is not meant to have tables.
-pub(super) fn check_unpacked(dir: &Path, manifest: &Manifest) -> Result<Diagnosis, NodeError> {
+pub(super) fn check_unpacked(
+    dir: &Path,
+    manifest: &Manifest,
+    progress: &mut dyn Progress,
+) -> Result<Diagnosis, NodeError> {
     let mut diagnosis = Diagnosis::default();
     // Opening migrates an old log, and drops the record that a running node was appending.
-    let found = match open_store(dir, *manifest.subnet_id().as_bytes()) {
+    let found = match open_store(dir, *manifest.subnet_id().as_bytes(), progress) {
         Err(OpenError::Damaged { part, .. }) => Err(part),
         opened => Ok(opened?.1),
     };

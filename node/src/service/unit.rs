@@ -4,6 +4,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use ganglion_base::exit::Failure;
 use ganglion_base::text::is_unsafe;
 use ganglion_config::internal::package_settings;
 use ganglion_config::paths::absolute_text;
@@ -13,7 +14,6 @@ use super::account::{self, Account};
 use super::directory::has_local_command;
 use super::environment::Environment;
 use super::systemd::Service;
-use crate::cli::exit::Failure;
 use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::keys::PasswordSource;
@@ -43,13 +43,13 @@ const CACHE_VARIABLES: [&str; 6] =
 
 /// The inputs for rendering a node's unit file.
 #[derive(Debug)]
-pub(super) struct Unit<'a> {
+pub(crate) struct Unit<'a> {
     service: &'a Service,
     config: &'a Config,
     account: Account,
     program: PathBuf,
-    pub(super) directory: Option<PathBuf>,
-    pub(super) variables: Environment,
+    pub(crate) directory: Option<PathBuf>,
+    pub(crate) variables: Environment,
     has_password: bool,
     is_competition: bool,
 }
@@ -128,7 +128,7 @@ fn join_lines(lines: &[String]) -> Result<String, Failure> {
 }
 
 /// Changes an installed unit so that it can open the hotkey that `node.toml` names.
-pub(super) fn with_key(
+pub(crate) fn with_key(
     unit: &str,
     service: &Service,
     config: &Config,
@@ -152,7 +152,7 @@ pub(super) fn with_key(
 }
 
 impl<'a> Unit<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         service: &'a Service,
         (config, manifest): (&'a Config, &Manifest),
         variables: &[String],
@@ -170,7 +170,7 @@ impl<'a> Unit<'a> {
         })
     }
 
-    pub(super) fn render(&self) -> Result<String, Failure> {
+    pub(crate) fn render(&self) -> Result<String, Failure> {
         let service = self.service;
         let dir = canonical(&self.config.data_dir);
         let directory = match &self.directory {
@@ -318,7 +318,7 @@ impl<'a> Unit<'a> {
 
     /// Creates the coldkey and cache directories as the service's user, because systemd ignores
     /// path rules for directories that are missing at startup.
-    pub(super) fn create_directories(&self) {
+    pub(crate) fn create_directories(&self) {
         let mut command = Command::new("mkdir");
         command.args(["-p", "-m", "0700", "--"]).arg(self.coldkeys()).args(self.caches());
         if account::is_root() {
@@ -328,7 +328,7 @@ impl<'a> Unit<'a> {
         let _ = command.output();
     }
 
-    pub(super) fn warnings(&self) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = &'static str> {
         let as_root = "the node belongs to root, from whom no file can be hidden; better join as an ordinary user";
         let temporary =
             "the node uses a path in /tmp or /var/tmp, which may be gone after a reboot";
@@ -337,7 +337,7 @@ impl<'a> Unit<'a> {
     }
 
     /// Describes the secret files that an administrator must create for a unit from `--print`.
-    pub(super) fn private_files(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn private_files(&self) -> impl Iterator<Item = String> {
         let names: Vec<&str> = self.variables.private.keys().map(String::as_str).collect();
         let variables =
             (!names.is_empty()).then(|| (names.join(", "), self.service.environment_file()));

@@ -1,0 +1,46 @@
+//! Prepares settings from flags and the environment for being stored.
+
+use std::path::Path;
+
+use ganglion_base::exit::Failure;
+use ganglion_config::internal::remote_worker_files;
+use ganglion_config::paths;
+
+use crate::config::{Config, Shown, Worker};
+use crate::files;
+
+/// Settings that exclude each other.
+pub(crate) const WORKER_SETTINGS: [&str; 4] =
+    ["worker", "worker_command", "worker_url", "package_worker"];
+
+/// Makes a setting's value independent of the working directory.
+pub(crate) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Failure> {
+    let is_key_name = |value: &String| !value.contains('/') && !value.ends_with(".json");
+    let competition = config.competition();
+    let absolute =
+        |words| Ok(vec![command_line(&paths::command::make_absolute(words, Path::new("."))?)]);
+    match (shown.key, &shown.path, &config.worker) {
+        ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
+        (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
+        // Its paths are on the other machine.
+        ("worker_command", ..) if remote_worker_files(config).is_some() => Ok(shown.values.clone()),
+        ("worker_command", _, Worker::Command(words)) => {
+            let words = paths::command::portable(words, Path::new("."))?;
+            Ok(vec![command_line(&words)])
+        }
+        ("runner_command", ..) => absolute(&competition.runner_command),
+        ("sandbox_command", ..) => absolute(&competition.sandbox_command),
+        ("package_paths", ..) => {
+            let paths = &ganglion_config::internal::package_settings(config).paths;
+            paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
+        }
+        ("runner_paths", ..) => {
+            competition.runner_paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
+        }
+        _ => Ok(shown.values.clone()),
+    }
+}
+
+pub(crate) fn command_line(words: &[String]) -> String {
+    words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
+}
