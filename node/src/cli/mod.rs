@@ -22,7 +22,7 @@ mod paths;
 mod prize;
 mod propose;
 mod review;
-pub(crate) mod service;
+mod service;
 mod signals;
 mod submission;
 mod submit;

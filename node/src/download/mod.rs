@@ -101,7 +101,7 @@ fn failed(why: &str) -> Failure {
 
 fn digest_of(mut file: &File, line: &mut dyn Progress) -> io::Result<String> {
     let mut hasher = Sha256::new();
-    line.show(&format!("checking the digest of {}", show_bytes(file.metadata()?.len())));
+    line.note(&format!("checking the digest of {}", show_bytes(file.metadata()?.len())));
     file.rewind()?;
     io::copy(&mut io::BufReader::with_capacity(CHUNK_BYTES, file), &mut hasher)?;
     Ok(hex::encode(hasher.finalize()))
