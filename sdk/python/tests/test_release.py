@@ -13,9 +13,9 @@ from ganglion_sdk import AnswerStore, Context, RegisteredMiner
 
 ROOT = Path(__file__).resolve().parents[3]
 # Release 64a8e2b had no SDK.
-RELEASES = ["3beb3b8f", "aa083e49", "244c934f", "db92085a", "df9ba83b"]
+RELEASES = ["3beb3b8f", "aa083e49", "244c934f", "db92085a", "df9ba83b", "ad3de44f"]
 # The releases whose fixtures have an `AnswerStore`.
-STORES = ["aa083e49", "244c934f", "db92085a", "df9ba83b"]
+STORES = ["aa083e49", "244c934f", "db92085a", "df9ba83b", "ad3de44f"]
 POSITIONAL = ("POSITIONAL_ONLY", "POSITIONAL_OR_KEYWORD")
 
 Entry = dict[str, Any]
