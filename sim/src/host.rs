@@ -8,6 +8,7 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_persist::{Compaction, StoreWriter, snapshots, stored_answer};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{Reader, StoreError};
+use ganglion_subnet::internal::Event;
 use ganglion_subnet::round_event::{RoundEvent, VoidReason};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
@@ -331,6 +332,15 @@ impl Host for SimHost {
         self.line(|| format!("submitted: {result:?}"));
     }
 
+    fn report_event(&mut self, _: Now, event: Event) {
+        match event {
+            Event::Signing { active, state } => {
+                self.notes.push(Note::Signing(active, state.reason()));
+            }
+            Event::Lagged | Event::AnswersDropped(_) => self.line(|| format!("{event:?}")),
+        }
+    }
+
     fn report(&mut self, _: Now, report: Report) {
         self.sync.note(&report);
         match report {
@@ -339,7 +349,6 @@ impl Host for SimHost {
                 let is_decided = certified.latency_ms.is_some();
                 self.notes.push(Note::Round(Step::Closed { is_decided }));
             }
-            Report::Voting { active, reason } => self.notes.push(Note::Signing(active, reason)),
             Report::Odd(odd) => self.line(|| format!("odd: {odd}")),
             Report::Round { epoch, round, proposer } => {
                 self.line(|| format!("epoch {epoch} round {round} by {proposer}"));
@@ -373,6 +382,7 @@ impl Host for SimHost {
             | Report::TimedOut(_)
             | Report::Disagreed(_)
             | Report::Following(_)
+            | Report::Voting { .. }
             | Report::Executed
             | Report::Work(_) => {}
         }

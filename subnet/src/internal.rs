@@ -3,26 +3,20 @@
 pub use crate::catch_up::guard::Guidance;
 pub use crate::catch_up::vouching::Doubt;
 pub use crate::close::marks::{LOCAL_RESTORED, LOCAL_RESUMED};
+pub use crate::close::signing_state::SigningState;
 pub use crate::context::Routes;
 pub use crate::draft::{Draft, sign_certificate};
-pub use crate::lag::{Cause as LagCause, LAGGED, Lag, Stall, Stalls};
+pub use crate::event::Event;
+pub use crate::lag::{Cause as LagCause, Lag, Stall, Stalls};
 pub use crate::participant::hosting::{
     LOCAL_MARKS, awaits_guidance, guard_history, is_lean, is_mute, lacks_votes, marks_epoch,
     restore_answers, restore_marks, resume_mark,
 };
 pub use crate::round::activity::Freshness;
 pub use crate::round::backoff::Backoff;
+pub use crate::round::expiry::evaluations_expire;
 pub use crate::round::means::{Unmeasured, measured_means};
-pub use crate::round::miner::dropped_answers;
 pub use crate::round::miner::stored::LOCAL_ANSWERS;
 pub use crate::round::triage;
 pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot, TrackTask};
 pub use crate::runner::timed::{TimedHost, fire_until, handle_arrived};
-
-/// Whether the reason in a [`Report::Voting`](crate::Report::Voting) means that the node may lack
-/// certified epochs. The released report carries its cause only as text.
-#[must_use]
-pub fn awaits_history(reason: &str) -> bool {
-    crate::close::voting::AWAITING_HISTORY.contains(&reason)
-}
-pub use crate::round::expiry::evaluations_expire;

@@ -11,10 +11,6 @@ const STALLS_MAX: usize = 512;
 /// A disk is slow from this many milliseconds per sync on, unless epochs are long.
 const SLOW_SYNC_MS: u64 = 15;
 
-/// The [`Report::Odd`](crate::Report::Odd) that precedes the report of a round which lag has spoiled.
-/// The released reports have no variant for it.
-pub const LAGGED: &str = "this node lagged";
-
 /// What held a node up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {

@@ -23,6 +23,7 @@ mod compat;
 mod context;
 mod draft;
 pub mod effect;
+mod event;
 mod exchange;
 pub mod input;
 #[doc(hidden)]

@@ -18,6 +18,7 @@ use ganglion_types::internal::inject;
 use ganglion_types::{Epoch, Fork, Hotkey, ItemId, proto};
 
 use crate::effect::{Commit, Effect, Halt, Report, Timer, Verdict};
+use crate::event::{Event, Output};
 use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Input, Job, Ticket};
 use crate::participant::Participant;
@@ -97,6 +98,12 @@ pub trait Host {
     fn submitted(&mut self, ticket: Ticket, result: Result<ItemId, String>);
     /// Reports an event for logs and metrics.
     fn report(&mut self, now: Now, report: Report);
+    /// Reports an event for which [`Report`] has only a text. Only Ganglion's own hosts override
+    /// this, and it may change in any release.
+    #[doc(hidden)]
+    fn report_event(&mut self, now: Now, event: Event) {
+        self.report(now, event.into());
+    }
 }
 
 /// The reason why a runner stopped.
@@ -136,8 +143,8 @@ impl<H: Host> Runner<H> {
         }
         self.host.step_begins();
         let was_signing = self.participant.may_sign();
-        let effects = self.participant.step(now, input);
-        let outcome = self.carry_out_all(now, effects, was_signing);
+        let outputs = self.participant.step_with_events(now, input);
+        let outcome = self.carry_out_all(now, outputs, was_signing);
         self.stopped = outcome.is_err();
         outcome
     }
@@ -145,15 +152,16 @@ impl<H: Host> Runner<H> {
     fn carry_out_all(
         &mut self,
         now: Now,
-        effects: Vec<Effect>,
+        outputs: Vec<Output>,
         was_signing: bool,
     ) -> Result<(), Stopped<H::Error>> {
-        let mut effects = effects.into_iter();
+        let mut outputs = outputs.into_iter();
         // Commits of the current group that are still to come.
         let mut grouped = 0_usize;
         loop {
-            if grouped == 0 && matches!(effects.as_slice().first(), Some(Effect::Commit(_))) {
-                let group = group(effects.as_slice(), was_signing);
+            let next = outputs.as_slice().first();
+            if grouped == 0 && matches!(next, Some(Output::Effect(Effect::Commit(_)))) {
+                let group = group(outputs.as_slice(), was_signing);
                 grouped = group.len();
                 inject!(
                     RuleBug::GroupMissesEpoch,
@@ -173,7 +181,14 @@ impl<H: Host> Runner<H> {
                 }
             }
 
-            let Some(effect) = effects.next() else { return Ok(()) };
+            let effect = match outputs.next() {
+                Some(Output::Effect(effect)) => effect,
+                Some(Output::Event(event)) => {
+                    self.host.report_event(now, event);
+                    continue;
+                }
+                None => return Ok(()),
+            };
             match effect {
                 Effect::Commit(_) => grouped = grouped.saturating_sub(1),
                 // That height is already decided, and nothing was signed at it.
@@ -278,9 +293,10 @@ impl<H: Host> Runner<H> {
 ///
 /// While a node may not sign, the store counts the heights that begin, so a log reset cannot be
 /// skipped and ends the group.
-fn group(effects: &[Effect], was_signing: bool) -> Vec<&Commit> {
+fn group(outputs: &[Output], was_signing: bool) -> Vec<&Commit> {
     let mut commits = Vec::new();
-    for effect in effects {
+    for output in outputs {
+        let Output::Effect(effect) = output else { continue };
         match effect {
             Effect::Commit(commit) => commits.push(&**commit),
             Effect::Report(_)

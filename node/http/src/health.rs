@@ -11,9 +11,11 @@ use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
 use ganglion_api::types::{MarkingReport, Ready};
 use ganglion_services::condition::{Condition, missing_text};
+use ganglion_services::internal::signing_state;
 use ganglion_services::quorum::stake_to_halt;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
+use ganglion_subnet::internal::SigningState;
 use ganglion_types::Coldkey;
 
 use super::access::Access;
@@ -100,7 +102,8 @@ pub(super) fn readiness(app: &App, access: Access) -> Ready {
     }
     let notices =
         if access.is_public() { view.notices().list_public() } else { view.notices().list() };
-    let reasons = reasons_not_ready(&now, view.still(), connected, &worker, &notices);
+    let reasons =
+        reasons_not_ready(&now, signing_state(view), view.still(), connected, &worker, &notices);
     let mut warnings = warnings(&now, &view.condition(), &notices);
     if !access.is_public()
         && let Some((epoch, problems)) = view.rounds().last_problems()
@@ -122,6 +125,7 @@ fn problem(notices: &[Notice], code: &str) -> Option<String> {
 /// relies on that.
 fn reasons_not_ready(
     now: &Snapshot,
+    signing: Option<SigningState>,
     stalled_for: Duration,
     connected: usize,
     worker: &WorkerHealth,
@@ -172,7 +176,7 @@ fn reasons_not_ready(
         reasons.push(NO_PEERS.into());
     }
     if now.uid().is_some() && !now.signing && now.halted.is_none() && now.storage.is_none() {
-        reasons.push(not_signing(now));
+        reasons.push(not_signing(now, signing));
     }
 
     let unhealthy = problem(notices, "worker_unhealthy");
@@ -267,11 +271,9 @@ pub fn stranded_text(stranded: &Stranded) -> String {
     )
 }
 
-fn not_signing(now: &Snapshot) -> String {
+fn not_signing(now: &Snapshot, state: Option<SigningState>) -> String {
     // A mute or waiting validator's reason includes its remedy.
-    if ganglion_services::internal::is_mute(now)
-        || ganglion_subnet::internal::awaits_history(now.signing_reason)
-    {
+    if state.is_some_and(|state| state.is_mute() || state.awaits_history()) {
         return format!("signs nothing: {}", now.signing_reason);
     }
     format!(
@@ -342,7 +344,14 @@ mod tests {
         let view = View::new(hotkey(9), genesis(true));
         let reasons = |connected| {
             let notices = view.notices().list();
-            reasons_not_ready(&view.now(), Duration::ZERO, connected, &WorkerHealth::None, &notices)
+            reasons_not_ready(
+                &view.now(),
+                None,
+                Duration::ZERO,
+                connected,
+                &WorkerHealth::None,
+                &notices,
+            )
         };
         assert_eq!(reasons(0), [NO_PEERS]);
         view.notices().set("halted", NoticeLevel::Problem, "Halted.".into());
@@ -356,7 +365,8 @@ mod tests {
     fn a_stalled_driver_fails_readiness_first_and_liveness_later() {
         let view = View::new(hotkey(1), genesis(true));
         view.update(|view| view.signing = true);
-        let reasons = |stall| reasons_not_ready(&view.now(), stall, 1, &WorkerHealth::Ready, &[]);
+        let reasons =
+            |stall| reasons_not_ready(&view.now(), None, stall, 1, &WorkerHealth::Ready, &[]);
         assert_eq!(reasons(Duration::from_secs(14)), [""; 0]);
         let [reason] = &reasons(Duration::from_secs(16))[..] else { panic!("one reason") };
         assert!(reason.starts_with("the node has been stalled for 16 s"), "{reason}");

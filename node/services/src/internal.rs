@@ -18,8 +18,8 @@ pub use crate::rounds::dropped::on_answers_dropped;
 pub use crate::rounds::lagged::on_lagged;
 pub use crate::rounds::measured::{Measured, take_measured};
 pub use crate::rounds::own_scores::own_medians;
+pub use crate::signing::{on_signing_state, set_signing_reason, signing_state};
 pub use crate::telemetry::journal::logs_to_journal;
-use crate::view::Snapshot;
 
 /// Prizes in an escrow.
 pub mod prizes {
@@ -36,13 +36,6 @@ pub mod prizes {
 
 /// The codes of the causes in round reports.
 pub const CAUSE_CODES: &[&str] = crate::rounds::Cause::NAMES;
-
-/// Returns whether the node does not sign because its key may already have signed in this epoch.
-/// The released [`Snapshot`] carries that cause only as text.
-#[must_use]
-pub fn is_mute(now: &Snapshot) -> bool {
-    now.signing_reason.starts_with("mute")
-}
 
 /// Returns the meter of this node's lag.
 #[must_use]

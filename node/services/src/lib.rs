@@ -30,6 +30,7 @@ pub mod registry_watcher;
 pub mod rounds;
 pub mod serving;
 pub mod shared_reader;
+mod signing;
 pub mod submit;
 pub mod tasks;
 pub mod telemetry;

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_persist::snapshots::join::Joining;
+use ganglion_subnet::internal::SigningState;
 use ganglion_subnet::{Stranded, SyncProgress};
 use ganglion_types::{CutId, Epoch, Fork, Hotkey, ItemId, Uid};
 use ganglion_worker::WorkerHandle;
@@ -39,6 +40,7 @@ pub struct View {
     notices: Notices,
     pub(crate) lag: crate::lag::LagMeter,
     pub(crate) prizes: crate::prizes::Prizes,
+    pub(crate) signing_state: Arc<RwLock<Option<SigningState>>>,
     condition: Arc<RwLock<Condition>>,
     worker: Arc<OnceLock<WorkerHandle>>,
 }
@@ -147,7 +149,7 @@ impl View {
             deadline: None,
             round: None,
             signing: false,
-            signing_reason: "starting",
+            signing_reason: SigningState::Starting.reason(),
             behind: None,
             following: None,
             joining: None,
@@ -172,6 +174,7 @@ impl View {
             notices: Notices::default(),
             lag: crate::lag::LagMeter::default(),
             prizes: crate::prizes::Prizes::default(),
+            signing_state: Arc::default(),
             condition: Arc::default(),
             worker: Arc::default(),
         }

@@ -20,6 +20,7 @@ mod persistence;
 pub mod progress;
 mod resend;
 mod rounds;
+pub(crate) mod signing_state;
 mod transfer;
 pub mod voting;
 

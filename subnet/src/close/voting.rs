@@ -27,9 +27,11 @@ use ganglion_types::internal::inject;
 use ganglion_types::{CutId, Epoch};
 
 use super::marks::{LOCAL_PROVEN, LOCAL_VOTED, epoch_mark, proof_mark, proven_epoch};
+use super::signing_state::SigningState;
 use crate::catch_up::vouching::{Doubt, Vouching};
 use crate::context::Context;
-use crate::effect::{Effect, Halt, Report, Timer};
+use crate::effect::{Effect, Halt, Timer};
+use crate::event::Event;
 
 /// The data that the store recovered from the previous process.
 #[derive(Clone, Debug, Default)]
@@ -100,40 +102,7 @@ impl Voting {
             Some(_) => Start::Unlogged,
         })
     }
-
-    const fn reason(&self) -> &'static str {
-        match self {
-            Self::Idle(_) => "starting",
-            Self::Probing => "asking peers how far they are",
-            Self::Listening { .. } => "listening for its own key for one epoch",
-            Self::Mute(_) => {
-                "mute: its key may have voted in this epoch, and the record of that is lost. It \
-                 signs again once the others close the epoch. If they cannot, run `ganglion keys \
-                 history resume`"
-            }
-            Self::MuteOneEpoch { .. } => "mute for one whole epoch: its signing record is gone",
-            Self::Active => "signing",
-        }
-    }
 }
-
-/// The reason why a node is mute while it is behind the epoch in which its key last signed.
-const BEHIND_RECORD: &str = "mute until it has synced to the epoch in which its key last signed. \
-    If no node or backup has those epochs, run `ganglion keys history resume`";
-
-const RESTORED: &str = "restored from a backup: this validator signs once a registered peer that kept its own \
-    data confirms the last epoch, and none has claimed a later one. Let it wait for that. Only if no \
-    node or backup has a later one, run `ganglion keys history resume --yes`";
-
-const EMPTY: &str = "started empty, long after genesis: this validator signs once a registered peer that kept \
-    its own data confirms the last epoch, and none has claimed a later one. Let it wait for that. \
-    Only for a late launch, or if no node or backup has a later epoch, run `ganglion keys history resume --yes`";
-
-const PROVEN: &str = "a peer has proved the open epoch certified: this validator signs once it has \
-    synced past it. If it cannot sync, run `ganglion join` with a fresh invitation";
-
-/// The reasons of a validator that may lack certified epochs.
-pub(crate) const AWAITING_HISTORY: [&str; 3] = [RESTORED, EMPTY, PROVEN];
 
 /// A message of the open height that is signed with this node's key, but not in its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -329,18 +298,26 @@ impl SlashingProtection {
     }
 
     fn report(&self, ctx: &mut Context) {
-        let active = self.may_sign(ctx);
-        let doubt = self.vouching.doubt();
-        let reason = match self.voting {
-            _ if self.is_proven(ctx) => PROVEN,
-            Voting::Mute(_) if self.is_behind_record(ctx) => BEHIND_RECORD,
-            Voting::Probing | Voting::Listening { .. } if doubt == Some(Doubt::Restored) => {
-                RESTORED
-            }
-            Voting::Probing | Voting::Listening { .. } if doubt == Some(Doubt::Empty) => EMPTY,
-            _ => self.voting.reason(),
-        };
-        ctx.report(Report::Voting { active, reason });
+        ctx.report_event(Event::Signing { active: self.may_sign(ctx), state: self.state(ctx) });
+    }
+
+    fn state(&self, ctx: &Context) -> SigningState {
+        if self.is_proven(ctx) {
+            return SigningState::EpochCertified;
+        }
+
+        match self.voting {
+            Voting::Idle(_) => SigningState::Starting,
+            Voting::Mute(_) if self.is_behind_record(ctx) => SigningState::BehindRecord,
+            Voting::Mute(_) | Voting::MuteOneEpoch { .. } => SigningState::RecordLost,
+            Voting::Probing | Voting::Listening { .. } => match self.vouching.doubt() {
+                Some(Doubt::Restored) => SigningState::Restored,
+                Some(Doubt::Empty) => SigningState::StartedEmpty,
+                _ if self.voting == Voting::Probing => SigningState::Probing,
+                _ => SigningState::Listening,
+            },
+            Voting::Active => SigningState::Active,
+        }
     }
 
     /// Returns how long the current wait lasts, or `None` if this node is not waiting to sign.

@@ -45,6 +45,7 @@ use crate::close::progress::ClosingProgress;
 use crate::close::voting::{Recovered, SlashingProtection};
 use crate::context::Context;
 use crate::effect::{Effect, Timer, Verdict};
+use crate::event::Output;
 use crate::exchange::arrival::Inbox;
 use crate::exchange::early::EarlyBuffer;
 use crate::exchange::objects::LocalObjects;
@@ -201,13 +202,18 @@ impl Participant {
 
     /// Processes one input and returns the effects to perform, in order.
     pub fn step(&mut self, now: Now, input: Input) -> Vec<Effect> {
+        self.step_with_events(now, input).into_iter().map(Effect::from).collect()
+    }
+
+    /// Like [`Self::step`], but leaves the events typed.
+    pub(crate) fn step_with_events(&mut self, now: Now, input: Input) -> Vec<Output> {
         if self.ctx.is_halted() {
             return Vec::new();
         }
         self.ctx.set_now(now);
         if self.divergence.is_stopping() {
             self.step_stopping(input);
-            return self.ctx.take_effects();
+            return self.ctx.take_outputs();
         }
         if let Some(decision) = self.close.postponed.take() {
             self.decided(decision);
@@ -219,7 +225,7 @@ impl Participant {
         }
         self.update_lean();
         self.ctx.reserve_ahead();
-        self.ctx.take_effects()
+        self.ctx.take_outputs()
     }
 
     pub(crate) const fn context(&mut self) -> &mut Context {

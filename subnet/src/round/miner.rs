@@ -12,18 +12,9 @@ use super::event::RoundEvent;
 use super::tasks::ROUND;
 use crate::behaviour::is_lazy;
 use crate::context::Context;
-use crate::effect::{Effect, Report, Timer};
+use crate::effect::{Effect, Timer};
+use crate::event::Event;
 use crate::input::{Caller, Channel, Job, JobId};
-
-/// Follows their number in the report of dropped answers.
-const DROPPED: &str = " answers were dropped, because they do not fit into one message";
-
-/// The number of dropped answers, if that is what a [`Report::Odd`] is about. The released reports
-/// have no variant for it.
-#[must_use]
-pub fn dropped_answers(report: &str) -> Option<u32> {
-    report.strip_suffix(DROPPED)?.parse().ok()
-}
 
 /// The miner role. Its answers are recorded in the shared [`Round`](super::tasks::Round).
 #[derive(Debug, Default)]
@@ -180,7 +171,7 @@ fn commit_answers(env: &mut RoundEnv<'_>) {
     let committee = env.ctx.committee();
     let dropped = env.round.fit_answers(|validator| committee.stake_of(validator).unwrap_or(0));
     if dropped > 0 {
-        env.ctx.report(Report::Odd(format!("{dropped}{DROPPED}")));
+        env.ctx.report_event(Event::AnswersDropped(dropped));
     }
 
     let Some(root) = env.round.commit(&signer) else { return };

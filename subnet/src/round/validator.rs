@@ -14,8 +14,8 @@ use super::tasks::{Made, ROUND};
 use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report};
+use crate::event::Event;
 use crate::input::{Channel, Job, JobId};
-use crate::lag::LAGGED;
 use crate::participant::LOCAL_SCORES;
 
 impl Validator {
@@ -102,7 +102,7 @@ impl Validator {
         if self.is_spoiled(env, &responses) {
             // The scores age, but the round is no evidence of silence.
             env.round.scoring = Some(env.ctx.new_job());
-            env.ctx.report(Report::Odd(LAGGED.into()));
+            env.ctx.report_event(Event::Lagged);
             report_void(env.ctx, VoidReason::FewAnswers);
             return self.marking.advance_marking(env);
         }
@@ -230,7 +230,7 @@ impl Validator {
 /// Reports a round without tasks, and whether this node's lag explains that better than `reason`.
 pub(super) fn report_no_tasks(ctx: &mut Context, reason: &'static str) {
     if ctx.has_lagged() {
-        ctx.report(Report::Odd(LAGGED.into()));
+        ctx.report_event(Event::Lagged);
     }
     ctx.report_round(RoundEvent::NoTasks(reason));
 }

@@ -1,15 +1,16 @@
-//! Applies the participant's reports to the view, the metrics and the log.
+//! Applies the participant's reports and events to the view, the metrics and the log.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ganglion_http::stranded_text;
 use ganglion_persist::snapshots;
-use ganglion_services::internal::{on_answers_dropped, on_lagged};
-use ganglion_services::notices::Level;
+use ganglion_services::internal::{
+    on_answers_dropped, on_lagged, on_signing_state, set_signing_reason,
+};
 use ganglion_services::rounds;
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
-use ganglion_subnet::internal::{LAGGED, awaits_history, dropped_answers};
+use ganglion_subnet::internal::Event;
 use ganglion_subnet::{Certified, MinerScore, Phase, Rejection, Report, Spoken, SyncProgress};
 use ganglion_types::{Fork, Hotkey, Role};
 
@@ -57,7 +58,11 @@ impl NodeHost {
                 });
             }
             Report::Scored { miners, void } => self.show_scored(miners, void),
-            Report::Voting { active, reason } => self.show_voting(active, reason),
+            // The runner sends `Event::Signing` instead, but an embedder may pass on a report.
+            Report::Voting { active, reason } => {
+                self.log_signing(active, reason);
+                set_signing_reason(&self.view, active, reason);
+            }
             Report::Following(progress) => self.show_sync_progress(progress),
             Report::Frozen(forks) => self.show_frozen(forks),
             Report::Stranded(stranded) => {
@@ -67,28 +72,28 @@ impl NodeHost {
                 self.view.update(|view| view.stranded = stranded);
             }
             Report::Work(event) => rounds::events::on_event(&self.view, self.clock, event),
-            Report::Odd(what) if what == LAGGED => on_lagged(&self.view),
-            Report::Odd(what) => match dropped_answers(&what) {
-                Some(count) => on_answers_dropped(&self.view, count),
-                None => tracing::warn!(target: LOG, "{what}"),
-            },
+            Report::Odd(what) => tracing::warn!(target: LOG, "{what}"),
         }
     }
 
-    fn show_voting(&self, active: bool, reason: &'static str) {
+    pub(super) fn show_event(&self, event: Event) {
+        match event {
+            Event::Lagged => on_lagged(&self.view),
+            Event::AnswersDropped(count) => {
+                on_answers_dropped(&self.view, u32::try_from(count).unwrap_or(u32::MAX));
+            }
+            Event::Signing { active, state } => {
+                self.log_signing(active, state.reason());
+                on_signing_state(&self.view, active, state);
+            }
+        }
+    }
+
+    /// Logs a line, unless the view already shows the same.
+    fn log_signing(&self, active: bool, reason: &'static str) {
         if self.view.read(|now| (now.signing, now.signing_reason)) != (active, reason) {
             tracing::info!(target: LOG, active, reason, "signing");
         }
-        self.view.update(|view| {
-            view.signing = active;
-            view.signing_reason = reason;
-        });
-
-        let notice = awaits_history(reason).then(|| {
-            let (initial, rest) = reason.split_at(1);
-            (Level::Warning, format!("{}{rest}.", initial.to_uppercase()))
-        });
-        self.view.notices().update("awaiting_history", notice);
     }
 
     fn show_frozen(&self, forks: Vec<Fork>) {
@@ -100,12 +105,11 @@ impl NodeHost {
             tracing::error!(target: LOG, %epoch, %first, %second, "two certified cuts");
         }
         tracing::error!(target: LOG, "{reason}");
+        set_signing_reason(&self.view, false, "frozen: two certified cuts of one epoch");
         self.view.update(|view| {
             for fork in forks {
                 view.forks.insert(fork.first.0.epoch, Some(Arc::new(fork)));
             }
-            view.signing = false;
-            view.signing_reason = "frozen: two certified cuts of one epoch";
             view.halted = Some(reason.into());
         });
     }

@@ -23,6 +23,7 @@ use ganglion_p2p as p2p;
 use ganglion_persist::internal::{Jump, adopt};
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_services::internal::set_signing_reason;
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
@@ -167,12 +168,11 @@ impl DriverThread {
     /// epochs.
     fn jump(&self, host: &mut NodeHost, jump: &Jump) -> Result<(), StoreError> {
         self.reader.close();
+        set_signing_reason(host.view(), false, "starting");
         host.view().update(|view| {
             // Count this as a suspension, so that the new participant does not receive results of
             // the old participant's jobs.
             view.suspensions = view.suspensions.saturating_add(1);
-            view.signing = false;
-            view.signing_reason = "starting";
             view.deadline = None;
             view.round = None;
             view.result = None;
@@ -343,11 +343,10 @@ fn suspend(rest: &Rest, reason: &str) {
         "the disk rejects writes: signing is suspended until it is writable; reads are still served"
     );
     metrics::suspended(true);
+    set_signing_reason(&rest.view, false, "the disk rejects writes");
     rest.view.update(|view| {
         view.storage = Some(reason.to_owned());
         view.suspensions = view.suspensions.saturating_add(1);
-        view.signing = false;
-        view.signing_reason = "the disk rejects writes";
         view.deadline = None;
         view.round = None;
     });

@@ -22,6 +22,7 @@ use ganglion_base::units::{show_ms, show_time};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Mismatch;
 use ganglion_subnet::close::progress::ClosingProgress;
+use ganglion_subnet::internal::SigningState;
 use ganglion_subnet::{Certified, Now};
 use ganglion_types::internal::TrackId;
 use ganglion_types::{Hotkey, Item};
@@ -34,6 +35,7 @@ use crate::clock::is_clamped;
 use crate::lag::LAGGING;
 use crate::notices::Level;
 use crate::quorum::{stake_to_certify, stake_to_halt};
+use crate::signing::signing_state;
 use crate::view::{Snapshot, View};
 
 /// Bounds on the grace period for inclusion lists after the deadline, which is otherwise a quarter
@@ -198,7 +200,7 @@ impl Monitor {
                 } else {
                     halt_text(&self.state, presence.as_ref(), in_contact || decides_alone)
                 };
-                if self.view.read(crate::internal::is_mute) {
+                if signing_state(&self.view).is_some_and(SigningState::is_mute) {
                     text.insert_str(0, MUTE);
                 }
                 halt = Some((Level::Problem, text));

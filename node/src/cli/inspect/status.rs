@@ -151,11 +151,7 @@ fn phase(status: &Status, now: u64) -> String {
 }
 
 fn signing(status: &Status) -> String {
-    match (status.signing, status.signing_reason.as_str()) {
-        (true, "signing") => "yes".into(),
-        (true, reason) => format!("yes: {reason}"),
-        (false, reason) => format!("no: {reason}"),
-    }
+    if status.signing { "yes".into() } else { format!("no: {}", status.signing_reason) }
 }
 
 fn stake(report: &StatusReport) -> String {
