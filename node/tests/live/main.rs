@@ -35,6 +35,7 @@ mod payments;
 mod relaunch;
 mod release;
 mod retention;
+mod scoring;
 mod signals;
 mod snapshots;
 mod submissions;
