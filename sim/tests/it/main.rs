@@ -5,6 +5,7 @@ mod injected;
 mod lag;
 mod leader;
 mod marking;
+mod scorer_records;
 mod scoring;
 mod seats;
 mod seeds;

@@ -1,69 +1,147 @@
-//! Decides which answers a validator's scorer gets, and what follows when it fails
-//! (`docs/spec/scorer-failures.md`).
+//! Decides which answers a validator's scorer gets, and what follows when the scorer fails.
 //!
-//! A host opens batches, performs the [`Action`]s of [`Triage::poll`], and reports each call's end.
-//! A `Plan` orders each batch's calls. When the scorer fails, a `Search` replays answers until it
-//! knows why, and leaves its result in the [`Records`] from which later plans are made.
-//! Every batch closes by its deadline, and a replay is the only call in flight.
+//! Miners are not trusted, and one process scores the answers of all of them. An answer that
+//! crashes that process, hangs it or uses up its time could therefore cost every other miner its
+//! score. Triage finds such an answer, and keeps it away from the others. It must not punish a
+//! miner for a scorer that fails by itself, or for damage that a rival did.
+//! `docs/spec/scorer-failures.md` states the guarantees and their limits.
+//!
+//! # Using it
+//!
+//! [`Triage`] is a state machine without IO. Its *host*, which is the node or the simulator, has one
+//! for each track. The host adds answers with [`Triage::open`], performs each [`Action`] that
+//! [`Triage::poll`] returns, and reports the end of each call with [`Triage::finish`]. It stores the
+//! [`Records`], which are all that survives a restart of the node.
+//!
+//! # Terms
+//!
+//! Term | Meaning
+//! ---|---
+//! Batch | All answers to one validator's tasks of one epoch. A validator scores its *own* batch, which is its *round*, and with marking also samples of other validators' batches
+//! Scoring time | The time from the miners' answers until the weights are due
+//! To earn | To get a score above 0. Only that shows that the scorer did its real work, because it can reject garbage without doing any
+//! Down | The scorer *crashed* (its process ended) or *stalled* (a call passed its time limit, as in a hang)
+//! Lost round | A round in which no task counts, or which left no time for `weigh`
+//! Replay | A call with a single answer that was kept from a batch, to see what it does to the scorer
+//! To pass | To be replayed without the failure that is being investigated, whatever the score
+//! Search | The replays that look for the cause of one failure
+//! Control | Another miner's answer to the same task that earns. It shows that the scorer works
+//! Rival | Any other miner
+//! Clean, trusted | A miner's record is *clean* after enough rounds in which it earned. Clean miners are *trusted*, and so is everybody while no records exist
+//! Alert | A long period after an incident, in which miners without a clean record are *on probation*: they are scored after the others
+//!
+//! # A crash
+//!
+//! 1. The host's supervisor starts a new process. No kept batch gets further ordinary calls while
+//!    the search lasts. An open one closes by its deadline, and only the tasks that its first group
+//!    of miners finished count.
+//! 2. The search replays the answers of the calls that were in flight, one at a time, until one
+//!    crashes the scorer again. That answer is the *suspect*. A new round goes before these replays,
+//!    unless there is a suspect already or the scorer has gone down in a second batch call.
+//! 3. The suspect is replayed in a process that has handled no rival's answer. If it keeps failing
+//!    there, and a control then passes many times in the next process, its miner is *barred*: it
+//!    scores 0 for some epochs. That also starts an alert.
+//! 4. If the suspect passes alone, a rival's answer may have damaged the process. The search looks
+//!    for that rival, and *quarantines* one of the two: it is still scored, but in its own process.
+//! 5. If every answer passes, or the control fails too, the failure is the scorer's own, and nobody
+//!    is blamed.
+//!
+//! # A hang
+//!
+//! A call stalls when both its batch's deadline and one scoring time have passed, so its batch has
+//! closed by then. Triage asks the host to restart the scorer, and goes on as after a crash, with
+//! three differences:
+//!
+//! * A scorer that takes over an epoch to load first gets time to finish the call.
+//! * A suspect is barred only if it also takes far longer than the control, so that a scorer which
+//!   is slow on all answers gets nobody barred.
+//! * If every answer passes alone, the search compares their times, as for slow answers.
+//!
+//! # A slow answer
+//!
+//! A slow call that returns within its limit restarts nothing. The batch closes at its deadline, and
+//! the tasks that its first group did not finish count for nobody. If that lost the round, or one
+//! call took half of the scoring time, a search times each answer to the task of the longest call.
+//! Miners whose answers stand out are marked as *slow*: they get calls of their own after the rest
+//! of their group, and after all shared groups once their answers earn nothing. Slowness below the
+//! time limit bars only a miner that is marked as slow already and still costs a round.
+//!
+//! # An error
+//!
+//! If a call returns an error, each of its answers is sent again alone, and one that fails again
+//! has no score. Errors never lead to a bar. If miners that are usually scored end a round with
+//! nothing but errors, the process may be damaged. It is restarted, and the search starts at step 3
+//! above. If the answer now passes, step 4 follows.
+//!
+//! # Files
+//!
+//! File | Job
+//! ---|---
+//! `interface` | The types that the host sees
+//! `batches` | Closes and releases batches, and starts a search for errors or a lack of time
+//! `dispatch` | Chooses the next call, and restarts the scorer when that call needs a new process
+//! `replies` | Handles the end of a call, including crashes and stalls, and the end of a search
+//! `process` | What is known about the scorer's current process
+//! `plan/` | The order of one batch's calls, and which of its scores count
+//! `search/` | The phases of a search, one in each file
+//! `records/` | What is stored about each miner and about the scorer
 
-mod evidence;
+mod batches;
+mod dispatch;
+mod fraction;
 mod interface;
 mod plan;
+mod process;
 mod records;
+mod replies;
 mod search;
 #[cfg(test)]
 mod tests;
-mod verdicts;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
-use ganglion_types::internal::inject;
-
+use self::dispatch::SentCall;
 pub use self::interface::*;
-use self::plan::{Group, Part, Plan, Verdict};
-use self::records::Id;
+use self::plan::Plan;
+use self::process::Process;
 pub use self::records::{Bar, Fault, Records};
-use self::search::{Context, Phase, Reply, Search};
+use self::search::Search;
 use crate::round::backoff::Backoff;
 
-/// A search without a culprit or a failure puts off the next for this many times its length.
-const REST_FACTOR: u64 = 16;
+/// Rounds stay excused for this many loads of the scorer, and one epoch, after its last reply. A
+/// search may need that long for its next replay, but a scorer that stays down must lose its excuse.
+const EXCUSED_LOADS: u64 = 3;
 
-/// What is known of the scorer's process.
-#[derive(Debug, Default)]
-struct Process {
-    /// The miners whose answers it has handled.
-    miners: BTreeSet<Id>,
-    /// Whether one of them is scored apart.
-    is_apart: bool,
-    /// Whether an answer may have damaged it.
-    is_spent: bool,
-    /// Whether it has given a score above 0. Some scorers load their model only for that.
-    has_loaded: bool,
-    longest_ms: u64,
-}
-
-/// The state of one validator's scoring.
+/// The state of one validator's scoring on one track. Times are in the milliseconds of [`Clock`].
 #[derive(Debug, Default)]
 pub struct Triage {
     records: Records,
+    /// The batches whose answers the host still keeps, by id.
     plans: BTreeMap<u64, Plan>,
-    /// The calls under way, each with whether it is a replay, and when it was sent.
-    flights: BTreeMap<u64, (Part, bool, u64)>,
+    /// The calls that have not ended, by id. A replay is always the only one, so that a failure
+    /// during it can have no other cause.
+    in_flight: BTreeMap<u64, SentCall>,
+    /// At most one search runs at a time.
     search: Option<Search>,
     process: Process,
-    restarts: Backoff,
-    /// Whether the last round counted, so that replays should not delay the next.
-    has_counted: bool,
-    /// The epoch of the first search that found nobody since the last round that counted.
+    /// Spaces out the restarts of a scorer that raises on every answer, since a restart may not help.
+    restart_backoff: Backoff,
+    /// Whether the last round counted. If so, replays are not worth delaying the next one.
+    last_round_counted: bool,
+    /// The epoch in which a search for a lost round first found nobody. A culprit or a round that
+    /// counts clears it. While it is set, no round is excused, so that the scores of a scorer that
+    /// is simply broken do become stale.
     unexplained_since: Option<u64>,
-    /// When the validator's last own batch opened.
-    own: Clock,
-    polled_at: u64,
-    replied_at: Option<u64>,
-    /// Before this time, a restart could cost the last round its `weigh` or its marks.
-    calm_at: Option<u64>,
-    actions: VecDeque<Action>,
+    /// When the validator's last own batch opened. The next one is expected an epoch later.
+    last_round_opened: Clock,
+    /// Until this time, no replay is sent and no idle process is restarted, because the last round
+    /// still needs the process for `weigh` or for marking.
+    reserved_until: Option<u64>,
+    last_poll_at: u64,
+    last_reply_at: Option<u64>,
+    /// The actions that arose from replies, and that [`Self::poll`] has not returned yet.
+    queued_actions: VecDeque<Action>,
+    /// The last id that was given to a batch or a call.
     last_id: u64,
 }
 
@@ -71,6 +149,7 @@ impl Triage {
     /// Starts from stored records.
     #[must_use]
     pub fn new(mut records: Records) -> Self {
+        // If the node stopped during a search, the answers are lost, and the search cannot go on.
         records.demote_suspects();
         Self { records, ..Self::default() }
     }
@@ -83,269 +162,56 @@ impl Triage {
 
     /// Adds a batch, and returns its id.
     pub fn open(&mut self, clock: Clock, batch: Batch) -> u64 {
-        self.own = if batch.is_own { clock } else { self.own };
+        if batch.is_own {
+            self.last_round_opened = clock;
+        }
         self.records.admit(&batch.miners, clock.epoch);
-        self.last_id = self.last_id.saturating_add(1);
-        self.plans.insert(self.last_id, Plan::new(self.last_id, batch, &self.records, clock));
-        self.last_id
+
+        let id = self.next_id();
+        self.plans.insert(id, Plan::new(id, batch, &self.records, clock));
+        id
+    }
+
+    /// Returns the next action. `slots` is the number of calls that the scorer handles at once, or 0
+    /// while it is not ready.
+    pub fn poll(&mut self, clock: Clock, slots: usize) -> Option<Action> {
+        self.last_poll_at = clock.now;
+        self.reserved_until.take_if(|until| *until <= clock.now);
+        if slots == 0 {
+            // The scorer may be starting again for a reason that triage does not see.
+            self.process.is_warm = false;
+        }
+
+        self.queued_actions
+            .pop_front()
+            .or_else(|| self.close_batch(clock))
+            .or_else(|| self.release_batch(clock))
+            .or_else(|| self.dispatch(clock, slots))
     }
 
     /// Returns when to poll again if nothing else happens.
     #[must_use]
     pub fn wake_at(&self) -> Option<u64> {
         let deadlines = self.plans.values().map(|plan| plan.batch.deadline);
-        deadlines.filter(|at| *at > self.polled_at).chain(self.calm_at).min()
+        let future_deadlines = deadlines.filter(|deadline| *deadline > self.last_poll_at);
+        future_deadlines.chain(self.reserved_until).min()
     }
 
     /// Returns until when the rounds that this validator loses may be a miner's fault, so that its
     /// scores should not age. A scorer that stays down, or whose last search failed, has no excuse.
     #[must_use]
     pub fn excused_until(&self, clock: Clock) -> Option<u64> {
-        let wait_ms = self.records.reload_ms(clock).saturating_mul(3);
-        let until = self.replied_at?.saturating_add(wait_ms).saturating_add(clock.epoch_ms);
-        let is_busy = self.search.is_some() || self.process.miners.is_empty();
-        (is_busy && self.unexplained_since.is_none()).then_some(until)
-    }
-
-    /// Returns the next action. `slots` is the number of calls that the scorer handles at once, or 0
-    /// while it is not ready.
-    pub fn poll(&mut self, clock: Clock, slots: usize) -> Option<Action> {
-        self.polled_at = clock.now;
-        self.process.has_loaded &= slots > 0;
-        self.calm_at.take_if(|at| *at <= clock.now);
-
-        let slots = slots.min(self.records.doubt.calls_max.unwrap_or(usize::MAX).max(1));
-        (self.actions.pop_front())
-            .or_else(|| self.close(clock))
-            .or_else(|| self.release(clock))
-            .or_else(|| if self.flights.len() < slots { self.call(clock) } else { None })
-    }
-
-    fn is_in_use(&self, batch: u64) -> bool {
-        let searched = self.search.iter().flat_map(|search| &search.parts);
-        searched.chain(self.flights.values().map(|it| &it.0)).any(|part| part.batch == batch)
-    }
-
-    fn close(&mut self, clock: Clock) -> Option<Action> {
-        let (&batch, _) = self.plans.iter().find(|(batch, plan)| {
-            let is_done = plan.next(&self.records, clock).is_none() && !self.is_in_use(**batch);
-            !plan.is_closed && (is_done || clock.now >= plan.batch.deadline)
-        })?;
-
-        let plan = self.plans.get_mut(&batch)?;
-        let result = plan.close(&mut self.records, clock);
-        if plan.batch.is_own {
-            self.has_counted = !plan.is_lost;
-            if self.has_counted && !plan.raises_on_all() {
-                (self.unexplained_since, self.restarts) = (None, Backoff::default());
-            }
-            let is_renewed = self.records.is_apart_next || clock.epoch < self.records.renews_until;
-            if self.process.is_apart || is_renewed {
-                self.process.is_spent = !self.process.miners.is_empty();
-                self.calm_at = plan.batch.judges_later.then(|| plan.calm_at());
-            }
-        }
-
-        inject!(RuleBug::CrashForgotten, (self.records, self.search) = (Records::default(), None));
-        Some(Action::Close(batch, result))
-    }
-
-    /// Releases a closed batch, unless a search should find out why it had errors or ran out of time.
-    fn release(&mut self, clock: Clock) -> Option<Action> {
-        let (&batch, _) = self.plans.iter().find(|(batch, plan)| {
-            let is_near = |at: u64| at.abs_diff(plan.opened.now) <= clock.scoring_ms;
-            let is_held = clock.now < plan.batch.deadline
-                || self.flights.values().any(|(.., sent)| is_near(*sent))
-                || self.search.as_ref().is_some_and(|search| search.needs(plan));
-            plan.is_closed && !is_held && !self.is_in_use(**batch)
-        })?;
-
-        let plan = self.plans.get_mut(&batch)?;
-        if std::mem::replace(&mut plan.is_reviewed, true) || self.search.is_some() {
-            self.plans.remove(&batch)?.move_newcomers(&mut self.records);
-            return Some(Action::Release(batch));
-        }
-        let search = Search::of_errors(plan, &self.records, clock);
-        if let Some(search) = search.filter(|it| !it.is_lost || self.restarts.allows(clock.epoch)) {
-            inject!(RuleBug::ErrorsNeverRestart, return self.release(clock));
-            self.calm_at = Some(plan.calm_at()).filter(|at| *at > clock.now);
-            (self.search, self.process.is_spent) = (Some(search), true);
-        } else if plan.is_lost || clock.epoch >= self.records.rests_until {
-            self.search = Search::of_overrun(plan, &self.records, clock);
-        }
-        self.release(clock)
-    }
-
-    /// Rounds go before replays, so that one chance failure of a slow scorer costs only its round.
-    fn call(&mut self, clock: Clock) -> Option<Action> {
-        if self.flights.values().any(|(_, is_replay, _)| *is_replay) {
+        let is_recovering = self.search.is_some() || self.process.is_unused();
+        if !is_recovering || self.unexplained_since.is_some() {
             return None;
         }
-        if let Some(part) = self.next_part(clock) {
-            if self.is_unfit(part, false) {
-                return self.restart();
-            }
-            let plan = self.plans.get_mut(&part.batch.clone())?;
-            let limit_ms = plan.batch.deadline.saturating_sub(clock.now).max(clock.scoring_ms);
-            let part = plan.take(clock.now)?;
-            return Some(self.send(part, false, limit_ms, clock));
-        }
 
-        if !self.flights.is_empty() || self.calm_at.is_some() {
-            return None;
-        }
-        let Some(search) = &self.search else {
-            return if self.process.is_spent { self.restart() } else { None };
-        };
-        let (part, limit_ms, needs_own_process) = search.replay(clock)?;
-        if self.is_unfit(&part, needs_own_process) {
-            return self.restart();
-        }
-        // A replay can wait if it might delay the next round.
-        let left_ms = self.own.now.saturating_add(clock.epoch_ms).saturating_sub(clock.now);
-        let is_long = left_ms > 0 && search.passed.iter().any(|answer| answer.took_ms > left_ms);
-        let may_wait = self.has_counted && is_long && !search.has_suspect();
-        (!may_wait).then(|| self.send(part, true, limit_ms, clock))
+        let loads_ms = self.records.reload_ms(clock).saturating_mul(EXCUSED_LOADS);
+        Some(self.last_reply_at?.saturating_add(loads_ms).saturating_add(clock.epoch_ms))
     }
 
-    /// Batches take turns within a group, and a group waits until the earlier ones have finished.
-    fn next_part(&self, clock: Clock) -> Option<&Part> {
-        let blocks = |search: &Search| search.has_recurred || search.has_suspect();
-        let is_free = |plan: &&Plan| self.search.iter().all(|it| !plan.has_failed && !blocks(it));
-        let next = self.plans.values().filter(is_free).filter_map(|plan| {
-            let part = plan.next(&self.records, clock)?;
-            let place = (part.first().group, part.first().is_slow);
-            // Answers to marked tasks may be ready before those to the validator's own.
-            let is_due = place <= (Group::First, false) || plan.opened.epoch <= self.own.epoch;
-            is_due.then_some(((place, plan.called.len()), part))
-        });
-        let (((group, _), _), part) = next.min_by_key(|(order, _)| *order)?;
-        self.flights.values().all(|(other, ..)| other.first().group >= group).then_some(part)
-    }
-
-    fn is_unfit(&self, part: &Part, needs_own_process: bool) -> bool {
-        let has_rival = self.process.miners.iter().any(|miner| *miner != part.first().id);
-        let is_apart = self.process.is_apart || part.first().group.is_apart();
-        self.process.is_spent || ((needs_own_process || is_apart) && has_rival)
-    }
-
-    fn restart(&mut self) -> Option<Action> {
-        self.flights.is_empty().then(|| {
-            self.process = Process::default();
-            Action::Restart { is_patient: false }
-        })
-    }
-
-    fn send(&mut self, part: Part, is_replay: bool, limit_ms: u64, clock: Clock) -> Action {
-        self.process.miners.extend(part.miners.iter().map(|miner| miner.id));
-        self.process.is_apart |= part.first().group.is_apart();
-        let warm_up_ms = if self.process.has_loaded { 0 } else { self.records.warm_up.extra_ms() };
-        let limit_ms = limit_ms.saturating_add(warm_up_ms);
-
+    const fn next_id(&mut self) -> u64 {
         self.last_id = self.last_id.saturating_add(1);
-        let miners = part.miners.iter().map(|miner| miner.index).collect();
-        let call = Call { id: self.last_id, batch: part.batch, task: part.task, miners, limit_ms };
-        self.flights.insert(call.id, (part, is_replay, clock.now));
-        Action::Call(call)
-    }
-
-    /// Takes the outcome of a call. Returns whether the host should keep its scores or its error.
-    pub fn finish(&mut self, clock: Clock, call: u64, outcome: Outcome) -> bool {
-        let Some((part, is_replay, sent)) = self.flights.remove(&call) else { return false };
-        let Some(plan) = self.plans.get_mut(&part.batch) else { return false };
-        if outcome == Outcome::Unsent {
-            plan.arrange(&self.records);
-            return false;
-        }
-        self.replied_at = Some(clock.now);
-
-        // A replay that fails may have met a damaged process.
-        let verdicts = plan.verdicts_of(&part, &outcome);
-        let is_refused = outcome == Outcome::Refused;
-        let counts = !(is_replay && is_refused) && plan.record(&part, &verdicts, is_refused);
-        let (verdict, took_ms) = (verdicts.into_iter().min(), clock.now.saturating_sub(sent));
-        let is_alone = self.process.miners.len() == 1;
-        let reply = Reply { part, outcome, verdict, took_ms, is_alone };
-
-        self.process.longest_ms = self.process.longest_ms.max(took_ms);
-        if verdict == Some(Verdict::Earned)
-            && !std::mem::replace(&mut self.process.has_loaded, true)
-        {
-            self.records.warm_up.measure(self.process.longest_ms);
-            // The time of a load says nothing about the answers. A search asks for them again.
-            if took_ms >= clock.scoring_ms / 8 {
-                return counts;
-            }
-        }
-
-        let (plans, records, actions) = (&mut self.plans, &mut self.records, &mut self.actions);
-        if let (Some(search), Some(plan)) = (&mut self.search, plans.get(&reply.part.batch))
-            && is_replay
-        {
-            search.observe(&reply, &mut Context { plan, plans, records, actions, clock });
-        } else if verdict.is_some() {
-            plans.entry(reply.part.batch).and_modify(|it| it.note_time(&reply, records, clock.now));
-        }
-        if let Outcome::Down(fault) = reply.outcome {
-            self.on_down(reply.part, is_replay, fault, clock);
-        }
-        self.conclude(clock);
-        counts
-    }
-
-    fn on_down(&mut self, part: Part, is_replay: bool, fault: Fault, clock: Clock) {
-        // A slow loader gets time to finish the call, and may then keep its process.
-        let is_usual = !is_replay && part.first().group == Group::First;
-        let is_patient = fault == Fault::Stall && is_usual && clock.load_ms > clock.epoch_ms;
-        self.actions.extend((fault == Fault::Stall).then_some(Action::Restart { is_patient }));
-        self.records.warm_up.is_on_trial |= is_patient && !self.process.has_loaded;
-        if !is_patient {
-            self.process = Process::default();
-        }
-        for plan in self.plans.values_mut() {
-            (plan.has_failed, plan.is_overrun) = (true, false);
-            plan.arrange(&self.records);
-        }
-
-        // One call can end or block all that are in flight, so any of them may be the cause.
-        let others = std::mem::take(&mut self.flights).into_values().map(|(part, ..)| part);
-        let parts = [part].into_iter().chain(others).collect();
-        // A failure is more pressing than the question why a round was slow.
-        if let Some(search) = self.search.as_mut().filter(|it| is_replay || it.fault.is_some()) {
-            search.has_recurred |= !is_replay;
-        } else {
-            self.search = Some(Search::of_failure(parts, fault, &self.plans, &self.records, clock));
-        }
-    }
-
-    /// Applies the result of a search that has ended.
-    fn conclude(&mut self, clock: Clock) {
-        let Some(search) = &self.search else { return };
-        self.unexplained_since.take_if(|_| search.has_culprit);
-
-        let doubt = &mut self.records.doubt;
-        match search.phase {
-            Phase::Sweep | Phase::Isolate(_) | Phase::Control(..) | Phase::Probe(_) => return,
-            Phase::Settled => {}
-            Phase::Unexplained if search.has_errors && search.is_lost => {}
-            Phase::Unexplained if search.fault.is_none() => {
-                // Smaller calls are no remedy if they finish no task.
-                doubt.answers_max.take_if(|_| search.is_lost);
-                doubt.calls_max.take_if(|_| search.is_lost);
-                let rest = search.cost(clock).saturating_mul(REST_FACTOR);
-                self.records.rests_until = clock.epoch.saturating_add(rest);
-            }
-            Phase::Unexplained => {
-                let has_recurred = self.unexplained_since.is_some_and(|at| at < clock.epoch);
-                doubt.raise(if has_recurred { &search.parts } else { &[] }, clock.epoch);
-            }
-        }
-        let is_cured = search.has_culprit || !search.is_lost;
-        self.unexplained_since = self.unexplained_since.or((!is_cured).then_some(clock.epoch));
-        self.process.is_spent |= self.process.is_apart || (is_cured && search.errors > 0);
-
-        self.search = None;
-        self.records.clear_suspects();
-        self.plans.values_mut().for_each(|plan| plan.arrange(&self.records));
+        self.last_id
     }
 }

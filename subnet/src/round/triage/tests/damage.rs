@@ -17,7 +17,7 @@ fn miners_whose_answers_fail_only_together_are_all_scored_and_none_is_barred() {
 }
 
 #[test]
-fn restarts_for_a_miner_that_is_scored_apart_take_under_a_quarter_of_the_rounds() {
+fn restarts_for_a_quarantined_miner_take_under_a_quarter_of_the_rounds() {
     for (bad, load_ms) in [(Foreign, 5_000), (Foreign, 60_000), (Breaks, 5_000), (Breaks, 60_000)] {
         let world = world(4, load_ms).run(300, one_culprit(1, bad));
         let searches = usize::try_from(2 * (2 + 5 * load_ms / EPOCH_MS)).unwrap();
@@ -92,7 +92,7 @@ fn a_rival_gains_few_rounds_by_damage_that_spares_its_own_answers() {
 }
 
 #[test]
-fn a_miner_that_is_scored_apart_cannot_keep_its_average_by_using_up_its_turn() {
+fn a_quarantined_miner_cannot_keep_its_average_by_using_up_its_turn() {
     let world = world(3, 300).run(30, |epoch, uid, _| match (uid, epoch) {
         (0, START) => Foreign,
         (0, 8..) => Padded(SCORING_MS / 3),
