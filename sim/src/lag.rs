@@ -18,6 +18,7 @@ use crate::pace::Pace;
 use crate::plan::EPOCH_MS;
 use crate::random::Random;
 use crate::simulation::GENESIS;
+use crate::tally::tally;
 
 const VALIDATORS: usize = 4;
 const TASKS: usize = 8;
@@ -162,11 +163,9 @@ impl Run {
                 if matches!(self.trouble, Trouble::Starvation) {
                     self.network.pause(at, 900);
                 }
-                self.network.feed(
-                    at,
-                    50,
-                    Input::Scored { job, scores: responses.iter().map(score).collect() },
-                );
+                let scores = responses.iter().map(score).collect();
+                let result = tally(self.network.scoring_rules(at), &responses, &scores);
+                self.network.feed(at, 50, result.into_input(job));
             }
             _ => {}
         }

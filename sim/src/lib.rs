@@ -52,6 +52,7 @@ pub mod seats;
 pub mod simulation;
 pub mod size;
 pub mod strangers;
+mod tally;
 mod trace;
 mod tracks;
 mod workers;

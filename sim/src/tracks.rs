@@ -85,7 +85,7 @@ impl Simulation {
         vec![(proposer, Operation::Extension(operation))]
     }
 
-    fn state_of(&self, at: usize) -> Option<&State> {
+    pub(crate) fn state_of(&self, at: usize) -> Option<&State> {
         Some(self.nodes.get(at)?.runner.as_ref()?.participant().state())
     }
 

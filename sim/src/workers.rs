@@ -1,11 +1,13 @@
 //! Trivial miners and scorers: a task is a number, and the correct answer is that number.
 
+use ganglion_subnet::internal::scoring::{RoundResult, ScoringRules};
 use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::Payload;
 
 use crate::bundles::Purpose;
 use crate::checkers::rounds::Step;
 use crate::simulation::{Event, Simulation};
+use crate::tally::tally;
 
 /// A wrong answer to any task.
 const WRONG: u8 = 99;
@@ -80,6 +82,7 @@ impl Simulation {
     }
 
     fn score(&mut self, at: usize, job: JobId, made: JobId, responses: &[Response]) {
+        let factors = self.draw_service_factors(at, responses);
         let solutions = self.nodes[at].made.remove(&made).unwrap_or_default();
         let scores = responses.iter().map(|response| {
             let each = response.outputs.iter().zip(&solutions).map(|(output, right)| {
@@ -105,6 +108,19 @@ impl Simulation {
         let unscored = self.unscored_miners(at, &scores);
         self.check_round(at, || Step::Unscored(unscored));
         self.note_scores(at, responses, &scores);
-        self.finish_job(at, 50, Input::Scored { job, scores });
+
+        // A competition's job scores each submission alone, and joins the rows afterwards.
+        let rules = self.scoring_rules(at);
+        let mut result = if self.is_competition() {
+            RoundResult::from_scores(&scores)
+        } else {
+            tally(rules, responses, &scores)
+        };
+        result.apply_service_factors(rules, &factors);
+        self.finish_job(at, 50, result.into_input(job));
+    }
+
+    pub(crate) fn scoring_rules(&self, at: usize) -> ScoringRules {
+        self.state_of(at).map(ScoringRules::of).unwrap_or_default()
     }
 }

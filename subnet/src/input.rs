@@ -5,7 +5,7 @@ use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 use crate::catch_up::guard::Guidance;
 use crate::context::Routes;
 use crate::effect::Timer;
-use crate::round::means::Unmeasured;
+use crate::round::scoring::{RoundResult, Unmeasured};
 use crate::round::supplied::Supplied;
 
 #[allow(deprecated, reason = "released name")]
@@ -198,6 +198,15 @@ pub enum InputExtension {
         job: JobId,
         /// The positions of those tasks, by miner.
         tasks: Unmeasured,
+    },
+    /// The whole result of a [`Job::Score`] or a [`Job::Mark`]. It replaces [`Input::Scored`] and
+    /// the inputs that come before that.
+    #[doc(hidden)]
+    RoundScored {
+        /// The job.
+        job: JobId,
+        /// The outcome of every answer.
+        result: Box<RoundResult>,
     },
 }
 

@@ -15,8 +15,7 @@ pub use crate::participant::hosting::{
 pub use crate::round::activity::Freshness;
 pub use crate::round::backoff::Backoff;
 pub use crate::round::expiry::evaluations_expire;
-pub use crate::round::means::{Unmeasured, measured_means};
 pub use crate::round::miner::stored::LOCAL_ANSWERS;
-pub use crate::round::triage;
 pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot, TrackTask};
+pub use crate::round::{scoring, triage};
 pub use crate::runner::timed::{TimedHost, fire_until, handle_arrived};

@@ -26,4 +26,5 @@ pub use crate::play::weighing::check_weigh;
 pub use crate::programs::{Installed, command_line};
 pub use crate::progress::Progress;
 pub use crate::readme::readme;
+pub use crate::replies::{disqualification_text, record_call, replies_of};
 pub use crate::workspace::{Workspace, shared_cache, workspaces};

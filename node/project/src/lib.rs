@@ -25,4 +25,5 @@ mod play;
 mod programs;
 mod progress;
 mod readme;
+mod replies;
 mod workspace;

@@ -24,7 +24,7 @@ const LAYERS: &str = "
     services: api base chain config consensus gateway p2p persist storage subnet types worker
     explorer:
     http: api base config consensus explorer gateway persist services storage subnet types worker
-    project: api base config consensus packs sandbox types worker
+    project: api base config consensus packs sandbox subnet types worker
     runtime: api base chain config consensus gateway http openai p2p packs persist project sandbox services storage subnet types worker
     testnet: api base chain config openai packs project runtime sandbox services storage subnet types worker
     subtensor: api base types

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use ganglion_subnet::internal::scoring::ScoringRules;
 use ganglion_subnet::{AnswerToken, AskId, Channel, GossipToken, Input, Job};
 use ganglion_types::{Hotkey, Manifest, memo, proto};
 use prost::Message as _;
@@ -196,6 +197,12 @@ impl Network {
             after,
             (at, Event::Input(self.nodes[at].incarnation, Box::new(input))),
         );
+    }
+
+    /// Returns the rules by which a node scores its open epoch.
+    pub(crate) fn scoring_rules(&self, at: usize) -> ScoringRules {
+        let runner = self.nodes[at].runner.as_ref();
+        runner.map(|runner| ScoringRules::of(runner.participant().state())).unwrap_or_default()
     }
 
     /// Returns the counters of a node's open epoch.

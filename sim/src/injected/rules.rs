@@ -143,7 +143,7 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::TimeoutsIgnoreDisk, "subnet/src/close/engine.rs", any),
     (RuleBug::ErrorsNeverRestart, "subnet/src/round/triage/batches.rs", any),
     (RuleBug::BlamedAfterRival, "subnet/src/round/triage/search/isolate.rs", any),
-    (RuleBug::UnmeasuredScoresZero, "subnet/src/round/supplied.rs", any),
+    (RuleBug::UnmeasuredScoresZero, "subnet/src/round/validator.rs", any),
     (RuleBug::TrialIgnoresNoise, "consensus/src/ledger/contest/evidence.rs", any),
     (RuleBug::RareRoundsIgnored, "consensus/src/ledger/contest/evidence.rs", any),
     (RuleBug::ThirdVetoesTrial, "consensus/src/ledger/contest/sequential.rs", any),

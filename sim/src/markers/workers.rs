@@ -7,6 +7,7 @@ use ganglion_types::{Digest, Hotkey, Payload};
 use crate::bundles::Purpose;
 use crate::entrants::{has_rules_2, leads};
 use crate::simulation::Simulation;
+use crate::tally::tally;
 
 impl Simulation {
     /// Handles the jobs that cross-marking adds or changes. Returns the job if it still needs
@@ -34,18 +35,27 @@ impl Simulation {
                 };
                 self.finish_job(at, 100, Input::Forwarded { job: id, outputs });
             }
-            // The `rounds` checker does not model service factors, so only round format 1 has them.
-            Job::Score { job: id, ref responses, .. } if self.plan.bundles.is_none() => {
-                let factor = |response: &Response| {
-                    (response.hotkey, self.random.between(500_000, 1_000_000) as i64)
-                };
-                let factors = responses.iter().map(factor).collect();
-                self.finish_job(at, 10, Input::ServiceFactors { job: id, factors });
-                return Some(job);
-            }
             job => return Some(job),
         }
         None
+    }
+
+    /// Draws each miner's service factor. The `rounds` checker does not model them, so only round
+    /// format 1 has any, and only where they stay apart from the scores.
+    pub(crate) fn draw_service_factors(
+        &mut self,
+        at: usize,
+        responses: &[Response],
+    ) -> Vec<(Hotkey, i64)> {
+        if self.markers.is_none() || self.plan.bundles.is_some() {
+            return Vec::new();
+        }
+        let factor =
+            |response: &Response| (response.hotkey, self.random.between(500_000, 1_000_000) as i64);
+        let factors = responses.iter().map(factor).collect();
+
+        let marking = self.state_of(at).and_then(|state| state.hyperparameters().active_marking());
+        if marking.is_some() { factors } else { Vec::new() }
     }
 
     fn redraw(&mut self, at: usize, job: JobId, (seed, count): (&Digest, u32), as_bundle: bool) {
@@ -88,7 +98,8 @@ impl Simulation {
             self.line(at, || "its marks miss the deadline".into());
         }
         let scores = self.scores_in_outage(at, scores.collect());
-        self.finish_job(at, after, Input::Scored { job, scores });
+        let result = tally(self.scoring_rules(at), responses, &scores);
+        self.finish_job(at, after, result.into_input(job));
     }
 
     /// Returns whether a miner is down. Under rules 2, the leader is down in every fifth epoch.

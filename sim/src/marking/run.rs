@@ -17,6 +17,7 @@ use crate::harness::{self, Link, Network, Notice};
 use crate::plan::EPOCH_MS;
 use crate::random::Random;
 use crate::simulation::GENESIS;
+use crate::tally::tally;
 
 /// Duration of every worker call.
 const WORK_MS: u64 = 100;
@@ -196,6 +197,6 @@ impl<'a> Run<'a> {
         let scores = drawn.get(&made).map_or_else(Vec::new, |tasks| {
             judge.score((tasks, positions), responses, &mut self.network.random)
         });
-        Input::Scored { job, scores }
+        tally(self.network.scoring_rules(at), responses, &scores).into_input(job)
     }
 }

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use ganglion_consensus::ledger::{ResultRow, State};
-use ganglion_subnet::internal::Unmeasured;
+use ganglion_subnet::internal::scoring::RoundResult;
 use ganglion_types::{Hotkey, Uid};
 
-use super::host::Scores;
 use super::plan::TASKS;
 
 /// A miner's result in one validator's round.
@@ -54,19 +53,13 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn add_round(
-        &mut self,
-        validator: usize,
-        epoch: u64,
-        scores: &Scores,
-        unmeasured: &Unmeasured,
-    ) {
+    pub(super) fn add_round(&mut self, validator: usize, epoch: u64, result: &RoundResult) {
         let of = |hotkey: &Hotkey| {
-            let rows = scores.iter().filter(|(miner, _)| miner == hotkey);
-            let given: Vec<i64> = rows.flat_map(|(_, row)| row).flatten().copied().collect();
+            let outcomes = result.outcomes(hotkey).unwrap_or_default();
+            let given: Vec<i64> = outcomes.iter().filter_map(|outcome| outcome.score()).collect();
             Score {
                 tasks: given.len(),
-                unmeasured: unmeasured.get(hotkey).map_or(0, BTreeSet::len),
+                unmeasured: outcomes.iter().filter(|outcome| !outcome.is_measured()).count(),
                 best: given.iter().max().map_or(0.0, |best| *best as f64 / 1e6),
                 mean: given.iter().sum::<i64>() as f64 / 1e6 / TASKS as f64,
             }

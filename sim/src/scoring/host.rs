@@ -1,22 +1,20 @@
-//! Stands in for a validator's runtime: passes its jobs through the triage to the scorer.
+//! Stands in for a validator's runtime: passes its jobs through the production triage to the
+//! modelled scorer, and the replies through the production tally.
 
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::internal::Unmeasured;
+use ganglion_subnet::internal::scoring::{Reply, RoundResult, ScoringRules, Tally};
 use ganglion_subnet::internal::triage::{
     Action, Batch, BatchResult, Clock, Entrant, Outcome, Triage,
 };
-use ganglion_subnet::{Input, InputExtension, Job, JobId, Response};
-use ganglion_types::{Hotkey, Payload};
+use ganglion_subnet::{Input, Job, JobId, Response};
+use ganglion_types::Payload;
 
 use super::plan::{Plan, TASKS};
 use super::scorer::{Profile, Scorer};
 use super::strategy::Answer;
 use crate::random::Random;
-
-/// Each miner's scores by task, in millionths.
-pub(super) type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
 
 /// The input of a task. One task in each batch is so hard that no answer earns anything.
 pub(super) fn task_input(is_hard: bool) -> Payload {
@@ -26,11 +24,10 @@ pub(super) fn task_input(is_hard: bool) -> Payload {
 #[derive(Debug)]
 pub(super) enum Event {
     Done(Box<Input>),
-    /// The scores that the participant gets for its own tasks.
+    /// The result that the participant gets for its own tasks.
     Scored {
         epoch: u64,
-        scores: Scores,
-        unmeasured: Unmeasured,
+        result: RoundResult,
         has_failed: bool,
     },
     Barred {
@@ -54,7 +51,7 @@ struct Kept {
     own_epoch: Option<u64>,
     hard_task: usize,
     responses: Vec<Response>,
-    scores: Vec<Vec<Option<i64>>>,
+    tally: Tally,
 }
 
 #[derive(Debug)]
@@ -163,7 +160,7 @@ impl<'a> Host<'a> {
             job,
             own_epoch: is_own.then_some(self.clock.epoch),
             hard_task: self.hard_tasks[&made],
-            scores: vec![vec![None; TASKS]; responses.len()],
+            tally: Tally::new(ScoringRules::of(state), &responses, TASKS),
             responses,
         };
         self.batches.insert(self.triage.open(self.clock, batch), kept);
@@ -200,10 +197,13 @@ impl<'a> Host<'a> {
         while let Some((call, outcome)) = self.scorer.receive(self.clock.now) {
             let counts = self.triage.finish(self.clock, call.id, outcome.clone());
             match (outcome, self.batches.get_mut(&call.batch)) {
-                (Outcome::Scored(scores), Some(kept)) if counts => {
-                    for (miner, score) in call.miners.into_iter().zip(scores) {
-                        kept.scores[miner][call.task] = score;
+                (Outcome::Scored(replies), Some(kept)) if counts => {
+                    for (miner, reply) in call.miners.into_iter().zip(replies) {
+                        kept.tally.record(miner, call.task, reply);
                     }
+                }
+                (Outcome::Refused, Some(kept)) if counts => {
+                    kept.tally.record(call.miners[0], call.task, Reply::Failed);
                 }
                 (Outcome::Down(_), _) => return false,
                 _ => {}
@@ -223,23 +223,16 @@ impl<'a> Host<'a> {
         ended.map(result).map(Box::new).map(Event::Done).collect()
     }
 
-    fn close(&self, batch: u64, result: &BatchResult) -> Vec<Event> {
+    fn close(&self, batch: u64, counted: &BatchResult) -> Vec<Event> {
         let kept = &self.batches[&batch];
-        let mut scores = kept.scores.clone();
-        result.apply(&mut scores);
-        let scores: Scores = kept.responses.iter().map(|it| it.hotkey).zip(scores).collect();
-        let has_failed = result.has_failed;
-        let miners = kept.responses.iter().enumerate();
-        let unmeasured: Unmeasured =
-            miners.map(|(at, it)| (it.hotkey, result.unmeasured(at, TASKS))).collect();
+        let result = kept.tally.result(counted);
 
         let mut events = Vec::new();
         if let Some(epoch) = kept.own_epoch {
-            let input = InputExtension::Unmeasured { job: kept.job, tasks: unmeasured.clone() };
-            events.push(Event::Scored { epoch, scores: scores.clone(), unmeasured, has_failed });
-            events.push(Event::Done(Box::new(Input::Extension(input))));
+            let has_failed = counted.has_failed;
+            events.push(Event::Scored { epoch, result: result.clone(), has_failed });
         }
-        events.push(Event::Done(Box::new(Input::Scored { job: kept.job, scores })));
+        events.push(Event::Done(Box::new(result.into_input(kept.job))));
         events
     }
 }

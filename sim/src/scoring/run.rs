@@ -138,8 +138,8 @@ impl<'a> Run<'a> {
         for event in self.hosts[at].advance(&mut self.network.random) {
             match event {
                 Event::Done(input) => inputs.push(*input),
-                Event::Scored { epoch, scores, unmeasured, has_failed } => {
-                    self.history.add_round(at, epoch, &scores, &unmeasured);
+                Event::Scored { epoch, result, has_failed } => {
+                    self.history.add_round(at, epoch, &result);
                     self.history.failed.extend(has_failed.then_some((at, epoch)));
                 }
                 Event::Barred { uid } => {
@@ -170,7 +170,7 @@ impl<'a> Run<'a> {
     /// The incident of this epoch, unless the subnet is still recovering from another.
     fn incident(&self) -> Option<(usize, Incident)> {
         let is_calm = !self.history.disturbed.contains(&self.opened);
-        self.plan.incidents.get(&self.opened).copied().filter(|_| is_calm)
+        if is_calm { self.plan.incidents.get(&self.opened).copied() } else { None }
     }
 
     fn disturb(&mut self, duration_ms: u64) {

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use ganglion_subnet::internal::scoring::Reply;
 use ganglion_subnet::internal::triage::{Call, Clock, Fault, Outcome};
 
 use super::plan::TASKS;
@@ -172,7 +173,8 @@ impl<'a> Scorer<'a> {
             Trigger::Call(number) => self.calls.is_multiple_of(number),
             Trigger::Permille(chance) => random.permille(chance),
         });
-        let scores = answers.iter().map(|answer| Some(self.profile.score(*answer, is_hard)));
+        let scores =
+            answers.iter().map(|answer| Reply::Score(self.profile.score(*answer, is_hard)));
         let mut outcome = Outcome::Scored(scores.collect());
         let loaded_at = *self.loaded_at.get_or_insert(clock.now + self.profile.lazy_ms);
         let mut ends = clock.now.max(loaded_at) + 1;

@@ -8,6 +8,7 @@ use ganglion_types::{Digest, Hotkey, Payload, limits};
 use super::Options;
 use crate::harness::Network;
 use crate::harness::meter::Traffic;
+use crate::tally::tally;
 
 /// Duration of every worker call.
 const WORK_MS: u64 = 100;
@@ -48,20 +49,21 @@ impl Workers<'_> {
             Job::Score { job, responses, .. } => {
                 let answers = responses.iter().map(|response| response.outputs.len() as u64);
                 self.network.cost(at).answers += answers.sum::<u64>();
-                (WORK_MS, self.scores(job, &responses))
+                (WORK_MS, self.scores(at, job, &responses))
             }
-            Job::Mark { job, responses, .. } => (WORK_MS, self.scores(job, &responses)),
+            Job::Mark { job, responses, .. } => (WORK_MS, self.scores(at, job, &responses)),
             Job::Feedback(_) => return,
         };
         self.network.feed(at, after, input);
     }
 
-    fn scores(&mut self, job: JobId, responses: &[Response]) -> Input {
+    fn scores(&mut self, at: usize, job: JobId, responses: &[Response]) -> Input {
         let mut score = |_| i64::try_from(self.network.random.between(200_000, 1_000_000)).ok();
         let scores = responses.iter().map(|response| {
             (response.hotkey, (0..response.outputs.len()).map(&mut score).collect())
         });
-        Input::Scored { job, scores: scores.collect() }
+        let scores = scores.collect();
+        tally(self.network.scoring_rules(at), responses, &scores).into_input(job)
     }
 
     fn tasks(&self, seed: &Digest) -> Vec<Payload> {

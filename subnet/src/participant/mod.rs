@@ -268,13 +268,13 @@ impl Participant {
                 self.as_validator(|role, env| role.on_fetched(env, job, outputs))
             }
             Input::Scored { job, scores } => {
-                self.as_validator(|role, env| role.on_scored(env, job, &scores))
+                self.as_validator(|role, env| role.on_released_scores(env, job, &scores))
             }
             Input::Redrawn { job, inputs } => {
                 self.as_validator(|role, env| role.marking().on_redrawn(env, job, &inputs))
             }
             Input::ServiceFactors { job, factors } => {
-                self.as_validator(|role, env| role.marking().on_service_factors(env, job, factors))
+                self.as_validator(|role, env| role.on_released_factors(env, job, factors))
             }
             Input::Submit { ticket, bytes } => self.on_submit(ticket, &bytes),
             Input::Oldest(epoch) => self.ctx.set_oldest(epoch),

@@ -70,8 +70,8 @@ impl Validator {
     }
 
     /// Returns whether the round that has just been scored counts, at least provisionally.
-    pub(super) fn admit_round(&mut self, env: &RoundEnv<'_>, asked: &[(u16, Hotkey)]) -> bool {
-        let mut miners = asked.iter().map(|(_, miner)| *miner);
+    pub(super) fn admit_round(&mut self, env: &RoundEnv<'_>, asked: &[Hotkey]) -> bool {
+        let mut miners = asked.iter().copied();
         let is_heard = |miner: &Hotkey| env.round.absence(miner).is_none();
         inject!(RuleBug::MinersVoidRounds, return self.scores.counts(miners.filter(is_heard)));
         inject!(

@@ -14,6 +14,7 @@ use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, average};
 
 use super::event::{RoundEvent, VoidReason};
 use super::expiry::evaluations_expire;
+use super::scoring::{AnswerOutcome, RoundResult, submission_mean};
 use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report};
@@ -22,16 +23,12 @@ use crate::input::{Job, JobId, Response};
 impl Validator {
     /// Computes and stores the round's scores. A track's round is void unless each of its
     /// contestants has scores.
-    pub(super) fn on_evaluated(
-        &mut self,
-        env: &mut RoundEnv<'_>,
-        scores: &[(Hotkey, Vec<Option<i64>>)],
-    ) {
+    pub(super) fn on_evaluated(&mut self, env: &mut RoundEnv<'_>, result: &RoundResult) {
         let mut rows = Vec::new();
         self.new_tracks.clear();
         for track in TrackState::active(env.ctx.state()) {
             let own: Option<Vec<_>> =
-                track.contestants().into_iter().map(|uid| row_of(env.ctx, scores, uid)).collect();
+                track.contestants().into_iter().map(|uid| row_of(env.ctx, result, uid)).collect();
             if let Some(own) = own.filter(|own| !own.is_empty()) {
                 rows.extend(own);
                 self.new_tracks.insert(track.id);
@@ -45,10 +42,9 @@ impl Validator {
         let mut miners = Vec::new();
         let mut means = BTreeMap::new();
         for (uid, hotkey, row) in rows {
-            let each = row.iter().map(|score| score.unwrap_or(0).clamp(0, MILLION.into()));
+            let score = submission_mean(row.iter().map(|outcome| outcome.score()));
+            let each = row.iter().map(|it| it.score().unwrap_or(0).clamp(0, MILLION.into()));
             let tasks = u32::try_from(row.len()).unwrap_or(u32::MAX);
-            let score = each.clone().fold(0, i64::saturating_add).checked_div(tasks.into());
-            let score = score.unwrap_or(0);
             let average = average::fold(0, score.unsigned_abs(), MILLION);
             let submission = env.ctx.state().submissions().get(&uid);
             let content = submission.map_or(Digest::ZERO, |submission| submission.commitment);
@@ -99,11 +95,11 @@ impl Validator {
 /// Returns the miner at `uid` with its scores, unless it has none.
 fn row_of<'a>(
     ctx: &Context,
-    scores: &'a [(Hotkey, Vec<Option<i64>>)],
+    result: &'a RoundResult,
     uid: Uid,
-) -> Option<(Uid, Hotkey, &'a [Option<i64>])> {
+) -> Option<(Uid, Hotkey, &'a [AnswerOutcome])> {
     let hotkey = ctx.state().participant(uid)?.hotkey;
-    let (_, row) = scores.iter().find(|(of, row)| *of == hotkey && !row.is_empty())?;
+    let row = result.outcomes(&hotkey).filter(|row| !row.is_empty())?;
     Some((uid, hotkey, row))
 }
 

@@ -12,12 +12,13 @@
 
 use ganglion_consensus::internal::{has_weights, is_active};
 use ganglion_consensus::ledger::{RowRules, State};
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Sheet, Uid, average};
+use ganglion_types::internal::{Rules, TrackId, inject};
+use ganglion_types::{Epoch, Sheet, Uid, average};
 
 use super::activity::{Freshness, age, is_lapsing, stake_of};
 use super::scores::fitted;
-use super::weights::{Content, counts_every_vector, sees_only_silence};
+use super::weight_source::{counts_every_vector, sees_only_silence};
+use super::weights::Content;
 use super::withdrawal::withdrawal;
 use super::{RoundEnv, Validator};
 use crate::context::Context;
@@ -27,6 +28,37 @@ impl Validator {
     pub(super) fn is_stale(&self, state: &State) -> bool {
         inject!(RuleBug::StaleWeightsRenewed, return false);
         age(state, self.scores.scored_at()) > state.hyperparameters().activity_cutoff
+    }
+
+    /// Puts off by one epoch the expiry of the averages, and of a vector from `weigh`.
+    pub(super) fn excuse_round(&mut self, ctx: &mut Context, only: Option<&[TrackId]>) {
+        self.scores.note_unanswered(ctx.closing());
+        self.current.is_excused = true;
+        if !ctx.is_competition() {
+            self.scores.excuse_tracks(ctx.closing(), only);
+        }
+
+        let rules = ctx.state().hyperparameters();
+        let latest = Epoch::new(ctx.closing().get().saturating_add(rules.activity_cutoff));
+        if let Some(vector) = self.supplied.as_mut()
+            && !rules.extensions.external_weights
+            && ctx.closing() <= vector.valid_until
+        {
+            vector.valid_until = vector.valid_until.next().min(latest);
+        }
+
+        // A miner can cause an excuse, which must not delay the tasks.
+        self.current.has_unsaved_excuse = ctx.has_slow_disk() || ctx.is_competition();
+        if !self.current.has_unsaved_excuse {
+            self.save_excuse(ctx);
+        }
+    }
+
+    pub(super) fn save_excuse(&self, ctx: &mut Context) {
+        self.save_scores(ctx);
+        if self.supplied.is_some() {
+            self.save_supplied(ctx);
+        }
     }
 
     fn has_stopped_evaluating(&self, state: &State) -> bool {

@@ -3,6 +3,17 @@
 //! This file defines the [`Validator`] role. It also starts the round and builds the feedback, for
 //! validators and miners alike. A miner's steps are in `miner`, and a validator's in the other
 //! modules. [`tasks`] records the items of the round for both.
+//!
+//! A validator's path to its weights runs through these modules:
+//!
+//! Module | Question
+//! ---|---
+//! [`triage`] | Which answers does the scorer get, and what follows when it fails?
+//! [`scoring`] | What does each answer count for, and what is each miner's mean score?
+//! `counting` | Does the round count?
+//! [`scores`] | What is each miner's moving average?
+//! `weight_source` | Do the weights come from those averages, or from elsewhere?
+//! `weights` | How are they signed and published?
 
 pub(crate) mod activity;
 pub(crate) mod backoff;
@@ -13,11 +24,12 @@ mod evaluation;
 pub mod event;
 pub(crate) mod expiry;
 mod heartbeat;
+mod inputs;
 pub(crate) mod marking;
-pub(crate) mod means;
 pub(crate) mod miner;
 mod owed;
 pub mod scores;
+pub mod scoring;
 pub(crate) mod seed_chain;
 pub mod supplied;
 pub mod tasks;
@@ -25,6 +37,7 @@ mod tracks;
 pub mod triage;
 pub(crate) mod turns;
 mod validator;
+mod weight_source;
 mod weights;
 mod withdrawal;
 
@@ -40,8 +53,8 @@ use self::counting::Connectivity;
 use self::event::{RoundEvent, VoidReason};
 use self::heartbeat::send_heartbeat;
 use self::marking::MarkingRound;
-use self::means::Unmeasured;
 use self::scores::Scores;
+use self::scoring::PartialResult;
 use self::seed_chain::SeedChains;
 use self::supplied::Supplied;
 use self::validator::report_no_tasks;
@@ -76,27 +89,37 @@ pub(crate) struct Validator {
     /// With marking: whether a silence has ended, and no sheet has reset the ledger's averages yet.
     owes_reset: bool,
     marking: MarkingRound,
-    current: RoundWeights,
+    current: CurrentRound,
 }
 
 /// The facts of the current round that determine which weights a validator publishes.
 #[derive(Debug, Default)]
-struct RoundWeights {
+struct CurrentRound {
     /// In a competition: the scores of this round, unless it is void.
     evaluated: Option<ganglion_consensus::internal::RoundScores>,
-    /// Whether the scorer has the method `weigh`.
-    is_weighed: bool,
-    /// Whether the worker is not allowed to run, so that no weights are set.
-    abstains: bool,
+    worker: WorkerMode,
     /// Whether the time to publish weights has passed.
     is_published: bool,
     /// The tracks for which the worker made no tasks.
     skipped: Vec<TrackId>,
-    unmeasured: Unmeasured,
+    /// The released inputs that have come ahead of the scores.
+    partial_result: PartialResult,
     /// Whether this epoch does not age the scores.
     is_excused: bool,
     /// Whether an excuse, or the date of an evaluation, has yet to be stored.
     has_unsaved_excuse: bool,
+}
+
+/// What the validator's worker does in the current round.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum WorkerMode {
+    /// It scores answers, and the validator derives the weights.
+    #[default]
+    Scores,
+    /// It sets the weights itself, with its method `weigh`.
+    Weighs,
+    /// It is not allowed to run, so the validator sets no weights of its own.
+    NotAllowed,
 }
 
 impl Validator {
@@ -120,7 +143,7 @@ impl Validator {
             next_seed_check: 0,
             owes_reset: false,
             marking: MarkingRound::default(),
-            current: RoundWeights::default(),
+            current: CurrentRound::default(),
         }
     }
 
@@ -132,7 +155,7 @@ impl Validator {
     /// Discards the state of the last round, and reveals the weights whose commit is in a cut.
     pub(crate) fn on_window_opened(&mut self, env: &mut RoundEnv<'_>) {
         self.marking = MarkingRound::default();
-        self.current = RoundWeights::default();
+        self.current = CurrentRound::default();
         self.connectivity = Connectivity::at_opening(env.ctx);
         self.sealed.reveal_weights(env);
     }

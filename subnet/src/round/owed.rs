@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 
 use ganglion_consensus::internal::{Owed, Prefix};
 use ganglion_types::Hotkey;
-use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::Rules;
 
 use super::Validator;
-use super::tasks::answer_counts;
+use super::scoring::{EqualAnswers, RoundResult};
 use crate::context::Context;
 use crate::input::Response;
 
@@ -20,7 +19,8 @@ impl Validator {
         &self,
         ctx: &Context,
         responses: &[Response],
-        scores: &[(Hotkey, Vec<Option<i64>>)],
+        result: &RoundResult,
+        equal: &EqualAnswers,
     ) -> BTreeMap<Hotkey, i64> {
         // With marking, the local averages mirror those of the ledger.
         let applies =
@@ -29,9 +29,6 @@ impl Validator {
         let owed = own.and_then(|(uid, _)| Owed::to(ctx.state(), uid));
         let Some(owed) = owed else { return BTreeMap::new() };
 
-        let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
-        let is_shared = !ctx.manifest().task.equal_answers_expected;
-        let counts = is_shared.then(|| answer_counts(responses));
         // An answer that the scorer left out is no gap, but a sheet cannot tell the two apart.
         let unscored = (!ctx.is_marking()).then_some(0);
 
@@ -42,10 +39,8 @@ impl Validator {
                 if output.is_empty() {
                     return None;
                 }
-                let score = scores.get(&miner)?.get(task)?.or(unscored)?;
-                let equal = counts.as_ref().and_then(|all| all.get(&(task, output.digest())));
-                let score =
-                    score.clamp(0, MILLION.into()).checked_div(equal.copied().unwrap_or(1))?;
+                let score = result.outcomes(&miner)?.get(task)?.score().or(unscored)?;
+                let score = equal.share(task, output, score);
                 u64::try_from(self.marking.with_service(&miner, score)).ok()
             });
             let score = owed.score(response.uid, Prefix::of(each), self.scores.get(&miner));

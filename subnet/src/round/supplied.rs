@@ -7,16 +7,17 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{HotkeyChanges, Inadmissible, RowRules, State};
-use ganglion_types::internal::{Rules, TrackId, inject};
+use ganglion_types::internal::inject;
 use ganglion_types::weights::score_leaf;
 use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
 
 use super::scores::fitted;
-use super::weights::counts_every_vector;
-use super::{RoundEnv, Validator};
+use super::scoring::Weighing;
+use super::weight_source::counts_every_vector;
+use super::{RoundEnv, Validator, WorkerMode};
 use crate::context::Context;
 use crate::effect::{Effect, Report};
-use crate::input::{InputExtension, JobId};
+use crate::input::JobId;
 
 /// The key of the local value that stores the supplied vector. The value is empty if there is no
 /// vector.
@@ -103,95 +104,39 @@ impl Validator {
         }
     }
 
-    pub(crate) fn on_extension(&mut self, env: &mut RoundEnv<'_>, input: InputExtension) {
-        match input {
-            InputExtension::Supply(vector) => {
-                if env.ctx.state().hyperparameters().extensions.external_weights {
-                    self.supply(env.ctx, vector);
-                }
-            }
-            InputExtension::Weighed { job, values } => {
-                if !self.begin_weighing(env, job) {
-                    return;
-                }
-                self.has_new_scores = true;
-                let cutoff = env.ctx.state().hyperparameters().activity_cutoff;
-                let valid_until = Epoch::new(env.ctx.closing().get().saturating_add(cutoff));
-                let is_counted = values.is_none() && counts_every_vector(env.ctx.state());
-                if let Some(values) = values {
-                    self.supply(env.ctx, Supplied::new(values, valid_until));
-                } else {
-                    self.supplied.get_or_insert_default().valid_until = valid_until;
-                    self.save_supplied(env.ctx);
-                }
+    /// Takes the result of the scorer's `weigh`. Marking and competitions have no use for it.
+    pub(super) fn on_weighed(&mut self, env: &mut RoundEnv<'_>, job: JobId, weighing: Weighing) {
+        if env.round.scoring != Some(job) || env.ctx.is_competition() || env.ctx.is_marking() {
+            return;
+        }
+        self.current.worker = WorkerMode::Weighs;
 
-                let is_empty = self.supplied.as_ref().is_some_and(|own| own.values.is_empty());
-                self.is_deferring =
-                    (is_empty || is_counted) && !env.round.responses(&env.ctx.miners()).is_empty();
+        let cutoff = env.ctx.state().hyperparameters().activity_cutoff;
+        let valid_until = Epoch::new(env.ctx.closing().get().saturating_add(cutoff));
+        let is_renewal = weighing == Weighing::Renewed;
+        match weighing {
+            Weighing::New(values) => self.supply(env.ctx, Supplied::new(values, valid_until)),
+            Weighing::Renewed => {
+                self.supplied.get_or_insert_default().valid_until = valid_until;
+                self.save_supplied(env.ctx);
             }
-            // These are not for the validator.
-            InputExtension::Resume(_) | InputExtension::Guide(_) | InputExtension::Routes(_) => {}
-            InputExtension::Abstain => self.current.abstains = true,
-            InputExtension::RoundExcused => self.excuse_round(env.ctx, None),
-            InputExtension::TracksExcused { tracks } => self.excuse_round(env.ctx, Some(&tracks)),
-            InputExtension::TracksSkipped { tracks } => self.current.skipped = tracks,
-            InputExtension::Unmeasured { job, tasks } => {
-                inject!(RuleBug::UnmeasuredScoresZero, return);
-                // With marking, the local averages mirror those of the ledger.
-                let rules = env.ctx.state().hyperparameters().extensions.rules;
-                if env.round.scoring == Some(job) && (!env.ctx.is_marking() || rules >= Rules::V5) {
-                    self.current.unmeasured = tasks;
-                }
-            }
-            InputExtension::WeighFailed { job } => {
+            Weighing::Failed => {
                 // An empty vector keeps the moving average from being published.
-                if self.begin_weighing(env, job) && self.supplied.is_none() {
+                if self.supplied.is_none() {
                     self.supply(env.ctx, Supplied::default());
                 }
+                return;
             }
         }
+        self.has_new_scores = true;
+
+        let is_empty = self.supplied.as_ref().is_some_and(|own| own.values.is_empty());
+        let cannot_repeat = is_renewal && counts_every_vector(env.ctx.state());
+        let has_answers = !env.round.responses(&env.ctx.miners()).is_empty();
+        self.is_deferring = (is_empty || cannot_repeat) && has_answers;
     }
 
-    /// Puts off by one epoch the expiry of the averages, and of a vector from `weigh`.
-    fn excuse_round(&mut self, ctx: &mut Context, only: Option<&[TrackId]>) {
-        self.scores.note_unanswered(ctx.closing());
-        self.current.is_excused = true;
-        if !ctx.is_competition() {
-            self.scores.excuse_tracks(ctx.closing(), only);
-        }
-
-        let rules = ctx.state().hyperparameters();
-        let latest = Epoch::new(ctx.closing().get().saturating_add(rules.activity_cutoff));
-        if let Some(vector) = self.supplied.as_mut()
-            && !rules.extensions.external_weights
-            && ctx.closing() <= vector.valid_until
-        {
-            vector.valid_until = vector.valid_until.next().min(latest);
-        }
-
-        // A miner can cause an excuse, which must not delay the tasks.
-        self.current.has_unsaved_excuse = ctx.has_slow_disk() || ctx.is_competition();
-        if !self.current.has_unsaved_excuse {
-            self.save_excuse(ctx);
-        }
-    }
-
-    pub(super) fn save_excuse(&self, ctx: &mut Context) {
-        self.save_scores(ctx);
-        if self.supplied.is_some() {
-            self.save_supplied(ctx);
-        }
-    }
-
-    /// Records that this round's scorer implements `weigh`. Returns whether its vector is used.
-    fn begin_weighing(&mut self, env: &RoundEnv<'_>, job: JobId) -> bool {
-        let is_used =
-            env.round.scoring == Some(job) && !env.ctx.is_competition() && !env.ctx.is_marking();
-        self.current.is_weighed |= is_used;
-        is_used
-    }
-
-    fn supply(&mut self, ctx: &mut Context, vector: Supplied) {
+    pub(super) fn supply(&mut self, ctx: &mut Context, vector: Supplied) {
         let is_late = self.current.is_published || self.sealed.contains(ctx.closing());
         let since = if is_late { ctx.closing().next() } else { ctx.closing() };
         self.supplied = Some(Supplied { since, ..vector });
@@ -213,7 +158,7 @@ impl Validator {
         }
     }
 
-    fn save_supplied(&self, ctx: &mut Context) {
+    pub(super) fn save_supplied(&self, ctx: &mut Context) {
         let value = self.supplied.as_ref().map(Supplied::to_bytes).unwrap_or_default();
         ctx.send(Effect::SaveLocal { key: LOCAL_SUPPLIED, value });
     }

@@ -17,7 +17,7 @@ use ganglion_types::{
 
 use super::activity::DEFERRING;
 use super::event::Absence;
-use super::means::{Unmeasured, measured_means};
+use super::scoring::{EqualAnswers, RoundResult};
 use crate::exchange::intake::Rejection;
 use crate::input::{JobId, Response};
 
@@ -448,19 +448,19 @@ pub fn mean_scores(
     scores: &[(Hotkey, Vec<Option<i64>>)],
     equal_answers_expected: bool,
 ) -> Option<Vec<(Hotkey, u32, i64)>> {
-    measured_means(asked, responses, scores, equal_answers_expected, &Unmeasured::new())
-}
-
-/// Counts the miners that gave each distinct answer, by task index and answer digest.
-pub(super) fn answer_counts(responses: &[Response]) -> BTreeMap<(usize, Digest), i64> {
-    let mut counts: BTreeMap<(usize, Digest), i64> = BTreeMap::new();
-    for response in responses {
-        for (at, output) in response.outputs.iter().enumerate().filter(|(_, o)| !o.is_empty()) {
-            let count = counts.entry((at, output.digest())).or_insert(0);
-            *count = count.saturating_add(1);
-        }
+    let result = RoundResult::from_scores(scores);
+    if asked.is_empty() || !result.miners().any(|(miner, _)| result.has_score(&miner)) {
+        return None;
     }
-    counts
+
+    let asked: Vec<Hotkey> = asked.iter().map(|(_, miner)| *miner).collect();
+    let equal = if equal_answers_expected {
+        EqualAnswers::default()
+    } else {
+        EqualAnswers::among(responses)
+    };
+    let means = result.means_with_zeros(&asked, responses, &equal);
+    Some(means.iter().map(|mean| (mean.miner, mean.tasks, mean.score)).collect())
 }
 
 #[cfg(test)]
@@ -499,17 +499,6 @@ mod tests {
         let mute = [(hotkey(1), vec![None])];
         assert_eq!(mean_scores(&asked(2), &one, &mute, true), None);
         assert_eq!(mean_scores(&asked(2), &one, &[], true), None);
-    }
-
-    #[test]
-    fn unmeasured_tasks_leave_the_divisor_but_missing_and_failing_answers_do_not() {
-        let three = [1, 2, 3].map(|miner| response(miner, &[b"a", b"", b"c", b"d"]));
-        let scores = [1, 2, 3].map(|miner| (hotkey(miner), vec![Some(900_000), None, None, None]));
-        let unmeasured = [(hotkey(1), [3].into()), (hotkey(2), (0..4).collect())].into();
-        assert_eq!(
-            measured_means(&asked(4), &three, &scores, true, &unmeasured).unwrap(),
-            [(hotkey(1), 3, 300_000), (hotkey(3), 4, 225_000), (hotkey(4), 0, 0)]
-        );
     }
 
     #[test]

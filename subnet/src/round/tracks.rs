@@ -9,8 +9,8 @@ use ganglion_types::internal::{TrackFlags, TrackId, inject};
 use ganglion_types::{Hotkey, Payload, Uid};
 
 use super::Validator;
-use super::means::measured_means;
 use super::scores::TrackOutcome;
+use super::scoring::{EqualAnswers, MeanScore, RoundResult, ScoringRules};
 use crate::context::Context;
 use crate::input::Response;
 
@@ -19,9 +19,8 @@ use crate::input::Response;
 pub(super) struct ScoredTracks {
     pub(super) tracks: Vec<TrackId>,
     /// Their miners, whether or not they answered.
-    pub(super) asked: Vec<(u16, Hotkey)>,
-    /// Each miner's number of answers and mean score.
-    pub(super) means: Vec<(Hotkey, u32, i64)>,
+    pub(super) asked: Vec<Hotkey>,
+    pub(super) means: Vec<MeanScore>,
     /// Each miner's score on the tasks that it owed a small validator.
     pub(super) owed: BTreeMap<Hotkey, i64>,
 }
@@ -40,30 +39,25 @@ impl Validator {
         &mut self,
         ctx: &Context,
         responses: &[Response],
-        scores: &[(Hotkey, Vec<Option<i64>>)],
+        result: &RoundResult,
     ) -> ScoredTracks {
         let state = ctx.state();
-        let equal = ctx.manifest().task.equal_answers_expected;
         let mut scored = ScoredTracks::default();
         for track in TrackState::active(state) {
-            let mut asked = ctx.miners();
-            asked.retain(|(uid, _)| track.contains(Uid::new(*uid)));
+            let miners = ctx.miners().into_iter().filter(|(uid, _)| track.contains(Uid::new(*uid)));
+            let asked: Vec<Hotkey> = miners.map(|(_, miner)| miner).collect();
             let responses = responses_of(track, responses);
-            let has_scores = scores.iter().any(|(miner, each)| {
-                each.iter().any(Option::is_some)
-                    && state.uid_of(miner).is_some_and(|uid| track.contains(uid))
-            });
-            inject!(RuleBug::TrackVoidScoresZero, has_scores = true);
-            let unmeasured = &self.current.unmeasured;
-            let means = if has_scores {
-                measured_means(&asked, &responses, scores, equal, unmeasured)
-            } else {
-                None
-            };
+            let equal = EqualAnswers::of(ScoringRules::of(state), &responses);
+            let means = result.means(&asked, &responses, &equal);
+            inject!(
+                RuleBug::TrackVoidScoresZero,
+                means = (result.miners().any(|(miner, _)| result.has_score(&miner)))
+                    .then(|| result.means_with_zeros(&asked, &responses, &equal))
+            );
 
             let mut outputs = responses.iter().flat_map(|response| &response.outputs);
             let outcome = match &means {
-                Some(means) if means.iter().any(|(_, _, score)| *score > 0) => TrackOutcome::Scored,
+                Some(means) if means.iter().any(|mean| mean.score > 0) => TrackOutcome::Scored,
                 Some(_) => TrackOutcome::Zero,
                 None if self.current.skipped.contains(&track.id) => TrackOutcome::Failed,
                 None if outputs.all(Payload::is_empty) => TrackOutcome::Unanswered,
@@ -75,7 +69,7 @@ impl Validator {
             scored.tracks.push(track.id);
             scored.asked.extend(asked);
             scored.means.extend(means);
-            scored.owed.extend(self.owed_scores(ctx, &responses, scores));
+            scored.owed.extend(self.owed_scores(ctx, &responses, result, &equal));
         }
         scored
     }

@@ -3,19 +3,20 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::internal::TrackState;
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
 use super::activity::DEFERRING;
 use super::evaluation::evaluate;
 use super::event::{RoundEvent, VoidReason};
 use super::scores::SILENT_EPOCHS;
+use super::scoring::{MeanScore, RoundResult, ScoringRules};
 use super::tasks::{Made, ROUND};
-use super::{RoundEnv, Validator};
+use super::{RoundEnv, Validator, WorkerMode};
 use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report};
 use crate::event::Event;
-use crate::input::{Channel, Job, JobId};
+use crate::input::{Channel, Job, JobId, Response};
 use crate::participant::LOCAL_SCORES;
 
 impl Validator {
@@ -124,47 +125,39 @@ impl Validator {
         self.marking.advance_marking(env);
     }
 
-    pub(crate) fn on_scored(
+    /// Takes the result of a job that scored this validator's tasks, or marked another's.
+    pub(super) fn on_scored(
         &mut self,
         env: &mut RoundEnv<'_>,
         job: JobId,
-        scores: &[(Hotkey, Vec<Option<i64>>)],
+        mut result: RoundResult,
     ) {
         if env.round.scoring != Some(job) {
-            return self.marking.on_marked(env, job, scores);
+            return self.marking.on_marked(env, job, result);
         }
         if env.ctx.is_competition() {
-            return self.on_evaluated(env, scores);
+            return self.on_evaluated(env, &result);
         }
 
-        let asked = env.ctx.miners();
-        let responses = env.round.responses(&asked);
-        let scored = self.score_tracks(env.ctx, &responses, scores);
-        let is_scored = !scored.tracks.is_empty();
-        if scored.means.iter().any(|(_, _, score)| *score > 0) {
-            self.owes_reset |= env.ctx.is_marking() && self.scores.is_silent();
-            self.scores.end_silence();
-        } else if is_scored {
-            // A scorer that returns no scores gives no information about the miners.
-            self.note_silence(env.ctx);
+        if let Some(weighing) = result.weighing.take() {
+            self.on_weighed(env, job, weighing);
+        }
+        self.marking.keep_service_factors(env.ctx, &result);
+        // With marking, the local averages must mirror those of the ledger.
+        if !ScoringRules::of(env.ctx.state()).allows_unmeasured() {
+            result.count_unmeasured_as_zero();
+        }
+        inject!(RuleBug::UnmeasuredScoresZero, result.count_unmeasured_as_zero());
+
+        let responses = env.round.responses(&env.ctx.miners());
+        let scored = self.score_tracks(env.ctx, &responses, &result);
+        if scored.tracks.is_empty() {
+            return self.report_no_scores(env.ctx, &responses);
         }
 
-        if is_scored && !self.current.is_weighed {
+        self.follow_silence(env.ctx, &scored.means);
+        if self.current.worker != WorkerMode::Weighs {
             self.drop_supplied(env.ctx);
-        }
-        // A scorer that implements `weigh` may defer its scores to a later round.
-        if !is_scored && self.current.is_weighed && !responses.is_empty() {
-            return env.ctx.report(Report::Scored { miners: Vec::new(), void: false });
-        }
-        if !is_scored {
-            let reason = if asked.is_empty() {
-                VoidReason::NoMiners
-            } else if responses.is_empty() {
-                VoidReason::NoAnswers
-            } else {
-                VoidReason::NoScores
-            };
-            return report_void(env.ctx, reason);
         }
         if !self.admit_round(env, &scored.asked) {
             self.save_scores(env.ctx);
@@ -172,32 +165,59 @@ impl Validator {
         }
 
         if env.ctx.is_marking() {
-            self.marking.keep_lines(env, &responses, scores, &self.current.unmeasured);
+            self.marking.keep_lines(env, &responses, &result);
         } else {
-            env.round.keep_scores(&responses, scores);
+            env.round.keep_scores(&responses, &result.scores());
         }
+        self.date_scores(env.ctx, scored.tracks);
+        self.fold_round(env.ctx, &scored.means, &scored.owed);
+    }
+
+    /// Reports a round in which no answer has a score. It says nothing about the miners.
+    fn report_no_scores(&self, ctx: &mut Context, responses: &[Response]) {
+        // A scorer that implements `weigh` may defer its scores to a later round.
+        if self.current.worker == WorkerMode::Weighs && !responses.is_empty() {
+            return ctx.report(Report::Scored { miners: Vec::new(), void: false });
+        }
+        let reason = if ctx.miners().is_empty() {
+            VoidReason::NoMiners
+        } else if responses.is_empty() {
+            VoidReason::NoAnswers
+        } else {
+            VoidReason::NoScores
+        };
+        report_void(ctx, reason);
+    }
+
+    /// Ends the miners' silence if any scored above 0, and otherwise extends it.
+    fn follow_silence(&mut self, ctx: &mut Context, means: &[MeanScore]) {
+        if means.iter().any(|mean| mean.score > 0) {
+            self.owes_reset |= ctx.is_marking() && self.scores.is_silent();
+            self.scores.end_silence();
+        } else {
+            self.note_silence(ctx);
+        }
+    }
+
+    /// Notes that a round has counted for these tracks, so that their averages are fresh again.
+    fn date_scores(&mut self, ctx: &Context, tracks: Vec<TrackId>) {
         // With marking, scores that miss their sheet never reach the weights.
-        if !(env.ctx.is_marking() && self.current.is_published) {
-            self.scores.note_scored(env.ctx.closing());
-            self.has_new_scores |= !self.current.is_weighed;
-            for track in scored.tracks {
-                self.scores.note_track_scored(track, env.ctx.closing());
-                self.new_tracks.insert(track);
-            }
+        if ctx.is_marking() && self.current.is_published {
+            return;
         }
-        self.fold_round(env.ctx, scored.means, &scored.owed);
+        self.scores.note_scored(ctx.closing());
+        self.has_new_scores |= self.current.worker != WorkerMode::Weighs;
+        for track in tracks {
+            self.scores.note_track_scored(track, ctx.closing());
+            self.new_tracks.insert(track);
+        }
     }
 
     /// Updates, stores and reports the averages after a round that counts.
-    fn fold_round(
-        &mut self,
-        ctx: &mut Context,
-        means: Vec<(Hotkey, u32, i64)>,
-        owed: &BTreeMap<Hotkey, i64>,
-    ) {
+    fn fold_round(&mut self, ctx: &mut Context, means: &[MeanScore], owed: &BTreeMap<Hotkey, i64>) {
         let alpha = ctx.manifest().task.alpha;
         let mut miners = Vec::new();
-        for (hotkey, tasks, score) in means {
+        for &MeanScore { miner: hotkey, tasks, score } in means {
             let score = self.marking.with_service(&hotkey, score);
             let counted = owed.get(&hotkey).map_or(score, |owed| score.max(*owed));
             let average = match excusable_hold(ctx, &hotkey) {

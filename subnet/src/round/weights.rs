@@ -1,15 +1,16 @@
 //! Turns a validator's scores into its weight vector and publishes it.
 
 use ganglion_consensus::internal::{has_weights, tracks};
-use ganglion_consensus::ledger::{Inadmissible, RowRules, State};
+use ganglion_consensus::ledger::{Inadmissible, RowRules};
 use ganglion_types::internal::inject;
 use ganglion_types::{Body, Canonical as _, Digest, Sheet, Uid, Weights};
 
 use super::activity::{Freshness, age};
 use super::scores::fitted;
-use super::withdrawal::{rules_with_unused_uids, should_withdraw, withdrawal};
+use super::weight_source::{WeightSource, copies};
+use super::withdrawal::{rules_with_unused_uids, withdrawal};
 use super::{RoundEnv, Validator};
-use crate::behaviour::{Behaviour, contradict_weights, copied_row};
+use crate::behaviour::{contradict_weights, copied_row};
 use crate::context::Context;
 use crate::effect::Report;
 use crate::input::Channel;
@@ -49,48 +50,59 @@ impl Validator {
         }
     }
 
-    /// The weights that follow from this validator's scores or supplied vector, if any.
+    /// The weights that this validator's own work gives, if any.
     fn own_weights(&mut self, env: &mut RoundEnv<'_>, uid: Uid) -> Option<(Content, Freshness)> {
-        if self.current.abstains {
+        let state = env.ctx.state();
+        match self.weight_source(env, uid) {
+            WeightSource::Nothing => None,
+            WeightSource::Withdrawal => Some((withdrawal(env.ctx, uid)?, Freshness::Expired)),
+            WeightSource::Supplied => {
+                let row = self.supplied_row(env, uid);
+                (!row.is_empty()).then(|| (Content::Row(row), self.freshness(env.ctx)))
+            }
+            WeightSource::Evaluation => {
+                let rules = rules_with_unused_uids(state, uid);
+                let row = self.admissible_row(env.ctx, &rules);
+                (!row.is_empty()).then_some((Content::Row(row), Freshness::Scored))
+            }
+            WeightSource::Sheet => self.own_sheet(env, uid),
+            WeightSource::Averages => self.weights_from_averages(env.ctx, uid),
+        }
+    }
+
+    fn freshness(&self, ctx: &Context) -> Freshness {
+        // An external vector is valid until its own expiry, however often it is repeated.
+        let is_external = ctx.state().hyperparameters().extensions.external_weights;
+        if self.has_new_scores || is_external { Freshness::Scored } else { Freshness::Repeated }
+    }
+
+    fn own_sheet(&mut self, env: &mut RoundEnv<'_>, uid: Uid) -> Option<(Content, Freshness)> {
+        let mut sheet = self.marking.finish_sheet(env, uid)?;
+        let has_lines = sheet.own.is_some();
+        // A sheet without lines would renew the weights from before the silence.
+        if self.owes_reset && !has_lines {
             return None;
         }
-        let state = env.ctx.state();
-        let is_external = state.hyperparameters().extensions.external_weights;
-        let is_supplied = is_external || (self.supplied.is_some() && !env.ctx.is_marking());
-        let is_new = self.has_new_scores || is_external || env.ctx.is_competition();
 
-        let row = if is_supplied && !copies(env.ctx) {
-            self.supplied_row(env, uid)
-        } else if self.scores.is_silent() {
-            if !should_withdraw(state, uid, self.scores.silent_epochs()) {
-                return None;
-            }
-            return Some((withdrawal(env.ctx, uid)?, Freshness::Expired));
-        } else if env.ctx.is_competition() {
-            let rules = rules_with_unused_uids(state, uid);
-            self.admissible_row(env.ctx, &rules)
-        } else if sees_only_silence(env) || (self.is_stale(state) && !copies(env.ctx)) {
-            return None;
-        } else if env.ctx.is_marking() {
-            let mut sheet = self.marking.finish_sheet(env, uid)?;
-            let is_new = sheet.own.is_some();
-            // A sheet without lines would renew the weights from before the silence.
-            if self.owes_reset && !is_new {
-                return None;
-            }
-            sheet.reset = std::mem::take(&mut self.owes_reset);
-            return Some((Content::Sheet(sheet), freshness(is_new)));
-        } else if counts_every_vector(state) && env.round.scored.is_empty() {
-            return None;
-        } else {
-            // If all miners are below `least_score`, only an empty vector ends their pay.
-            let may_be_empty = !tracks(state).is_empty() && (is_new || has_weights(state, uid));
-            let rules = RowRules::to_write(state, uid);
-            let row = self.admissible_row(env.ctx, &rules);
-            return (may_be_empty || !row.is_empty())
-                .then(|| (Content::Row(row), freshness(is_new)));
-        };
-        (!row.is_empty()).then(|| (Content::Row(row), freshness(is_new)))
+        sheet.reset = std::mem::take(&mut self.owes_reset);
+        let freshness = if has_lines { Freshness::Scored } else { Freshness::Repeated };
+        Some((Content::Sheet(sheet), freshness))
+    }
+
+    fn weights_from_averages(
+        &mut self,
+        ctx: &mut Context,
+        uid: Uid,
+    ) -> Option<(Content, Freshness)> {
+        let state = ctx.state();
+        let freshness = self.freshness(ctx);
+        // If all miners are below `least_score`, only an empty vector ends their pay.
+        let may_be_empty = !tracks(state).is_empty()
+            && (freshness == Freshness::Scored || has_weights(state, uid));
+
+        let rules = RowRules::to_write(state, uid);
+        let row = self.admissible_row(ctx, &rules);
+        (may_be_empty || !row.is_empty()).then_some((Content::Row(row), freshness))
     }
 
     /// The vector to publish; empty if there is none that a cut can include.
@@ -177,24 +189,4 @@ impl Validator {
         };
         fitted(row, rules)
     }
-}
-
-const fn freshness(is_new: bool) -> Freshness {
-    if is_new { Freshness::Scored } else { Freshness::Repeated }
-}
-
-/// Whether the leader rule takes repeated weights for a new evaluation. Without commit-reveal there
-/// is no score root to check.
-pub(super) fn counts_every_vector(state: &State) -> bool {
-    let rules = state.hyperparameters();
-    rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled
-}
-
-/// Whether a validator without tasks of its own sees that no miner answers those of the others.
-pub(super) fn sees_only_silence(env: &RoundEnv<'_>) -> bool {
-    env.round.made.is_none() && env.round.is_unanswered()
-}
-
-const fn copies(ctx: &Context) -> bool {
-    matches!(ctx.behaviour(), Behaviour::Copier | Behaviour::Ring)
 }

@@ -12,6 +12,7 @@ mod reasons;
 pub(crate) mod report;
 pub(crate) mod rounds;
 mod sample;
+mod scoring;
 pub(crate) mod standings;
 pub(crate) mod starting;
 pub(crate) mod submission;

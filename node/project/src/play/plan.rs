@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ganglion_config::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
+use ganglion_subnet::internal::scoring::ScoringRules;
 use ganglion_types::internal::{Track, Tracks};
 use ganglion_types::{Competition, Hyperparameters, Manifest, Phases, Role, TaskSpec};
 use ganglion_worker::Program;
@@ -135,6 +136,10 @@ impl Plan {
 
     pub(super) fn epoch(&self, round: u32) -> u64 {
         self.epochs_before + u64::from(round)
+    }
+
+    pub(super) fn scoring_rules(&self) -> ScoringRules {
+        ScoringRules::new(&self.task, &self.rules)
     }
 
     pub(super) fn track_rules(&self) -> Option<&Track> {

@@ -4,11 +4,16 @@ use ganglion_worker::Scored;
 use ganglion_worker::reasons::Reasons;
 use serde_json::{Value, json};
 
-/// Returns the scorer's reason for an answer, whose position in the call is its uid.
-pub(super) fn reason_of(scored: &Scored, reasons: &[Option<String>], uid: usize) -> Option<String> {
+/// Returns the scorer's reason for the answer of the miner at `uid`, which has `position` in the call.
+pub(super) fn reason_of(
+    scored: &Scored,
+    reasons: &[Option<String>],
+    position: usize,
+    uid: usize,
+) -> Option<String> {
     let mut rejections = scored.findings.rejected.iter();
     let rejection = rejections.find(|rejected| usize::from(rejected.uid) == uid);
-    let given = reasons.get(uid).and_then(Option::as_ref);
+    let given = reasons.get(position).and_then(Option::as_ref);
     given.or(rejection.map(|rejected| &rejected.reason)).cloned()
 }
 

@@ -8,6 +8,7 @@ use ganglion_api::internal::show_metric;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::units;
+use ganglion_subnet::internal::scoring::MeanScore;
 use ganglion_worker::internal::Means;
 use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{MadeTask, WorkerInfo};
@@ -16,6 +17,7 @@ use serde_json::{Value, json};
 use super::plan::Plan;
 use super::reasons;
 use super::sample::Sample;
+use super::scoring::overall_mean;
 use super::weighing::Weighing;
 
 /// Maximum number of distinct error messages kept per worker.
@@ -64,8 +66,10 @@ pub struct Outcome {
     pub(super) scorer_errors: Errors,
     /// Latency of each answer.
     pub(super) latencies: Vec<Duration>,
-    /// Score of each scored answer, in millionths.
+    /// What the scorer gave each answer, in millionths, before any rule of pay applies.
     pub(super) scores: Vec<i64>,
+    /// The miner's mean in each batch that counted for it.
+    pub(super) means: Vec<MeanScore>,
     pub(super) reasons: Reasons,
     pub(super) metrics: Means,
     pub(super) sample: Option<Sample>,
@@ -124,6 +128,7 @@ impl Outcome {
             scorer_errors: Errors::default(),
             latencies: Vec::new(),
             scores: Vec::new(),
+            means: Vec::new(),
             reasons: Reasons::default(),
             metrics: Means::default(),
             sample: None,
@@ -162,14 +167,11 @@ impl Outcome {
         }
     }
 
-    /// Returns the mean score. As in a real round, failed tasks score 0, and so do late ones if the
-    /// schedule is enforced.
+    /// Returns the score that validators would give the miner, or `None` if no batch counted.
     pub(super) fn mean_score(&self, plan: &Plan) -> Option<f64> {
-        let zeros = self.miner_errors.count + if plan.enforced { self.late } else { 0 };
-        let all = count(self.scores.len()) + zeros;
-        let share = |score: &i64| f64::from(i32::try_from(*score).unwrap_or(0)) / 1e6;
-        let sum = self.scores.iter().map(share).fold(0.0, |sum, share| sum + share);
-        (all > 0).then(|| sum / f64::from(all))
+        // A batch without any score is void. Beside other miners, the gaps would count as 0.
+        let has_gaps = self.miner_errors.count > 0 || (plan.enforced && self.late > 0);
+        overall_mean(&self.means).or(has_gaps.then_some(0.0))
     }
 
     /// Returns the median, 95th percentile and maximum latency.

@@ -7,13 +7,13 @@ use futures::StreamExt as _;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_worker::protocol::{ANY_TASK, LIVE_DATA};
-use ganglion_worker::{Answer, MadeTask, Program, Role, WorkerError, WorkerHandle};
+use ganglion_worker::{MadeTask, Program, Role, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use super::plan::{PLAY_TIME, Plan};
-use super::reasons::reason_of;
 use super::report::{Outcome, Started};
 use super::sample::Sample;
+use super::scoring::{Attempt, Batch, overall_mean};
 use super::starting::{explain, failed, miner_hotkey, spawn, spawn_as, start};
 use super::weighing::{self, Weighing, check_features};
 use crate::progress::Progress;
@@ -27,9 +27,6 @@ const ROUND_BYTES_MAX: usize = 1 << 30;
 /// Maximum bytes of tasks requested per call from a validator that can split a batch. Matches the
 /// node's limit.
 const CALL_BYTES: usize = 32 << 20;
-
-/// A miner's answer to one task, and its latency; `None` after a failure or a timeout.
-type Reply = Option<(Vec<u8>, Duration)>;
 
 struct Workers<'a> {
     validator: WorkerHandle,
@@ -195,27 +192,31 @@ impl Workers<'_> {
             plan.patience
         };
         // Miners take turns, so that none slows another down.
-        let mut replies = Vec::new();
+        let mut attempts = Vec::new();
         for ((_, miner), outcome) in self.miners.iter().zip(&mut *outcomes) {
             let miner = miner.in_epoch(plan.epoch(outcome.rounds));
             let answers = answer(&miner, tasks, limit, making, outcome, progress);
-            replies.push(plan.exposure.unobserved(answers).await);
+            attempts.push(plan.exposure.unobserved(answers).await);
         }
 
         let round = outcomes[0].rounds;
-        let earlier: Vec<usize> = outcomes.iter().map(|outcome| outcome.scores.len()).collect();
+        let earlier: Vec<usize> = outcomes.iter().map(|outcome| outcome.means.len()).collect();
         progress.show(&format!("round {round}: scoring"));
         for first in (0..tasks.len()).step_by(batch_size(plan)) {
-            let batch = first..tasks.len().min(first + batch_size(plan));
-            let batch = batch.map(|at| (&tasks[at], replies.iter().map(|all| &all[at]).collect()));
-            self.score(plan, batch.collect(), outcomes).await?;
+            let range = first..tasks.len().min(first + batch_size(plan));
+            let batch = Batch {
+                plan,
+                validator: self.validator.in_epoch(plan.epoch(round)),
+                attempts: attempts.iter().map(|all| &all[range.clone()]).collect(),
+                tasks: &tasks[range],
+            };
+            let means = batch.score(outcomes).await?;
+            outcomes.iter_mut().zip(means).for_each(|(outcome, mean)| outcome.means.extend(mean));
         }
 
         let mut weighed = Vec::new();
         for (outcome, earlier) in outcomes.iter_mut().zip(earlier) {
-            let scores = &outcome.scores[earlier..];
-            let mean = scores.iter().sum::<i64>() as f64 / 1e6 / tasks.len().max(1) as f64;
-            let mean = (!scores.is_empty()).then_some(mean);
+            let mean = overall_mean(&outcome.means[earlier..]);
             weighed.extend(outcome.weighing.as_mut().map(|weighing| (weighing, mean)));
         }
         weighing::weigh(&self.validator, plan, round, weighed).await;
@@ -254,67 +255,10 @@ impl Workers<'_> {
         }
         Ok((tasks, slowest))
     }
-
-    /// Scores one validator's batch. As in a real round, one call has all answers to a task.
-    async fn score<'a>(
-        &self,
-        plan: &Plan,
-        batch: Vec<(&'a MadeTask, Vec<&'a Reply>)>,
-        outcomes: &mut [Outcome],
-    ) -> ControlFlow<()> {
-        let hotkeys: Vec<String> = (0..).take(outcomes.len() + 1).map(miner_hotkey).collect();
-        let validator = &self.validator.in_epoch(plan.epoch(outcomes[0].rounds));
-        let began = Instant::now();
-        let deadline = began + plan.patience.max(Duration::from_millis(plan.times.scoring_ms));
-
-        let answered =
-            batch.into_iter().filter(|(_, replies)| replies.iter().any(|reply| reply.is_some()));
-        let calls = answered.map(|(task, replies)| {
-            // Real rounds have miners without an answer, and a scorer must survive them.
-            let answers = (0..).zip(replies.iter().copied().chain([&None])).map(response);
-            let responses = hotkeys.iter().cloned().zip(answers).collect();
-            async move { (task, replies, validator.assess(task.clone(), responses, deadline).await) }
-        });
-        let concurrency = usize::try_from(outcomes[0].validator.info.max_concurrency).unwrap_or(1);
-        let mut calls =
-            futures::stream::iter(Vec::from_iter(calls)).buffer_unordered(concurrency.max(1));
-
-        while let Some((task, replies, assessed)) = calls.next().await {
-            for (uid, (outcome, reply)) in outcomes.iter_mut().zip(replies).enumerate() {
-                let Some((output, _)) = reply else { continue };
-                let (score, reason) = match &assessed {
-                    Ok((scored, reasons, metrics)) => {
-                        metrics.get(uid).inspect(|sample| outcome.metrics.add(sample));
-                        (scored.scores.get(uid).copied().flatten(), reason_of(scored, reasons, uid))
-                    }
-                    Err(error) => (None, Some(explain(error))),
-                };
-                outcome.add_score(score, reason.as_deref(), assessed.is_ok());
-                if outcome.weighing.is_none() || score.is_some() || assessed.is_err() {
-                    Sample::keep_worst(&mut outcome.sample, task, Some(output), score, reason);
-                }
-            }
-            if matches!(assessed, Err(WorkerError::WentDown { .. })) {
-                return ControlFlow::Break(());
-            }
-        }
-        for outcome in outcomes {
-            outcome.scoring = outcome.scoring.max(began.elapsed());
-        }
-        ControlFlow::Continue(())
-    }
 }
 
 fn batch_size(plan: &Plan) -> usize {
     usize::try_from(plan.task.batch_size).unwrap_or(usize::MAX).max(1)
-}
-
-fn response((uid, reply): (u16, &Reply)) -> Answer {
-    let Some((output, latency)) = reply else {
-        return Answer { uid, output: None, latency_ms: 0, error: Some("no answer".into()) };
-    };
-    let latency_ms = u64::try_from(latency.as_millis()).unwrap_or(u64::MAX);
-    Answer { uid, output: Some(output.clone()), latency_ms, error: None }
 }
 
 /// Collects a miner's answers in task order.
@@ -325,7 +269,7 @@ async fn answer(
     making: Duration,
     outcome: &mut Outcome,
     progress: &mut dyn Progress,
-) -> Vec<Reply> {
+) -> Vec<Attempt> {
     let began = Instant::now();
     let ask = |(index, task): (usize, &MadeTask)| {
         let input = task.input.clone();
@@ -344,7 +288,7 @@ async fn answer(
     let asked = futures::stream::iter(Vec::from_iter(tasks.iter().enumerate().map(ask)));
     let mut asked = asked.buffer_unordered(concurrency.max(1));
 
-    let mut answers = vec![None; tasks.len()];
+    let mut answers = vec![Attempt::Failed; tasks.len()];
     let mut finished = 0_u32;
     let mut busy = Duration::ZERO;
     while let Some((index, result, latency)) = asked.next().await {
@@ -352,6 +296,7 @@ async fn answer(
         match result {
             Err(WorkerError::Timeout { .. }) => {
                 outcome.late += 1;
+                answers[index] = Attempt::Late;
                 continue;
             }
             Err(error) => {
@@ -362,7 +307,7 @@ async fn answer(
             Ok(output) => {
                 outcome.largest_output = outcome.largest_output.max(output.len());
                 outcome.latencies.push(latency);
-                answers[index] = Some((output, latency));
+                answers[index] = Attempt::Answered { output, latency };
             }
         }
         finished += 1;

@@ -12,6 +12,8 @@ use ganglion_base::units::show_bytes;
 use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_sandbox::internal::{Played, Resident};
 use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox};
+use ganglion_subnet::internal::scoring::{Tally, submission_mean};
+use ganglion_subnet::internal::triage::BatchResult;
 use ganglion_worker::internal::{Means, Measure};
 use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{self as worker, MadeTask, Role, SCORE_ONE, WorkerHandle};
@@ -23,11 +25,13 @@ use super::plan::Plan;
 use super::report::Problem;
 use super::rounds::make_batch;
 use super::sample::Sample;
+use super::scoring::{Attempt, response};
 use super::standings::{Standing, metric_values};
 use super::starting::{failed, hotkey, spawn, start};
 use super::{reasons, weighing};
 use crate::conditions::{limits_of, subnet_of};
 use crate::progress::Progress;
+use crate::replies::{disqualification_text, record_call};
 
 /// A busy validator can be this many times slower than an idle machine.
 const TIME_HEADROOM: u64 = 10;
@@ -43,8 +47,10 @@ pub struct Contestant {
     failure: Option<(&'static str, String)>,
     rounds: Vec<Evaluation>,
     tasks: u32,
-    /// Sum of all scores, in millionths.
+    /// Sum of what the scorer gave its answers, in millionths, before any rule of pay applies.
     points: i64,
+    /// Its score in each round that counted, in millionths.
+    means: Vec<i64>,
     reasons: Reasons,
     sample: Option<Sample>,
     metrics: Means,
@@ -116,38 +122,63 @@ impl Batch for Round<'_> {
 }
 
 impl Round<'_> {
-    /// Scores the answers and returns their sum, in millionths.
+    /// Scores the answers as a validator does, and adds the round to `outcome`.
     async fn score(
         self,
         plan: &Plan,
         validator: &WorkerHandle,
         outcome: &mut Contestant,
-    ) -> Result<i64, Failure> {
+    ) -> Result<(), Failure> {
         self.progress.show(&format!("round {}: scoring", self.number));
         let time = plan.patience.max(Duration::from_millis(plan.times.scoring_ms));
         let deadline = Instant::now() + time;
-        let hotkey = hotkey(Role::Miner);
         let validator = validator.in_epoch(plan.epoch(self.number));
-        let mut points = 0;
-        for (task, answer) in self.tasks.into_iter().zip(self.answers) {
-            let Ok(output) = answer.output else { continue };
-            let latency_ms = ms(answer.latency);
-            let answer =
-                worker::Answer { uid: 0, output: Some(output.clone()), latency_ms, error: None };
-            let scored = validator.assess(task.clone(), vec![(hotkey.clone(), answer)], deadline);
-            let (scored, given, metrics) =
-                scored.await.map_err(|error| failed("the validator's score failed", &error))?;
 
-            let reason = reasons::reason_of(&scored, &given, 0);
+        let attempt = |Answer { output, latency, .. }| {
+            output.map_or(Attempt::Failed, |output| Attempt::Answered { output, latency })
+        };
+        let mut attempts: Vec<_> = self.answers.into_iter().map(attempt).collect();
+        attempts.resize(self.tasks.len(), Attempt::Failed);
+        let responses = [response(0, &attempts)];
+        let mut tally = Tally::new(plan.scoring_rules(), &responses, attempts.len());
+        // A validator does not call its scorer for a submission without any answer.
+        let has_answers = attempts.iter().any(|attempt| attempt.output().is_some());
+        let tasks = if has_answers { self.tasks.as_slice() } else { &[] };
+
+        for (number, (task, attempt)) in tasks.iter().zip(&attempts).enumerate() {
+            let answers = vec![(hotkey(Role::Miner), attempt.answer(0))];
+            let assessed = match validator.assess(task.clone(), answers, deadline).await {
+                Ok(assessed) => assessed,
+                // The gap then counts as 0, as it should anyway.
+                Err(_) if attempt.output().is_none() => continue,
+                Err(error) => return Err(failed("the validator's score failed", &error)),
+            };
+            let is_caught =
+                !record_call(&mut tally, number, &[0], &responses, &assessed).is_empty();
+
+            let (scored, given, metrics) = assessed;
+            let reason = reasons::reason_of(&scored, &given, 0, 0);
+            if is_caught {
+                let text = disqualification_text(reason.as_deref().unwrap_or_default());
+                outcome.reasons.add_important(&text, tasks.len());
+            }
+            let Some(output) = attempt.output() else { continue };
             if let Some(reason) = &reason {
                 outcome.reasons.add(reason);
             }
             let score = scored.scores.first().copied().flatten();
-            Sample::keep_worst(&mut outcome.sample, &task, Some(&output), score, reason);
+            Sample::keep_worst(&mut outcome.sample, task, Some(output), score, reason);
             metrics.iter().for_each(|sample| outcome.metrics.add(sample));
-            points += scored.scores.into_iter().flatten().sum::<i64>();
+            outcome.points += score.unwrap_or(0);
         }
-        Ok(points)
+
+        if let Some(reason) = tally.void_reason() {
+            outcome.reasons.add_important(&format!("the round is void: {reason}"), tasks.len());
+        }
+        for (_, scores) in tally.result(&BatchResult::for_all(1)).scores() {
+            outcome.means.push(submission_mean(scores.into_iter()));
+        }
+        Ok(())
     }
 }
 
@@ -203,7 +234,7 @@ async fn play_rounds(
                     validator.clone().unblock().await;
                     episodes::check(plan, validator, tasks.get(task).cloned()).await?;
                 }
-                outcome.add_episodes(played);
+                outcome.add_episodes(played, tasks.len());
                 outcome.add_round(evaluation);
                 continue;
             }
@@ -213,7 +244,7 @@ async fn play_rounds(
             let run = Box::pin(plan.exposure.unobserved(run)).await?;
             outcome.add_round(run);
             if outcome.failure.is_none() {
-                outcome.points += round.score(plan, validator, outcome).await?;
+                round.score(plan, validator, outcome).await?;
             }
         }
         if all[0].failure.is_some() {
@@ -250,6 +281,7 @@ impl Contestant {
         if let Some(failure) = evaluation.failure.clone() {
             self.failure = Some((failure.reason.code(), failure.message));
             self.points = 0;
+            self.means.clear();
         }
         self.rounds.push(evaluation);
     }
@@ -278,7 +310,10 @@ impl Contestant {
         }
     }
 
-    fn add_episodes(&mut self, played: Played) {
+    /// Adds a round of episodes, of which there were `tasks`.
+    fn add_episodes(&mut self, played: Played, tasks: usize) {
+        let scores = (0..tasks).map(|task| played.scores.get(task).copied().flatten());
+        self.means.push(submission_mean(scores));
         self.points += played.scores.iter().flatten().sum::<i64>();
         self.metrics.add(&played.metrics.get());
         for (text, count) in played.reasons.most_frequent() {
@@ -302,6 +337,9 @@ impl Contestant {
         let other = leader.score();
         let detail = match leader.problem() {
             Some(problem) if leader.points == 0 => problem,
+            _ if other == 0.0 => {
+                format!("it earns nothing{}", reasons::reason_suffix(&leader.reasons))
+            }
             _ => format!("yours differs by {:+.2} %", (own / other - 1.0) * 100.0),
         };
         format!("leader     {other:.4} on the same tasks; {detail}\n") + &leader.metric_lines()
@@ -320,7 +358,8 @@ impl Contestant {
     }
 
     fn score(&self) -> f64 {
-        self.points as f64 / SCORE_ONE as f64 / f64::from(self.tasks.max(1))
+        let total: i64 = self.means.iter().sum();
+        total as f64 / SCORE_ONE as f64 / self.means.len().max(1) as f64
     }
 
     /// Counts the runner's outputs. In episodes, each action is one output.

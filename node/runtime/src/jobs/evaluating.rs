@@ -22,6 +22,7 @@ use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_sandbox::{Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
+use ganglion_subnet::internal::scoring::{ScoreRows, submission_mean};
 use ganglion_subnet::internal::{Excuse, RoundEnd, Scheduler};
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_subnet::{JobId, Response};
@@ -35,7 +36,6 @@ use tokio::time::Instant;
 pub(super) use self::history::History;
 use self::history::OpenRound;
 use super::JobContext;
-use super::scoring::Scores;
 use super::validating::RoundTasks;
 use crate::submissions::{self, Submissions, blocking};
 
@@ -130,8 +130,7 @@ impl Entry {
     }
 
     fn mean(&self) -> u32 {
-        let count = i64::try_from(self.scores.len()).unwrap_or(i64::MAX).max(1);
-        u32::try_from(self.scores.iter().flatten().sum::<i64>() / count).unwrap_or(0)
+        u32::try_from(submission_mean(self.scores.iter().copied())).unwrap_or(0)
     }
 
     fn report(&self, epoch: u64) -> submissions::Round {
@@ -157,7 +156,7 @@ impl JobContext {
         made: JobId,
         contestants: Vec<Response>,
         deadline: Instant,
-    ) -> Scores {
+    ) -> ScoreRows {
         let made: BTreeMap<_, _> = TrackState::active(&self.state)
             .filter_map(|track| Some((track.id, self.tasks_of(made, track.id)?)))
             .collect();
@@ -195,7 +194,7 @@ impl JobContext {
         contestants: &[Response],
         history: &mut History,
         deadline: Instant,
-    ) -> Result<Scores, VoidRound> {
+    ) -> Result<ScoreRows, VoidRound> {
         if contestants.is_empty() {
             self.publish_samples(&made);
             history.abandon();
@@ -377,7 +376,7 @@ impl JobContext {
         &self,
         history: &mut History,
         means: &BTreeMap<Uid, u32>,
-    ) -> Result<Scores, VoidRound> {
+    ) -> Result<ScoreRows, VoidRound> {
         let round = history.round.take().ok_or(VoidRound(None))?;
         self.publish_samples(&round.tasks);
         let mut entries = round.finished;
@@ -402,7 +401,7 @@ impl JobContext {
             submissions.note_rounds(rounds.collect(), only_codes);
         }
 
-        let mut scores = Scores::new();
+        let mut scores = ScoreRows::new();
         for (uid, mut entry) in entries {
             if means[&uid] != entry.mean() {
                 entry.scores.fill(Some(means[&uid].into()));

@@ -1,6 +1,7 @@
 //! A validator's jobs in cross-marking: regenerates another validator's tasks, and scores a sample.
 
 use ganglion_services::rounds::Cause;
+use ganglion_subnet::internal::scoring::RoundResult;
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::Payload;
 use ganglion_worker::protocol::SAMPLING;
@@ -8,7 +9,6 @@ use tokio::time::Instant;
 
 use super::JobContext;
 use super::drawing::Draw;
-use super::scoring::Scores;
 
 impl JobContext {
     /// Regenerates another validator's tasks from its seed. Returns one bundle reference if
@@ -45,16 +45,18 @@ impl JobContext {
         Some(payloads)
     }
 
-    /// Scores the answers to the selected `tasks`. The result is indexed by miner and task, with
-    /// `None` for all other tasks.
+    /// Scores the answers to the selected `tasks`. The others get no score.
     pub(super) async fn mark(
         &self,
         made: JobId,
         tasks: Vec<usize>,
         responses: &[Response],
         deadline: Instant,
-    ) -> Scores {
-        let tallies = self.tally_tracks(made, Some(&tasks), responses, deadline).await;
-        tallies.into_iter().flat_map(|track| track.tally.into_scores(&track.responses)).collect()
+    ) -> RoundResult {
+        let mut result = RoundResult::default();
+        for track in self.score_tracks(made, Some(&tasks), responses, deadline).await {
+            result.add_track(track.batch.result());
+        }
+        result
     }
 }

@@ -29,6 +29,7 @@ pub use ganglion_project::internal::feature_conflict;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
 use ganglion_subnet::internal::Backoff;
+use ganglion_subnet::internal::scoring::RoundResult;
 use ganglion_subnet::{Input, InputExtension, Job, JobId, Schedule};
 use ganglion_types::internal::TrackId;
 use ganglion_types::{Epoch, Payload, TaskSpec, Uid};
@@ -58,6 +59,7 @@ const CALL_BYTES: u32 = 32 << 20;
 struct JobContext {
     workers: Workers,
     driver: Driver,
+    delivery: Delivery,
     network: Network,
     blobs: Blobs,
     fetcher: Fetcher,
@@ -85,19 +87,54 @@ struct JobContext {
     state: Arc<State>,
 }
 
+/// The form in which the result of a scoring job reaches the participant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Delivery {
+    /// As one input, with the outcome of every answer.
+    Whole,
+    /// As the released inputs, which a program that calls [`run`] may read itself.
+    Released,
+}
+
 /// Runs jobs until the queue closes.
 pub async fn run(
-    mut jobs: mpsc::Receiver<Job>,
+    jobs: mpsc::Receiver<Job>,
     workers: Workers,
     driver: Driver,
     network: Network,
     blobs: Blobs,
     view: View,
 ) {
+    serve(jobs, workers, driver, network, blobs, view, Delivery::Released).await;
+}
+
+/// Runs jobs until the queue closes, and sends each scoring job's result as a single input.
+#[doc(hidden)]
+pub async fn run_in_node(
+    jobs: mpsc::Receiver<Job>,
+    workers: Workers,
+    driver: Driver,
+    network: Network,
+    blobs: Blobs,
+    view: View,
+) {
+    serve(jobs, workers, driver, network, blobs, view, Delivery::Whole).await;
+}
+
+async fn serve(
+    mut jobs: mpsc::Receiver<Job>,
+    workers: Workers,
+    driver: Driver,
+    network: Network,
+    blobs: Blobs,
+    view: View,
+    delivery: Delivery,
+) {
     let fetcher = Fetcher::new(network.clone(), blobs.bundles.spool.clone());
     let mut context = JobContext {
         workers,
         driver,
+        delivery,
         network,
         blobs,
         fetcher,
@@ -152,34 +189,13 @@ impl JobContext {
             }
             Job::Score { job, made, responses, deadline_ms } if self.is_competition() => {
                 let deadline = self.scoring_deadline(after(deadline_ms));
-                Input::Scored { job, scores: self.evaluate(made, responses, deadline).await }
+                let scores = self.evaluate(made, responses, deadline).await;
+                return self.send_scores(since, job, RoundResult::from_scores(&scores));
             }
             Job::Score { job, made, responses, deadline_ms } => {
                 let least = if self.is_marking() { 0 } else { 1_000 };
                 let deadline = self.scoring_deadline(after(deadline_ms.max(least)));
-                let weigher = self.weigher();
-                let ends = weigher.map_or(deadline, |_| weighing::scoring_ends(deadline));
-                let scoring::ScoredRound { scores, factors, unmeasured, has_failed } =
-                    self.score(made, &responses, ends).await;
-
-                if let Some(worker) = weigher {
-                    let weighed = self
-                        .weigh(worker, job, &self.means(&responses, &scores, &unmeasured), deadline)
-                        .await;
-                    // A worker that cannot score must not renew its weights from old results.
-                    let weighed =
-                        if has_failed { InputExtension::WeighFailed { job } } else { weighed };
-                    send_result(&self.driver, &self.view, since, Input::Extension(weighed));
-                }
-                if !unmeasured.is_empty() {
-                    let unmeasured = InputExtension::Unmeasured { job, tasks: unmeasured };
-                    send_result(&self.driver, &self.view, since, Input::Extension(unmeasured));
-                }
-                if !factors.is_empty() {
-                    let factors = Input::ServiceFactors { job, factors };
-                    send_result(&self.driver, &self.view, since, factors);
-                }
-                Input::Scored { job, scores }
+                return self.send_scores(since, job, self.score(made, &responses, deadline).await);
             }
             Job::Redraw { job, seed, round, count, as_bundle, deadline_ms } => {
                 let draw = Draw { seed, round, count, is_own: false };
@@ -188,13 +204,27 @@ impl JobContext {
             }
             Job::Mark { job, made, tasks, responses, deadline_ms } => {
                 let deadline = self.scoring_deadline(after(deadline_ms));
-                let scores = self.mark(made, tasks, &responses, deadline).await;
-                Input::Scored { job, scores }
+                let result = self.mark(made, tasks, &responses, deadline).await;
+                match self.delivery {
+                    Delivery::Whole => result.into_input(job),
+                    // No other released input belongs to a marking job.
+                    Delivery::Released => Input::Scored { job, scores: result.scores() },
+                }
             }
             Job::Feedback(feedback) => return self.feedback(&feedback).await,
         };
 
         send_result(&self.driver, &self.view, since, done);
+    }
+
+    fn send_scores(&self, since: u32, job: JobId, result: RoundResult) {
+        let inputs = match self.delivery {
+            Delivery::Whole => vec![result.into_input(job)],
+            Delivery::Released => result.into_released_inputs(job),
+        };
+        for input in inputs {
+            send_result(&self.driver, &self.view, since, input);
+        }
     }
 
     /// Makes a validator's tasks, and tells the participant which tracks are excused or skipped.

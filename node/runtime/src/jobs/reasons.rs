@@ -4,15 +4,13 @@
 //! These texts are sent to peers. They never quote the scorer's errors, which may contain a task's
 //! secret.
 
-use std::collections::BTreeMap;
-
 use ganglion_subnet::Response;
+use ganglion_subnet::internal::scoring::{AnswerOutcome, EqualAnswers, RoundResult, ScoringRules};
 use ganglion_subnet::internal::triage::{Bar, Fault, Status};
-use ganglion_types::Digest;
 use ganglion_worker::reasons::Reasons;
 
 use super::JobContext;
-use super::scoring::Tally;
+use super::scoring::ScoredBatch;
 
 pub(super) const NO_ANSWER: &str =
     "no answer: it was late, too large or failed on the miner's node";
@@ -26,24 +24,28 @@ const UNFINISHED: &str =
 const SHARED: &str = "other miners gave the same answer, and its score is split among them";
 
 impl JobContext {
-    /// Completes the reasons in `tally`, and puts them into the round report.
-    pub(super) fn report_reasons(&self, tally: &mut Tally, responses: &[Response]) {
-        let unfinished: Vec<usize> = tally.unfinished().collect();
-        let expects_equal = self.task().equal_answers_expected;
-        let answer_counts = if expects_equal { BTreeMap::new() } else { answer_counts(responses) };
+    /// Completes the reasons in `batch`, and puts them into the round report.
+    pub(super) fn report_reasons(
+        &self,
+        batch: &mut ScoredBatch,
+        responses: &[Response],
+        result: &RoundResult,
+    ) {
+        let unfinished = &batch.counted.unfinished;
+        let equal = EqualAnswers::of(ScoringRules::of(&self.state), responses);
 
         for (miner, Response { hotkey, outputs, .. }) in responses.iter().enumerate() {
-            let mut reasons = std::mem::take(&mut tally.reasons[miner]);
-            let scores = &tally.scores[miner];
-            let finished = outputs.iter().zip(scores).enumerate().filter(|(task, (output, _))| {
-                !output.is_empty() && unfinished.binary_search(task).is_err()
-            });
+            let mut reasons = std::mem::take(&mut batch.reasons[miner]);
+            let outcomes = result.outcomes(hotkey).unwrap_or_default();
+            let answers = outputs.iter().zip(outcomes).enumerate();
+            let finished = answers
+                .filter(|(task, (output, _))| !output.is_empty() && !unfinished.contains(task));
 
-            let unscored = finished.clone().filter(|(_, (_, score))| score.is_none()).count();
-            let has_failed = tally.failing.contains(&miner);
-            let status = tally.result.miners[miner];
+            let unscored = finished.clone().filter(|(_, (_, it))| it.score().is_none()).count();
+            let has_failed = batch.tally.has_error(miner);
+            let status = batch.counted.miners[miner];
             if let Status::Barred(bar) = status {
-                reasons.add_important(&bar_text(bar), scores.len());
+                reasons.add_important(&bar_text(bar), outcomes.len());
                 self.report(|round| round.miner_rejected(hotkey, bar_text(bar)));
             } else if let Some(text) = turn_text(status) {
                 reasons.add_important(text, unscored);
@@ -54,32 +56,33 @@ impl JobContext {
                 reasons.add_important(NO_SCORE, unscored);
             }
 
-            let shared = finished.filter(|(task, (output, score))| {
-                let is_shared =
-                    || answer_counts.get(&(*task, output.digest())).is_some_and(|count| *count > 1);
-                !answer_counts.is_empty() && score.is_some_and(|score| score > 0) && is_shared()
+            let shared = finished.filter(|(task, (output, outcome))| {
+                outcome.score() > Some(0) && equal.sharers(*task, output) > 1
             });
             reasons.add_important(SHARED, shared.count());
             reasons.add_important(UNFINISHED, unfinished.len());
             if let Some(text) = self.workers.service().summary(hotkey) {
-                reasons.add_important(&text, scores.len());
+                reasons.add_important(&text, outcomes.len());
             }
 
             let is_at_fault = has_failed || matches!(status, Status::Barred(_));
-            let is_unscorable = is_at_fault && scores.iter().flatten().all(|score| *score == 0);
+            let is_unscorable = is_at_fault && outcomes.iter().all(|it| it.score() <= Some(0));
             self.report(|round| round.miner_reasons(hotkey, &reasons, is_unscorable));
         }
     }
 }
 
-impl Tally {
-    /// Removes and returns the score explanations from a tally that covers a single submission.
+impl ScoredBatch {
+    /// Removes and returns the reasons of a batch that has a single submission's `response`.
     pub(super) fn submission_reasons(&mut self, response: &Response) -> Reasons {
         let mut reasons = self.reasons.pop().unwrap_or_default();
-        let tasks = response.outputs.iter().zip(self.scores.iter().flatten());
-        let unscored = tasks.filter(|(output, score)| !output.is_empty() && score.is_none());
-        let text = if self.failing.is_empty() { NO_SCORE } else { SCORER_FAILED };
-        reasons.add_important(text, unscored.count());
+        let result = self.result();
+        let outcomes = result.outcomes(&response.hotkey).unwrap_or_default();
+        let is_unscored = |outcome: &&AnswerOutcome| {
+            outcome.score().is_none() && !matches!(outcome, AnswerOutcome::Missing { .. })
+        };
+        let text = if self.tally.errors() == 0 { NO_SCORE } else { SCORER_FAILED };
+        reasons.add_important(text, outcomes.iter().filter(is_unscored).count());
         reasons
     }
 }
@@ -99,14 +102,4 @@ pub(super) fn bar_text(Bar { fault, until, .. }: Bar) -> String {
         Fault::Stall => "stalled",
     };
     format!("not scored before epoch {until}: one of its answers {effect} the scorer")
-}
-
-/// Counts the miners that gave each distinct answer, keyed by task and answer digest.
-fn answer_counts(responses: &[Response]) -> BTreeMap<(usize, Digest), usize> {
-    let mut counts = BTreeMap::new();
-    for (task, output) in responses.iter().flat_map(|response| response.outputs.iter().enumerate())
-    {
-        *counts.entry((task, output.digest())).or_default() += 1;
-    }
-    counts
 }

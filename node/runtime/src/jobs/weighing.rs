@@ -6,14 +6,13 @@ use ganglion_api::own_weights::scale;
 use ganglion_base::units::show_seconds;
 use ganglion_consensus::ledger::{RowRules, State};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::{Unmeasured, measured_means};
-use ganglion_subnet::{InputExtension, JobId, Response};
+use ganglion_subnet::Response;
+use ganglion_subnet::internal::scoring::{EqualAnswers, RoundResult, ScoringRules, Weighing};
 use ganglion_types::{Hotkey, Role};
 use ganglion_worker::protocol::{WEIGH, Weigh, WeighedMiner};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
-use super::scoring::Scores;
 use super::{JobContext, feature_conflict};
 
 /// Log target, which operators name in `log_level`.
@@ -56,17 +55,20 @@ impl JobContext {
     pub(super) async fn weigh(
         &self,
         worker: &WorkerHandle,
-        job: JobId,
-        means: &BTreeMap<Hotkey, i64>,
+        responses: &[Response],
+        result: &RoundResult,
         deadline: Instant,
-    ) -> InputExtension {
+    ) -> Weighing {
+        let equal = EqualAnswers::of(ScoringRules::of(&self.state), responses);
+        let means = result.means_for_weigh(responses, &equal);
+        let means = &means.iter().map(|mean| (mean.miner, mean.score)).collect();
         self.report(|round| round.weighed(means));
 
         let (call, hotkeys) = self.weigh_call(means);
         let error = match worker.in_epoch(self.epoch().get()).weigh(call, deadline).await {
-            Ok(None) => return InputExtension::Weighed { job, values: None },
+            Ok(None) => return Weighing::Renewed,
             Ok(Some(table)) => match scaled(&table, &hotkeys) {
-                Some(values) => return InputExtension::Weighed { job, values: Some(values) },
+                Some(values) => return Weighing::New(values),
                 None => WorkerError::Malformed {
                     method: "weigh",
                     what: "its weights cannot be scaled".into(),
@@ -91,28 +93,7 @@ impl JobContext {
         let logged = cause.with(message.clone()).message;
         tracing::warn!(target: LOG, epoch = %self.epoch(), "{logged}");
         self.problem(cause, message);
-        InputExtension::WeighFailed { job }
-    }
-
-    /// Returns the mean score, in millionths, of each miner that has at least one scored answer.
-    pub(super) fn means(
-        &self,
-        responses: &[Response],
-        scores: &Scores,
-        unmeasured: &Unmeasured,
-    ) -> BTreeMap<Hotkey, i64> {
-        let scored = scores.iter().filter(|(_, row)| row.iter().any(Option::is_some));
-        let scored: Vec<(u16, Hotkey)> = scored
-            .filter_map(|(hotkey, _)| Some((self.state.uid_of(hotkey)?.get(), *hotkey)))
-            .collect();
-        let means = measured_means(
-            &scored,
-            responses,
-            scores,
-            self.task().equal_answers_expected,
-            unmeasured,
-        );
-        means.into_iter().flatten().map(|(hotkey, _, mean)| (hotkey, mean)).collect()
+        Weighing::Failed
     }
 
     /// Builds the `weigh` call. Also returns the hotkeys that its result may contain, keyed by

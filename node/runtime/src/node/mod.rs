@@ -395,7 +395,7 @@ impl Assembly {
 
         let bridge =
             bridge::run(self.events, network.clone(), driver.clone(), self.record_sender, server);
-        let jobs = jobs::run(
+        let jobs = jobs::run_in_node(
             self.job_receiver,
             workers.clone(),
             driver.clone(),

@@ -2,5 +2,7 @@
 //! clock, the node's real jobs, and a real scorer process whose replies the answers dictate.
 
 mod answers;
+mod dev;
 mod recordings;
+mod settings;
 mod subnet;

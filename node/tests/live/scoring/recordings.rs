@@ -7,22 +7,21 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use ganglion_subnet::MinerScore;
-use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
+use ganglion_types::internal::Rules;
 use ganglion_types::marking::Lines;
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{
-    Body, Canonical as _, Competition, Digest, ExtensionOp, Hyperparameters, Item, Manifest,
-    Marking, Operation, PayoutRules, Sheet, TaskParams,
-};
+use ganglion_types::{Body, Canonical as _, Digest, ExtensionOp, Item, Manifest, Operation, Sheet};
 use serde_json::{Value, json};
 
 use super::answers::{Random, TASKS, fingerprint};
-use super::subnet::{EPOCH_MS, Observed, Scorer, Subnet};
+use super::settings::{
+    self, ALL_RULES, MINERS, competition, leader_rule, marking, plain_weights, round_format_1,
+    shared_answers, tracks,
+};
+use super::subnet::{Delivery, Observed, Scorer, Subnet};
 use crate::support::world;
 
 const VALIDATORS: u8 = 3;
-const MINERS: u8 = 5;
-const ALL_RULES: [Rules; 5] = [Rules::V1, Rules::V2, Rules::V3, Rules::V4, Rules::V5];
 /// The unusual answers that every scorer can meet.
 const UNUSUAL: &[&str] = &["missing", "missing", "defer", "invalid", "raise", "error"];
 
@@ -55,62 +54,9 @@ const LIVE: Mode = Mode {
     settings: &[],
 };
 
-fn plain_weights(manifest: &mut Manifest) {
-    manifest.hyperparameters.commit_reveal_weights_enabled = false;
-}
-
-fn shared_answers(manifest: &mut Manifest) {
-    manifest.task.equal_answers_expected = false;
-}
-
-fn round_format_1(manifest: &mut Manifest) {
-    manifest.task.max_output_bytes = None;
-}
-
-fn marking(manifest: &mut Manifest) {
-    let rules = Marking::for_batch(TASKS as u32);
-    manifest.hyperparameters.marking =
-        Some(Marking { marks: 2, warm_up: 2, enforce: true, service_factors: true, ..rules });
-}
-
-fn leader_rule(manifest: &mut Manifest) {
-    let mut payout = PayoutRules::LEADER;
-    payout.hold = 2;
-    manifest.hyperparameters.extensions.payout = Some(payout);
-}
-
-fn competition(manifest: &mut Manifest) {
-    leader_rule(manifest);
-    let mut rules = Competition::DEFAULT;
-    rules.work = 2;
-    rules.time_limit_ms = 100;
-    rules.trials = 2;
-    rules.fetch_epochs = 1;
-    manifest.hyperparameters.extensions.competition = Some(rules);
-}
-
-fn tracks(manifest: &mut Manifest) {
-    let track = |name: &str, least_score| Track {
-        name: name.into(),
-        share: 500_000,
-        least_score,
-        params: TaskParams::default(),
-    };
-    let genesis = &mut manifest.extensions.tracks;
-    genesis.tracks = Tracks(vec![track("a", 0), track("b", 50_000)]);
-    genesis.miners = [6, 7].map(|miner| (world::hotkey(miner), TrackId(1))).into();
-}
-
 impl Mode {
     fn manifest(self, rules: Rules) -> Manifest {
-        let mut manifest = world::manifest(&self.stakes, MINERS, Hyperparameters::default());
-        manifest.hyperparameters = Hyperparameters::default();
-        manifest.hyperparameters.extensions.rules = rules;
-        manifest.epoch_ms = EPOCH_MS;
-        manifest.task.task_type = "scripted".into();
-        manifest.task.batch_size = TASKS as u32;
-        manifest.task.equal_answers_expected = true;
-        manifest.task.max_output_bytes = Some(1_024);
+        let mut manifest = settings::manifest(&self.stakes, rules);
         self.settings.iter().for_each(|setting| setting(&mut manifest));
         manifest
     }
@@ -137,11 +83,11 @@ impl Mode {
         Some(answers)
     }
 
-    fn record(self, rules: Rules) -> String {
+    fn record(self, rules: Rules, delivery: Delivery) -> String {
         let manifest = self.manifest(rules);
         let is_competition = manifest.hyperparameters.extensions.competition.is_some();
         let script = |epoch, validator, miner| self.answers(rules, epoch, validator, miner);
-        let mut subnet = Subnet::start(manifest, self.scorer, &script);
+        let mut subnet = Subnet::start(manifest, self.scorer, &script, delivery);
 
         let mut text = format!("# rules {rules:?}\n");
         for epoch in 1..=self.epochs {
@@ -162,7 +108,7 @@ impl Mode {
 
     fn check(self) {
         let runs = ALL_RULES.into_iter().filter(|rules| *rules >= self.since);
-        let actual: String = runs.map(|rules| self.record(rules)).collect();
+        let actual: String = runs.map(|rules| self.record(rules, Delivery::Whole)).collect();
 
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/scoring");
         let path = dir.join(format!("{}.txt", self.name));
@@ -174,6 +120,9 @@ impl Mode {
             assert_eq!(actual, recorded, "line {} of {}", number + 1, path.display());
         }
         assert_eq!(actual.lines().count(), recorded.lines().count());
+
+        let adapted = self.record(Rules::V5, Delivery::Released);
+        assert!(recorded.ends_with(&adapted), "the released inputs give:\n{adapted}");
     }
 }
 

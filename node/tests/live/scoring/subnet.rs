@@ -17,8 +17,8 @@ use ganglion::workers::Workers;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_subnet::{
-    AnswerToken, AskId, Behaviour, Channel, Config, Effect, GossipToken, Input, Job, MinerScore,
-    Now, Participant, Recovered, Report, Response, Schedule, Ticket, Timer,
+    AnswerToken, AskId, Behaviour, Channel, Config, Effect, GossipToken, Input, InputExtension,
+    Job, MinerScore, Now, Participant, Recovered, Report, Response, Schedule, Ticket, Timer,
 };
 use ganglion_types::{
     BatchOutputs, Body, Canonical as _, Epoch, Hotkey, Item, ItemId, Manifest, Operation,
@@ -55,6 +55,15 @@ impl Scorer {
         let dir = dir.to_str().unwrap();
         ["/bin/sh", "-c", SCORER, "sh", self.features, self.missing, dir].map(String::from).into()
     }
+}
+
+/// How a scoring job's result reaches the participant.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Delivery {
+    /// As one input, like in a node.
+    Whole,
+    /// As the released inputs, like in a program that embeds the jobs.
+    Released,
 }
 
 /// What one validator made of one epoch.
@@ -95,7 +104,13 @@ pub(super) struct Subnet<'a> {
 }
 
 impl Validator {
-    async fn start(manifest: &Arc<Manifest>, uid: u8, scorer: Scorer, dir: PathBuf) -> Self {
+    async fn start(
+        manifest: &Arc<Manifest>,
+        uid: u8,
+        scorer: Scorer,
+        delivery: Delivery,
+        dir: PathBuf,
+    ) -> Self {
         fs::create_dir(&dir).unwrap();
         let state = State::genesis(Arc::clone(manifest)).unwrap();
         let config = Config {
@@ -123,7 +138,15 @@ impl Validator {
         let (driver, results) = Driver::channel();
         let (jobs, queue) = mpsc::channel(8);
         let blobs = Blobs::spooled_in(&dir);
-        tokio::spawn(jobs::run(queue, workers, driver, network, blobs, view.clone()));
+        let shared = view.clone();
+        match delivery {
+            Delivery::Whole => {
+                tokio::spawn(jobs::run_in_node(queue, workers, driver, network, blobs, shared))
+            }
+            Delivery::Released => {
+                tokio::spawn(jobs::run(queue, workers, driver, network, blobs, shared))
+            }
+        };
         Self { participant, timers: BTreeMap::new(), jobs, results, view, dir }
     }
 
@@ -143,7 +166,10 @@ impl Validator {
         loop {
             let message = self.results.recv_timeout(WATCHDOG).unwrap();
             let DriverMessage::Input(input) = message else { panic!("{message:?}") };
-            let is_last = !matches!(input, Input::Extension(_) | Input::ServiceFactors { .. });
+            let is_last = match &input {
+                Input::Extension(input) => matches!(input, InputExtension::RoundScored { .. }),
+                input => !matches!(input, Input::ServiceFactors { .. }),
+            };
             inputs.push(input);
             if is_last {
                 return inputs;
@@ -153,7 +179,12 @@ impl Validator {
 }
 
 impl<'a> Subnet<'a> {
-    pub(super) fn start(manifest: Manifest, scorer: Scorer, script: Script<'a>) -> Self {
+    pub(super) fn start(
+        manifest: Manifest,
+        scorer: Scorer,
+        script: Script<'a>,
+        delivery: Delivery,
+    ) -> Self {
         let manifest = Arc::new(manifest);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -167,7 +198,8 @@ impl<'a> Subnet<'a> {
         let mut inputs = VecDeque::new();
         for at in 0..count {
             let own = dir.path().join(at.to_string());
-            validators.push(runtime.block_on(Validator::start(&manifest, at as u8, scorer, own)));
+            let validator = Validator::start(&manifest, at as u8, scorer, delivery, own);
+            validators.push(runtime.block_on(validator));
             inputs.push_front((at, Input::Started));
             let peers = (0..count).filter(|peer| *peer != at);
             inputs.extend(peers.map(|peer| (at, Input::Connected(world::hotkey(peer as u8)))));

@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 
 use ganglion_types::marking::{NO_SCORE, TOP_SCORE, quantize};
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{Digest, Hotkey, Uid};
+use ganglion_types::{Digest, Uid};
 
 use super::scored::ScoredBatch;
 use crate::behaviour::Behaviour;
 use crate::context::Context;
 use crate::input::Response;
-
-type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
+use crate::round::scoring::{AnswerOutcome, EqualAnswers, RoundResult};
 
 impl ScoredBatch {
     /// Replaces each score, given its task and miner.
@@ -41,26 +40,28 @@ impl ScoredBatch {
 pub(super) fn majority_scores(
     ctx: &Context,
     responses: &[Response],
-    scores: &[(Hotkey, Vec<Option<i64>>)],
-) -> Option<Scores> {
+    real: &RoundResult,
+) -> Option<RoundResult> {
     if ctx.behaviour() != Behaviour::MajorityVoter {
         return None;
     }
     let mut majority: BTreeMap<usize, (i64, Digest)> = BTreeMap::new();
-    for ((task, answer), count) in super::super::tasks::answer_counts(responses) {
+    for (task, answer, count) in EqualAnswers::among(responses).counts() {
         let best = majority.entry(task).or_insert((count, answer));
         *best = (*best).max((count, answer));
     }
 
-    let voted = responses.iter().filter_map(|response| {
-        let (_, real) = scores.iter().find(|(miner, _)| *miner == response.hotkey)?;
+    let mut voted = RoundResult::default();
+    for response in responses {
+        let Some(real) = real.outcomes(&response.hotkey) else { continue };
         let each = response.outputs.iter().zip(real).enumerate().map(|(task, (output, real))| {
             let wins = majority.get(&task).is_some_and(|best| best.1 == output.digest());
-            real.map(|_| if wins { 1_000_000 } else { 0 })
+            let vote = AnswerOutcome::Scored(if wins { 1_000_000 } else { 0 });
+            if real.score().is_some() { vote } else { *real }
         });
-        Some((response.hotkey, each.collect()))
-    });
-    Some(voted.collect())
+        voted.insert(response.hotkey, each.collect());
+    }
+    Some(voted)
 }
 
 /// Falsifies the validator's scores and marks according to its configured behaviour.

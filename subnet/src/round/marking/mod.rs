@@ -19,11 +19,11 @@ use ganglion_types::{
 };
 
 use self::cheats::{falsify, majority_scores};
-use self::scored::{ScoredAnswers, ScoredBatch};
+use self::scored::ScoredBatch;
 use self::target::{Stage, Target};
 use super::RoundEnv;
 use super::event::RoundEvent;
-use super::means::Unmeasured;
+use super::scoring::{EqualAnswers, RoundResult, ScoringRules};
 use super::tasks::ROUND;
 use super::tracks::responses_of;
 use crate::context::Context;
@@ -131,18 +131,14 @@ impl MarkingRound {
         self.targets = targets;
     }
 
-    pub(super) fn on_marked(
-        &mut self,
-        env: &RoundEnv<'_>,
-        job: JobId,
-        scores: &[(Hotkey, Vec<Option<i64>>)],
-    ) {
+    pub(super) fn on_marked(&mut self, env: &RoundEnv<'_>, job: JobId, mut result: RoundResult) {
+        result.count_unmeasured_as_zero();
         let mut targets = std::mem::take(&mut self.targets);
         if let Some(target) = targets.iter_mut().find(|target| target.stage == Stage::Scoring(job))
         {
             let responses = env.round.responses_with(&env.ctx.miners(), &target.answers);
             let tasks = target.selection.tasks.clone();
-            target.scored = target.seed.map(|seed| scored(env, seed, tasks, &responses, scores));
+            target.scored = target.seed.map(|seed| scored(env, seed, tasks, &responses, &result));
         }
         self.targets = targets;
     }
@@ -152,16 +148,10 @@ impl MarkingRound {
         &mut self,
         env: &RoundEnv<'_>,
         responses: &[Response],
-        scores: &[(Hotkey, Vec<Option<i64>>)],
-        unmeasured: &Unmeasured,
+        result: &RoundResult,
     ) {
-        let Some(seed) = self.seed else { return };
         let tasks = (0..batch_size(env.ctx)).collect();
-        let mut own = scored(env, seed, tasks, responses, scores);
-        for response in responses {
-            own.leave_out(response.uid, unmeasured.get(&response.hotkey).into_iter().flatten());
-        }
-        self.own = Some(own);
+        self.own = self.seed.map(|seed| scored(env, seed, tasks, responses, result));
     }
 
     /// Leaves the scores of the validator's own tasks out of its sheet, as in a void round.
@@ -169,15 +159,11 @@ impl MarkingRound {
         self.own = None;
     }
 
-    pub(crate) fn on_service_factors(
-        &mut self,
-        env: &RoundEnv<'_>,
-        job: JobId,
-        factors: Vec<(Hotkey, i64)>,
-    ) {
-        let rules = env.ctx.state().hyperparameters().active_marking();
-        if env.round.scoring == Some(job) && rules.is_some_and(|rules| rules.service_factors) {
-            self.service = factors.into_iter().collect();
+    /// Keeps the service factors of the validator's own round, if the subnet lets a sheet have them.
+    pub(super) fn keep_service_factors(&mut self, ctx: &Context, result: &RoundResult) {
+        let rules = ctx.state().hyperparameters().active_marking();
+        if rules.is_some_and(|rules| rules.service_factors) {
+            self.service = result.service_factors.iter().copied().collect();
         }
     }
 
@@ -282,17 +268,21 @@ fn scored(
     seed: Digest,
     tasks: Vec<usize>,
     responses: &[Response],
-    scores: &[(Hotkey, Vec<Option<i64>>)],
+    result: &RoundResult,
 ) -> ScoredBatch {
-    let voted = majority_scores(env.ctx, responses, scores);
-    let scores = voted.as_deref().unwrap_or(scores);
-    let is_shared = !env.ctx.manifest().task.equal_answers_expected;
-    let root = |miner: &Hotkey| env.round.opened_root(miner);
+    let voted = majority_scores(env.ctx, responses, result);
+    let result = voted.as_ref().unwrap_or(result);
+    let state = env.ctx.state();
 
-    let mut columns = BTreeMap::new();
-    for track in TrackState::active(env.ctx.state()) {
-        let answers = ScoredAnswers { responses: &responses_of(track, responses), scores };
-        columns.extend(ScoredBatch::new(seed, tasks.clone(), answers, is_shared, root).columns);
+    let mut batch = ScoredBatch { seed, tasks, columns: BTreeMap::new() };
+    for track in TrackState::active(state) {
+        let responses = responses_of(track, responses);
+        let equal = EqualAnswers::of(ScoringRules::of(state), &responses);
+        for response in responses.iter() {
+            let Some(outcomes) = result.outcomes(&response.hotkey) else { continue };
+            let Some(root) = env.round.opened_root(&response.hotkey) else { continue };
+            batch.add_column(response, &root, outcomes, &equal);
+        }
     }
-    ScoredBatch { seed, tasks, columns }
+    batch
 }

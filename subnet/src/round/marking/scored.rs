@@ -4,18 +4,10 @@ use std::collections::BTreeMap;
 
 use ganglion_types::internal::UNMEASURED;
 use ganglion_types::marking::{Lines, NO_SCORE, TOP_SCORE, Tag, quantize, tag};
-use ganglion_types::{Digest, Hotkey, Uid};
+use ganglion_types::{Digest, Uid};
 
-use super::super::tasks::answer_counts;
 use crate::input::Response;
-
-/// The miners' answers and the worker's scores for them.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ScoredAnswers<'a> {
-    pub(super) responses: &'a [Response],
-    /// Each miner's scores, by task.
-    pub(super) scores: &'a [(Hotkey, Vec<Option<i64>>)],
-}
+use crate::round::scoring::{AnswerOutcome, EqualAnswers};
 
 /// Scores of some tasks of one batch.
 #[derive(Debug)]
@@ -28,39 +20,25 @@ pub(super) struct ScoredBatch {
 }
 
 impl ScoredBatch {
-    /// Builds the batch from a worker's scores. If `is_shared`, miners with identical answers split
-    /// the score. `root` returns a miner's output root.
-    pub(super) fn new(
-        seed: Digest,
-        tasks: Vec<usize>,
-        answers: ScoredAnswers<'_>,
-        is_shared: bool,
-        root: impl Fn(&Hotkey) -> Option<Digest>,
-    ) -> Self {
-        let ScoredAnswers { responses, scores } = answers;
-        let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
-        let answer_counts = is_shared.then(|| answer_counts(responses));
-
-        let mut columns = BTreeMap::new();
-        for response in responses {
-            let Some(scores) = scores.get(&response.hotkey) else { continue };
-            let Some(root) = root(&response.hotkey) else { continue };
-            let column = tasks.iter().map(|task| {
-                cell(response, scores, answer_counts.as_ref(), *task).unwrap_or(NO_SCORE)
-            });
-            columns.insert(response.uid, (tag(&seed, &root), column.collect()));
-        }
-        Self { seed, tasks, columns }
-    }
-
-    /// Marks a miner's answers in these lines as unmeasured.
-    pub(super) fn leave_out<'a>(&mut self, miner: Uid, lines: impl Iterator<Item = &'a usize>) {
-        let Some((_, scores)) = self.columns.get_mut(&miner) else { return };
-        for line in lines {
-            if let Some(score) = scores.get_mut(*line) {
-                *score = UNMEASURED;
+    /// Adds the column of a miner, whose output root is `root`.
+    pub(super) fn add_column(
+        &mut self,
+        response: &Response,
+        root: &Digest,
+        outcomes: &[AnswerOutcome],
+        equal: &EqualAnswers,
+    ) {
+        let cell = |&task: &usize| {
+            let outcome = outcomes.get(task).copied().unwrap_or(AnswerOutcome::NoScore);
+            let output = response.outputs.get(task).filter(|output| !output.is_empty());
+            match (output, outcome.score()) {
+                _ if !outcome.is_measured() => UNMEASURED,
+                (Some(output), Some(score)) => quantize(equal.share(task, output, score)),
+                _ => NO_SCORE,
             }
-        }
+        };
+        let column = self.tasks.iter().map(cell).collect();
+        self.columns.insert(response.uid, (tag(&self.seed, root), column));
     }
 
     pub(super) fn has(&self, miner: Uid) -> bool {
@@ -96,22 +74,9 @@ impl ScoredBatch {
     }
 }
 
-/// Returns the quantized score of a miner's answer to `task`. With `answer_counts`, the miners that
-/// gave the same answer share it.
-fn cell(
-    response: &Response,
-    scores: &[Option<i64>],
-    answer_counts: Option<&BTreeMap<(usize, Digest), i64>>,
-    task: usize,
-) -> Option<u8> {
-    let output = response.outputs.get(task).filter(|output| !output.is_empty())?;
-    let shared = answer_counts.and_then(|all| all.get(&(task, output.digest())));
-    (*scores.get(task)?)?.checked_div(shared.copied().unwrap_or(1)).map(quantize)
-}
-
 #[cfg(test)]
 mod tests {
-    use ganglion_types::Payload;
+    use ganglion_types::{Hotkey, Payload};
 
     use super::*;
 
@@ -124,13 +89,17 @@ mod tests {
             latency_ms: 0,
         };
         let responses = [response(1, [b"a", b"b", b"c"]), response(2, [b"a", b"", b"d"])];
-        let scores = responses
-            .each_ref()
-            .map(|response| (response.hotkey, vec![Some(1_000_000), Some(0), None]));
-        let answers = ScoredAnswers { responses: &responses, scores: &scores };
+        let outcomes =
+            [AnswerOutcome::Scored(1_000_000), AnswerOutcome::Scored(0), AnswerOutcome::NoScore];
         let batch = |is_shared| {
-            let root = |_: &Hotkey| Some(Digest::ZERO);
-            ScoredBatch::new(Digest::ZERO, vec![0, 1, 2], answers, is_shared, root)
+            let equal =
+                if is_shared { EqualAnswers::among(&responses) } else { EqualAnswers::default() };
+            let mut batch =
+                ScoredBatch { seed: Digest::ZERO, tasks: vec![0, 1, 2], columns: BTreeMap::new() };
+            for response in &responses {
+                batch.add_column(response, &Digest::ZERO, &outcomes, &equal);
+            }
+            batch
         };
         let miners = [1, 2, 3].map(Uid::new);
         let lines = batch(true).lines(&miners).unwrap();

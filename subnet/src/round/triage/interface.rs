@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Bar, Fault};
+use crate::round::scoring::Reply;
 
 /// Overhead in bytes that each answer adds to a call.
 pub const FRAME_BYTES: usize = 640;
@@ -66,8 +67,8 @@ pub struct Call {
 /// The way in which a call ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// The scorer returned these scores, one per answer; -1 where it raised and went on.
-    Scored(Vec<Option<i64>>),
+    /// The scorer returned a reply for each answer.
+    Scored(Vec<Reply>),
     /// It returned an error, and keeps running.
     Refused,
     /// It crashed or stalled. The outcomes of the other calls in flight are ignored.

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 
 use super::{Entry, Problem, Round, Stop, VoidRound};
 use crate::bundles::{Bundle, BundleWriter, SpoolError};
-use crate::jobs::scoring::Tally;
+use crate::jobs::scoring::ScoredBatch;
 use crate::submissions::Unpacked;
 
 /// Feeds the round's inputs to a runner and collects its answers.
@@ -102,10 +102,10 @@ impl Round<'_> {
         Ok(answers)
     }
 
-    async fn tally(&self, entry: &Entry, time: Duration) -> Option<Tally> {
+    async fn score_batch(&self, entry: &Entry, time: Duration) -> Option<ScoredBatch> {
         let tasks = (0..entry.scores.len()).collect();
         let response = std::slice::from_ref(&entry.response);
-        self.context.tally(self.made, tasks, response, Instant::now() + time).await
+        self.context.score_batch(self.made, tasks, response, Instant::now() + time).await
     }
 
     fn backoffs(&self) -> MutexGuard<'_, BTreeMap<Uid, Backoff>> {
@@ -113,8 +113,8 @@ impl Round<'_> {
     }
 
     /// Returns whether the scorer raised on most of a submission's answers, or else ends its backoff.
-    fn has_mostly_errors(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
-        let has_mostly_errors = tally.is_some_and(Tally::has_mostly_errors);
+    fn has_mostly_errors(&self, entry: &Entry, batch: Option<&ScoredBatch>) -> bool {
+        let has_mostly_errors = batch.is_some_and(ScoredBatch::has_mostly_errors);
         if !has_mostly_errors {
             self.backoffs().remove(&entry.uid());
         }
@@ -122,8 +122,8 @@ impl Round<'_> {
     }
 
     /// Each submission has its own backoff, so that none can use up another's restart.
-    fn should_restart(&self, entry: &Entry, tally: Option<&Tally>) -> bool {
-        self.has_mostly_errors(entry, tally)
+    fn should_restart(&self, entry: &Entry, batch: Option<&ScoredBatch>) -> bool {
+        self.has_mostly_errors(entry, batch)
             && self.backoffs().entry(entry.uid()).or_default().allows(self.context.epoch().get())
     }
 
@@ -141,18 +141,18 @@ impl Round<'_> {
 
         self.made.answers().insert(entry.response.hotkey, answers);
         let mut time = limit.min(self.left());
-        let mut tally = self.tally(entry, time).await;
+        let mut batch = self.score_batch(entry, time).await;
         let has_crashed = restarts.has_changed().unwrap_or(false);
-        if !has_crashed && self.should_restart(entry, tally.as_ref()) {
+        if !has_crashed && self.should_restart(entry, batch.as_ref()) {
             // An earlier submission's answer may have damaged the process.
             self.scorer.restart().await;
             let is_ready = self.is_scorer_ready().await;
             restarts.mark_unchanged();
             if is_ready {
                 time = limit.min(self.left());
-                tally = self.tally(entry, time).await;
+                batch = self.score_batch(entry, time).await;
                 // Only a submission whose own answers raise waits longer for the next restart.
-                self.has_mostly_errors(entry, tally.as_ref());
+                self.has_mostly_errors(entry, batch.as_ref());
             } else {
                 self.incident(entry, Incident::Void)?;
             }
@@ -160,11 +160,11 @@ impl Round<'_> {
         self.made.answers().clear();
 
         let has_crashed = restarts.has_changed().unwrap_or(false);
-        let is_slow = tally.as_ref().is_some_and(|tally| tally.unfinished().next().is_some());
-        if is_slow || has_crashed || tally.is_none() {
+        let is_slow = batch.as_ref().is_some_and(|batch| !batch.counted.unfinished.is_empty());
+        if is_slow || has_crashed || batch.is_none() {
             self.unblock_scorer().await;
         }
-        if !has_crashed && tally.is_none() {
+        if !has_crashed && batch.is_none() {
             self.incident(entry, Incident::Void)?;
         } else if !has_crashed && is_slow && time < self.scoring_time {
             self.incident(entry, Incident::Interrupted { slot, saw_tasks: true })?;
@@ -173,17 +173,15 @@ impl Round<'_> {
             self.incident(entry, Incident::ScorerStopped)?;
         }
 
-        if let Some(mut tally) = tally {
-            entry.reasons = tally.submission_reasons(&entry.response);
+        if let Some(mut batch) = batch {
+            entry.reasons = batch.submission_reasons(&entry.response);
             // A sampling scorer leaves out tasks of its own choice.
             let is_clean =
-                entry.problem.is_none() && !has_crashed && !is_slow && tally.failing.is_empty();
+                entry.problem.is_none() && !has_crashed && !is_slow && batch.tally.errors() == 0;
             let is_sampled = self.scorer.has_feature(SAMPLING) && is_clean;
-            entry.is_measured = is_sampled || tally.measured >= entry.scores.len();
-            entry.metrics = tally.metrics.pop().unwrap_or_default();
-            let response = std::slice::from_ref(&entry.response);
-            entry.scores =
-                tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
+            entry.is_measured = is_sampled || batch.measured >= entry.scores.len();
+            entry.metrics = batch.metrics.pop().unwrap_or_default();
+            entry.scores = batch.result().scores().pop().map(|(_, row)| row).unwrap_or_default();
         }
 
         let scored = entry.scored();

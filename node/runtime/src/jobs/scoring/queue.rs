@@ -1,19 +1,28 @@
 //! The task that makes all `score` calls for the answers of one track's miners, as [`Triage`] directs.
+//!
+//! Triage decides and does no IO. This task is its host: it performs each [`Action`], and tells triage
+//! how each call ended. There is one task for each track. It outlives the rounds, because triage
+//! replays old answers between them to find out why the scorer failed.
+//!
+//! ```text
+//! scoring job ── OpenBatch ──► TriageHost ── Action::Call ──► scorer
+//!             ◄─ ScoredBatch ─            ◄───── Outcome ────
+//! ```
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use ganglion_base::files::{self, Access};
 use ganglion_consensus::internal::TrackState;
+use ganglion_project::internal::replies_of;
 use ganglion_services::internal::lag;
 use ganglion_services::rounds::Cause;
 use ganglion_services::view::View;
 use ganglion_subnet::internal::triage::{
-    Action, Bar, Batch, BatchResult, Call, Clock, Entrant, Fault, Outcome, Records, Triage,
+    Action, Bar, Batch, BatchResult, Call, Clock, Entrant, Fault, Outcome, Triage,
 };
 use ganglion_subnet::{InputExtension, Schedule};
 use ganglion_types::marking::AUTHORS;
@@ -23,16 +32,18 @@ use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep_until};
 
-use super::{ScoreError, Scoring, Tally, slots};
+use super::batch::{OpenBatch, ScoreError, ScoredBatch};
+use super::{records_file, slots};
 use crate::jobs::reasons::bar_text;
 use crate::jobs::{CALL_BYTES, JobContext};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::jobs::scoring";
-/// Size limit of the stored records: one takes under 512 bytes.
-const FILE_BYTES: u64 = 512 * (ganglion_types::limits::UIDS as u64 + 1);
+/// The bytes of a `score` call that are neither its task nor its answers.
+const CALL_OVERHEAD_BYTES: usize = 4_096;
 
-type Request = (Scoring, oneshot::Sender<Tally>);
+/// A batch to score, and where to send the result.
+type Request = (OpenBatch, oneshot::Sender<ScoredBatch>);
 
 /// A handle to the task.
 #[derive(Clone, Debug)]
@@ -40,6 +51,7 @@ pub(in crate::jobs) struct ScoringQueue {
     requests: mpsc::Sender<Request>,
     /// Whether a call has taken the scorer down since it last began to make tasks.
     went_down: Arc<AtomicBool>,
+    /// Until when a lost round may be a miner's fault, so that it does not age the scores.
     excused_until: watch::Receiver<Option<Instant>>,
     /// The track's own budget, so that its stalled calls hold up no other track.
     call_bytes: Arc<Semaphore>,
@@ -91,13 +103,13 @@ impl ScoringQueue {
     }
 
     /// Scores a batch by its deadline. Returns `None` if the node is stopping.
-    pub(super) async fn score(&self, mut scoring: Scoring) -> Option<Tally> {
-        if scoring.context.has_tracks() {
-            scoring.context.call_bytes = Arc::clone(&self.call_bytes);
+    pub(super) async fn score(&self, mut batch: OpenBatch) -> Option<ScoredBatch> {
+        if batch.context.has_tracks() {
+            batch.context.call_bytes = Arc::clone(&self.call_bytes);
         }
-        let (reply, tally) = oneshot::channel();
-        self.requests.send((scoring, reply)).await.ok()?;
-        tally.await.ok()
+        let (reply, scored) = oneshot::channel();
+        self.requests.send((batch, reply)).await.ok()?;
+        scored.await.ok()
     }
 
     /// Gives a scorer that went down half of the time until `deadline` to return. Otherwise a fast
@@ -115,26 +127,33 @@ impl ScoringQueue {
     }
 }
 
-struct Finished {
+struct FinishedCall {
     call: Call,
     outcome: Outcome,
     result: Result<Assessed, ScoreError>,
 }
 
-struct Host {
+/// The state of the task.
+struct TriageHost {
     triage: Triage,
     worker: WorkerHandle,
     view: View,
+    /// The zero of triage's clock.
     started: Instant,
-    batches: BTreeMap<u64, Arc<Scoring>>,
-    replies: BTreeMap<u64, oneshot::Sender<Tally>>,
-    calls: JoinSet<Finished>,
+    /// The batches that triage has not released, by its ids.
+    batches: BTreeMap<u64, Arc<OpenBatch>>,
+    /// The jobs that wait for the result of a batch that triage has not closed.
+    replies: BTreeMap<u64, oneshot::Sender<ScoredBatch>>,
+    calls: JoinSet<FinishedCall>,
+    /// The restart that is under way, if any. No call is sent until it has ended.
     restarts: JoinSet<()>,
+    /// Shared with [`ScoringQueue::went_down`].
     went_down: Arc<AtomicBool>,
     /// The error of the last failure, if that was a crash.
     crash: Option<ScoreError>,
 }
 
+/// Runs the task until its track is retired or the node stops.
 async fn serve(
     mut requests: mpsc::Receiver<Request>,
     file: Option<PathBuf>,
@@ -143,14 +162,15 @@ async fn serve(
     excuses: watch::Sender<Option<Instant>>,
 ) {
     let path = file.clone();
-    let records = spawn_blocking(move || load(&path?)).await.ok().flatten().unwrap_or_default();
+    let records =
+        spawn_blocking(move || records_file::load(&path?)).await.ok().flatten().unwrap_or_default();
     let Some(first) = requests.recv().await else { return };
     let (stored, changes) = watch::channel(records.clone());
     if let Some(file) = file {
-        tokio::spawn(store(file, changes));
+        tokio::spawn(records_file::store(file, changes));
     }
 
-    let mut host = Host {
+    let mut host = TriageHost {
         triage: Triage::new(records),
         worker: first.0.worker.clone(),
         view,
@@ -169,6 +189,7 @@ async fn serve(
         while let Some(action) = host.triage.poll(host.clock(), host.slots()) {
             host.perform(action);
         }
+
         if *stored.borrow() != *host.triage.records() {
             stored.send_replace(host.triage.records().clone());
         }
@@ -176,6 +197,7 @@ async fn serve(
         // An answer can make the scorer load again, which is as hard on the processor as a call.
         let _busy = (host.slots() == 0).then(|| lag(&host.view).scorer_call());
 
+        // Whichever of these happens, triage is polled again.
         let wake_at = host.triage.wake_at().map(|ms| host.started + Duration::from_millis(ms));
         tokio::select! {
             Some(request) = requests.recv() => {
@@ -193,31 +215,7 @@ async fn serve(
     }
 }
 
-/// Reads the records, unless the file is missing or damaged. Blocks on disk I/O.
-fn load(path: &Path) -> Option<Records> {
-    serde_json::from_slice(&files::read_bytes(path, FILE_BYTES).ok()?).ok()
-}
-
-/// Writes the records after each change, beside the calls so that a slow disk delays no score.
-async fn store(file: PathBuf, mut records: watch::Receiver<Records>) {
-    while records.changed().await.is_ok() {
-        let bytes = serde_json::to_vec(&*records.borrow_and_update()).unwrap_or_default();
-        let file = file.clone();
-        let written = spawn_blocking(move || {
-            if let Some(dir) = file.parent()
-                && !dir.exists()
-            {
-                files::create_private_dir(dir)?;
-            }
-            files::write_atomic(&file, &bytes, Access::Private, true)
-        });
-        if let Ok(Err(error)) = written.await {
-            tracing::warn!(target: LOG, %error, "cannot store the records of scorer failures");
-        }
-    }
-}
-
-impl Host {
+impl TriageHost {
     fn millis(&self, at: Instant) -> u64 {
         u64::try_from(at.saturating_duration_since(self.started).as_millis()).unwrap_or(u64::MAX)
     }
@@ -240,6 +238,7 @@ impl Host {
         Some(self.started + Duration::from_millis(until))
     }
 
+    /// The number of calls that the scorer takes at once, or 0 while it is not ready.
     fn slots(&self) -> usize {
         // Tokio's scheduling budget must not make a ready worker look busy.
         match tokio::task::unconstrained(self.worker.ready(Duration::ZERO)).now_or_never() {
@@ -250,33 +249,33 @@ impl Host {
         }
     }
 
-    fn open(&mut self, (scoring, reply): Request) {
-        let miners = scoring.responses.iter().enumerate().map(|(miner, response)| {
-            let member = scoring.context.state.participant(response.uid);
-            let tasks = 0..scoring.inputs.index.count();
+    fn open(&mut self, (batch, reply): Request) {
+        let miners = batch.responses.iter().enumerate().map(|(miner, response)| {
+            let member = batch.context.state.participant(response.uid);
+            let tasks = 0..batch.inputs.index.count();
             Entrant {
                 uid: response.uid.get(),
                 registered_at: member.map_or(0, |member| member.registered_at.get()),
-                sizes: tasks.map(|task| scoring.answer_bytes(task, miner)).collect(),
+                sizes: tasks.map(|task| batch.answer_bytes(task, miner)).collect(),
             }
         });
 
         let line = self.worker.payloads().line();
-        let tasks = scoring.tasks.iter().map(|&task| {
-            let capacity = line.saturating_sub(4_096 + scoring.task_bytes(task));
+        let tasks = batch.tasks.iter().map(|&task| {
+            let capacity = line.saturating_sub(CALL_OVERHEAD_BYTES + batch.task_bytes(task));
             (task, capacity)
         });
 
-        let batch = Batch {
-            is_own: scoring.is_own,
-            judges_later: scoring.context.weigher().is_some(),
-            deadline: self.millis(scoring.deadline),
+        let described = Batch {
+            is_own: batch.is_own,
+            judges_later: batch.context.weigher().is_some(),
+            deadline: self.millis(batch.deadline),
             tasks: tasks.collect(),
             miners: miners.collect(),
         };
 
-        let id = self.triage.open(self.clock(), batch);
-        self.batches.insert(id, Arc::new(scoring));
+        let id = self.triage.open(self.clock(), described);
+        self.batches.insert(id, Arc::new(batch));
         self.replies.insert(id, reply);
     }
 
@@ -298,13 +297,15 @@ impl Host {
         }
     }
 
-    fn finish(&mut self, Finished { call, outcome, result }: Finished) {
+    fn finish(&mut self, FinishedCall { call, outcome, result }: FinishedCall) {
         let is_down = matches!(outcome, Outcome::Down(_));
-        if self.triage.finish(self.clock(), call.id, outcome) {
-            let scoring = &self.batches[&call.batch];
+        // The result of a replay counts only if its answer has none yet, and its batch is open.
+        let counts = self.triage.finish(self.clock(), call.id, outcome);
+        if counts {
+            let batch = &self.batches[&call.batch];
             match result {
-                Ok(assessed) => scoring.record(call.task, &call.miners, assessed),
-                Err(error) => scoring.record_error(call.miners[0], &error),
+                Ok(assessed) => batch.record(call.task, &call.miners, assessed),
+                Err(error) => batch.record_error(call.task, call.miners[0], &error),
             }
         } else if is_down {
             tracing::info!(
@@ -318,16 +319,21 @@ impl Host {
         }
     }
 
-    fn close(&mut self, batch: u64, result: BatchResult) {
-        let scoring = &self.batches[&batch];
-        let crash = if result.has_failed { self.crash.as_ref() } else { None };
-        if let Some(error) = crash {
+    /// Hands the result of a batch to its job.
+    fn close(&mut self, id: u64, counted: BatchResult) {
+        let batch = &self.batches[&id];
+        let mut scored = std::mem::take(&mut *batch.scored());
+        if let Some(error) = &self.crash
+            && counted.has_failed
+        {
             let message = format!("the scorer failed: {error}. See the node's log");
-            scoring.context.track_problem(scoring.track, Cause::ScorerFailed, message);
+            batch.context.track_problem(batch.track, Cause::ScorerFailed, message);
+            scored.is_crash_reported = true;
         }
-        let tally = std::mem::take(&mut *scoring.tally());
-        if let Some(reply) = self.replies.remove(&batch) {
-            let _ = reply.send(Tally { result, has_crashed: crash.is_some(), ..tally });
+
+        scored.counted = counted;
+        if let Some(reply) = self.replies.remove(&id) {
+            let _ = reply.send(scored);
         }
     }
 
@@ -343,49 +349,26 @@ impl Host {
     }
 }
 
-/// Whether a scorer caught an exception on one answer, and went on. Every released SDK says so in
-/// the reason.
-fn has_raised(score: Option<i64>, reason: Option<&str>) -> bool {
-    score == Some(0) && reason.is_some_and(|it| it.starts_with("the scorer raised "))
-}
-
-async fn run(scoring: Arc<Scoring>, call: Call) -> Finished {
-    let _busy = lag(&scoring.context.view).scorer_call();
-    let mut state = scoring.worker.state();
+/// Makes one call, and classifies its end for triage.
+async fn run(batch: Arc<OpenBatch>, call: Call) -> FinishedCall {
+    let _busy = lag(&batch.context.view).scorer_call();
+    let mut state = batch.worker.state();
     state.mark_unchanged();
     let deadline = || Instant::now() + Duration::from_millis(call.limit_ms);
-    let result = scoring.assess(call.task, &call.miners, deadline).await;
+    let result = batch.assess(call.task, &call.miners, deadline).await;
     let outcome = match &result {
-        Ok((scored, reasons, _)) => {
-            let each = scored.scores.iter().zip(reasons);
-            let each = each.map(
-                |(score, why)| if has_raised(*score, why.as_deref()) { Some(-1) } else { *score },
-            );
-            Outcome::Scored(each.collect())
-        }
+        Ok(assessed) => Outcome::Scored(replies_of(assessed)),
         Err(error) if error.is_crash() => {
             // The call fails just before the worker stops reading as ready.
             let _ = state.changed().await;
             Outcome::Down(Fault::Crash)
         }
-        Err(error) if error.is_late() && scoring.worker.has_overdue_call() => {
+        Err(error) if error.is_late() && batch.worker.has_overdue_call() => {
             Outcome::Down(Fault::Stall)
         }
+        // The time ran out before the scorer got the call, so its answers are not to blame.
         Err(error) if error.is_late() => Outcome::Unsent,
         Err(_) => Outcome::Refused,
     };
-    Finished { call, outcome, result }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::has_raised;
-
-    #[test]
-    fn the_sdks_reason_for_an_exception_is_recognised() {
-        let sdk = include_str!("../../../../../sdk/python/ganglion_sdk/_validator.py");
-        let reason = sdk.split('"').find(|text| text.ends_with("__name__} on the answer"));
-        assert!(has_raised(Some(0), reason));
-        assert!(!has_raised(Some(1), reason) && !has_raised(Some(0), Some("off by 5")));
-    }
+    FinishedCall { call, outcome, result }
 }

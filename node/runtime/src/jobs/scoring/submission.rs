@@ -4,16 +4,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::{StreamExt as _, stream};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::triage::{BatchResult, Status};
+use ganglion_subnet::internal::triage::BatchResult;
 use tokio::time::timeout_at;
 
-use super::{ScoreError, Scoring, Tally, slots};
+use super::batch::{OpenBatch, ScoreError, ScoredBatch};
+use super::slots;
 
-impl Scoring {
-    pub(super) async fn score_submission(&self, concurrency: usize) -> Tally {
+impl OpenBatch {
+    pub(super) async fn score_submission(&self, concurrency: usize) -> ScoredBatch {
         let unfinished = self.tasks.iter().copied().collect();
-        self.tally().result =
-            BatchResult { unfinished, miners: vec![Status::Scored], has_failed: false };
+        self.scored().counted = BatchResult { unfinished, ..BatchResult::for_all(1) };
         let has_crashed = &AtomicBool::new(false);
         let tasks = stream::iter(self.tasks.clone());
         let calls =
@@ -21,13 +21,13 @@ impl Scoring {
                 match self.score_with_retries(task, has_crashed).await {
                     Ok(()) => {}
                     Err(error) if error.is_late() => return,
-                    Err(error) => self.record_error(0, &error),
+                    Err(error) => self.record_error(task, 0, &error),
                 }
-                self.tally().result.unfinished.remove(&task);
+                self.scored().counted.unfinished.remove(&task);
             });
-        // A timeout needs no handling, because the tally records the unfinished tasks.
+        // A timeout needs no handling, because `counted` already lists the unfinished tasks.
         let _ = timeout_at(self.deadline, calls).await;
-        std::mem::take(&mut *self.tally())
+        std::mem::take(&mut *self.scored())
     }
 
     /// Repeats a failed call. Once a lone call has crashed the scorer, the other tasks are skipped.
@@ -39,7 +39,7 @@ impl Scoring {
         let shared = self.context.scorer_lock.read().await;
         let mut result = self.score_once(task, has_crashed).await;
         let is_refused = result.as_ref().is_err_and(|error| !error.is_late() && !error.is_crash());
-        if is_refused && self.tally().failing.is_empty() {
+        if is_refused && self.scored().tally.errors() == 0 {
             result = self.score_once(task, has_crashed).await;
         }
         drop(shared);

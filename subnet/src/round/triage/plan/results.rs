@@ -1,6 +1,7 @@
 //! Records what a batch's calls returned, and recognises the errors that suggest a damaged process.
 
 use super::{Member, Plan, PlannedCall, Stage, Trouble};
+use crate::round::scoring;
 use crate::round::triage::Outcome;
 use crate::round::triage::fraction::Fraction;
 use crate::round::triage::records::Records;
@@ -34,21 +35,21 @@ impl Plan {
     /// Returns the result of each answer in a call. There are none if the scorer went down.
     pub(crate) fn classify(&self, call: &PlannedCall, outcome: &Outcome) -> Vec<AnswerResult> {
         match outcome {
-            Outcome::Scored(scores) => {
-                let each = call.miners.iter().zip(scores);
-                each.map(|(miner, score)| self.classify_score(call.task, *miner, *score)).collect()
+            Outcome::Scored(replies) => {
+                let each = call.miners.iter().zip(replies);
+                each.map(|(miner, reply)| self.classify_reply(call.task, *miner, *reply)).collect()
             }
             Outcome::Refused => vec![AnswerResult::Error; call.miners.len()],
             Outcome::Down(_) | Outcome::Unsent => Vec::new(),
         }
     }
 
-    fn classify_score(&self, task: usize, miner: Member, score: Option<i64>) -> AnswerResult {
-        match score {
-            Some(score) if score < 0 => AnswerResult::Error,
+    fn classify_reply(&self, task: usize, miner: Member, reply: scoring::Reply) -> AnswerResult {
+        match reply {
+            scoring::Reply::Raised | scoring::Reply::Failed => AnswerResult::Error,
             _ if self.is_missing(task, miner) => AnswerResult::Zero,
-            Some(score) if score > 0 => AnswerResult::Earned,
-            None if self.batch.judges_later => AnswerResult::Earned,
+            scoring::Reply::Score(score) if score > 0 => AnswerResult::Earned,
+            scoring::Reply::NoScore if self.batch.judges_later => AnswerResult::Earned,
             _ => AnswerResult::Zero,
         }
     }

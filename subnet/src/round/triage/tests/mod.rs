@@ -8,6 +8,7 @@ mod slowness;
 use std::collections::BTreeSet;
 
 use super::*;
+use crate::round::scoring::Reply;
 
 const EPOCH_MS: u64 = 12_000;
 const SCORING_MS: u64 = 4_400;
@@ -242,18 +243,13 @@ impl World {
         {
             Outcome::Refused
         } else {
-            Outcome::Scored(
-                answers
-                    .iter()
-                    .zip(raises)
-                    .map(
-                        |(one, raises)| {
-                            if raises { -1 } else { (!matches!(one, Garbage | Padded(_))).into() }
-                        },
-                    )
-                    .map(|score| (!self.defers).then_some(score))
-                    .collect(),
-            )
+            let reply = |(answer, raises): (&Answer, bool)| match answer {
+                _ if self.defers => Reply::NoScore,
+                _ if raises => Reply::Raised,
+                Garbage | Padded(_) => Reply::Score(0),
+                _ => Reply::Score(1),
+            };
+            Outcome::Scored(answers.iter().zip(raises).map(reply).collect())
         };
         self.flights.insert((self.now + took.min(call.limit_ms), call.id), outcome);
     }

@@ -1,0 +1,225 @@
+//! Has the validator's worker score one batch of a play, by the rules of a real round.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use ganglion_subnet::Response;
+use ganglion_subnet::internal::scoring::{EqualAnswers, MeanScore, Reply, RoundResult, Tally};
+use ganglion_subnet::internal::triage::BatchResult;
+use ganglion_types::{Digest, Hotkey, Payload, Uid};
+use ganglion_worker::internal::Assessed;
+use ganglion_worker::{Answer, MadeTask, WorkerError, WorkerHandle};
+use tokio::time::Instant;
+
+use super::plan::Plan;
+use super::reasons::reason_of;
+use super::report::Outcome;
+use super::sample::Sample;
+use super::starting::{explain, miner_hotkey};
+use crate::replies::{disqualification_text, record_call};
+
+/// What a miner did with one task.
+#[derive(Clone, Debug)]
+pub(super) enum Attempt {
+    Answered { output: Vec<u8>, latency: Duration },
+    Failed,
+    Late,
+}
+
+impl Attempt {
+    pub(super) fn output(&self) -> Option<&[u8]> {
+        match self {
+            Self::Answered { output, .. } => Some(output),
+            Self::Failed | Self::Late => None,
+        }
+    }
+
+    /// The answer as the scorer gets it from the miner at `uid`.
+    pub(super) fn answer(&self, uid: u16) -> Answer {
+        let Self::Answered { output, latency } = self else {
+            return Answer { uid, output: None, latency_ms: 0, error: Some("no answer".into()) };
+        };
+        let latency_ms = u64::try_from(latency.as_millis()).unwrap_or(u64::MAX);
+        Answer { uid, output: Some(output.clone()), latency_ms, error: None }
+    }
+}
+
+/// Describes the attempts of the miner at `uid` to a tally, which needs only their digests.
+pub(super) fn response(uid: u16, attempts: &[Attempt]) -> Response {
+    let payload = |output: &[u8]| Payload::Blob {
+        digest: Digest::new(*blake3::hash(output).as_bytes()),
+        size: output.len() as u64,
+    };
+    let outputs = attempts.iter().map(|attempt| attempt.output().map_or(Payload::EMPTY, payload));
+    let hotkey = Hotkey::new(*blake3::hash(&uid.to_be_bytes()).as_bytes());
+    Response { hotkey, uid: Uid::new(uid), outputs: outputs.collect(), latency_ms: 0 }
+}
+
+/// One validator's tasks, and what the miners did with them.
+pub(super) struct Batch<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) validator: WorkerHandle,
+    pub(super) tasks: &'a [MadeTask],
+    /// Indexed by miner and then by task. A miner's position is its uid.
+    pub(super) attempts: Vec<&'a [Attempt]>,
+}
+
+/// One `score` call.
+struct Call {
+    miners: Vec<usize>,
+    result: Result<Assessed, WorkerError>,
+}
+
+impl Batch<'_> {
+    /// Scores the batch, and adds each miner's figures to its outcome. Returns each miner's mean,
+    /// if the batch counts for it. Breaks if the scorer crashed.
+    pub(super) async fn score(
+        &self,
+        outcomes: &mut [Outcome],
+    ) -> ControlFlow<(), Vec<Option<MeanScore>>> {
+        let responses: Vec<_> =
+            (0..).zip(&self.attempts).map(|(uid, it)| response(uid, it)).collect();
+        let mut tally = Tally::new(self.plan.scoring_rules(), &responses, self.tasks.len());
+        let mut counted = BatchResult::for_all(responses.len());
+
+        let began = Instant::now();
+        let time = self.plan.patience.max(Duration::from_millis(self.plan.times.scoring_ms));
+        let concurrency = usize::try_from(outcomes[0].validator.info.max_concurrency).unwrap_or(1);
+        let tasks = (0..self.tasks.len()).map(|task| self.score_task(task, began + time));
+        let mut tasks =
+            futures::stream::iter(Vec::from_iter(tasks)).buffer_unordered(concurrency.max(1));
+
+        while let Some((task, calls)) = tasks.next().await {
+            for call in calls {
+                self.show_call(task, &call, outcomes);
+                match &call.result {
+                    Ok(assessed) => {
+                        let caught =
+                            record_call(&mut tally, task, &call.miners, &responses, assessed);
+                        for miner in caught {
+                            self.show_disqualification(miner, &call, &mut outcomes[miner]);
+                        }
+                    }
+                    Err(WorkerError::WentDown { .. }) => return ControlFlow::Break(()),
+                    Err(WorkerError::Timeout { .. }) => drop(counted.unfinished.insert(task)),
+                    Err(_) => {
+                        call.miners.iter().for_each(|it| tally.record(*it, task, Reply::Failed))
+                    }
+                }
+            }
+        }
+
+        for outcome in &mut *outcomes {
+            outcome.scoring = outcome.scoring.max(began.elapsed());
+            if let Some(reason) = tally.void_reason() {
+                outcome
+                    .reasons
+                    .add_important(&format!("the round is void: {reason}"), self.tasks.len());
+            }
+        }
+        let has_weigh = outcomes[0].weighing.is_some();
+        ControlFlow::Continue(self.means(tally.result(&counted), &responses, has_weigh))
+    }
+
+    /// As in a real round, one call has all answers to a task. If the scorer returns an error, each
+    /// answer is repeated alone, so that one bad answer does not cost the others their scores.
+    async fn score_task(&self, task: usize, deadline: Instant) -> (usize, Vec<Call>) {
+        let miners = 0..self.attempts.len();
+        let together = self.call(task, miners.clone().collect(), deadline).await;
+        let is_refused = matches!(
+            together.result,
+            Err(WorkerError::Refused { .. } | WorkerError::Malformed { .. })
+        );
+        if !is_refused || miners.len() == 1 {
+            return (task, vec![together]);
+        }
+
+        let mut alone = Vec::new();
+        for miner in miners {
+            alone.push(self.call(task, vec![miner], deadline).await);
+        }
+        // The author must also hear of an error that no single answer explains.
+        let is_explained = alone.iter().any(|call| {
+            call.result.is_err() && self.attempts[call.miners[0]][task].output().is_some()
+        });
+        (task, if is_explained { alone } else { vec![together] })
+    }
+
+    async fn call(&self, task: usize, miners: Vec<usize>, deadline: Instant) -> Call {
+        let answer = |miner: usize, attempt: &Attempt| {
+            let uid = u16::try_from(miner).unwrap_or(u16::MAX);
+            (miner_hotkey(uid), attempt.answer(uid))
+        };
+        let mut answers: Vec<_> =
+            miners.iter().map(|miner| answer(*miner, &self.attempts[*miner][task])).collect();
+        // Real rounds have miners without an answer, and a scorer must survive them.
+        answers.push(answer(self.attempts.len(), &Attempt::Failed));
+
+        let result = self.validator.assess(self.tasks[task].clone(), answers, deadline).await;
+        Call { miners, result }
+    }
+
+    /// Adds what a call shows of each answer to its miner's outcome: errors, reasons and metrics.
+    fn show_call(&self, task: usize, call: &Call, outcomes: &mut [Outcome]) {
+        for (position, &miner) in call.miners.iter().enumerate() {
+            let Some(output) = self.attempts[miner][task].output() else { continue };
+            let outcome = &mut outcomes[miner];
+            let (score, reason) = match &call.result {
+                Ok((scored, reasons, metrics)) => {
+                    metrics.get(position).inspect(|sample| outcome.metrics.add(sample));
+                    let score = scored.scores.get(position).copied().flatten();
+                    (score, reason_of(scored, reasons, position, miner))
+                }
+                Err(error) => (None, Some(explain(error))),
+            };
+
+            outcome.add_score(score, reason.as_deref(), call.result.is_ok());
+            if outcome.weighing.is_none() || score.is_some() || call.result.is_err() {
+                let task = &self.tasks[task];
+                Sample::keep_worst(&mut outcome.sample, task, Some(output), score, reason);
+            }
+        }
+    }
+
+    fn show_disqualification(&self, miner: usize, call: &Call, outcome: &mut Outcome) {
+        let Ok((scored, reasons, _)) = &call.result else { return };
+        let position = call.miners.iter().position(|other| *other == miner).unwrap_or(0);
+        let reason = reason_of(scored, reasons, position, miner).unwrap_or_default();
+        outcome.reasons.add_important(&disqualification_text(&reason), self.tasks.len());
+    }
+
+    fn means(
+        &self,
+        mut result: RoundResult,
+        responses: &[Response],
+        has_weigh: bool,
+    ) -> Vec<Option<MeanScore>> {
+        // Without the subnet's own schedule, lateness says nothing about a miner.
+        if !self.plan.enforced {
+            for (response, attempts) in responses.iter().zip(&self.attempts) {
+                let late =
+                    attempts.iter().enumerate().filter(|(_, it)| matches!(it, Attempt::Late));
+                late.for_each(|(task, _)| result.leave_unmeasured(&response.hotkey, task));
+            }
+        }
+
+        let miners: Vec<Hotkey> = responses.iter().map(|response| response.hotkey).collect();
+        let equal = EqualAnswers::of(self.plan.scoring_rules(), responses);
+        let means = if has_weigh {
+            result.means_for_weigh(responses, &equal)
+        } else {
+            result.means(&miners, responses, &equal).unwrap_or_default()
+        };
+        let mean_of = |miner: &Hotkey| means.iter().find(|mean| mean.miner == *miner).copied();
+        miners.iter().map(mean_of).collect()
+    }
+}
+
+/// Returns the mean of several batches' means, from 0 to 1, or `None` if there are none. A
+/// validator's moving average settles there.
+pub(super) fn overall_mean(means: &[MeanScore]) -> Option<f64> {
+    let tasks: u32 = means.iter().map(|mean| mean.tasks).sum();
+    let points: i64 = means.iter().map(|mean| mean.score * i64::from(mean.tasks)).sum();
+    (tasks > 0).then(|| points as f64 / 1e6 / f64::from(tasks))
+}
