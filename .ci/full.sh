@@ -563,7 +563,7 @@ need_release() {
     run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$commit" \
         cargo build --release --locked --bin ganglion
     cp "$source/target/release/ganglion" "$built"
-    # Each build takes gigabytes, and "mixed" makes six.
+    # Each build takes gigabytes, and "mixed" makes seven.
     rm -rf "$source"
 }
 
@@ -571,7 +571,8 @@ need_release() {
 step_mixed() {
     local -A variables=([64a8e2b]=GANGLION_RELEASE [3beb3b8f]=GANGLION_RELEASE_3BEB3B8F
         [aa083e49]=GANGLION_RELEASE_AA083E49 [244c934f]=GANGLION_RELEASE_244C934F
-        [db92085a]=GANGLION_RELEASE_DB92085A [df9ba83b]=GANGLION_RELEASE_DF9BA83B)
+        [db92085a]=GANGLION_RELEASE_DB92085A [df9ba83b]=GANGLION_RELEASE_DF9BA83B
+        [ad3de44f]=GANGLION_RELEASE_AD3DE44F)
     local commit variable chosen=()
     for commit in ${GANGLION_CI_RELEASES:-${!variables[*]}}; do
         variable=${variables[$commit]:-}

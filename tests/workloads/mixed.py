@@ -26,6 +26,7 @@ RELEASES = {
     "244c934f": "GANGLION_RELEASE_244C934F",
     "db92085a": "GANGLION_RELEASE_DB92085A",
     "df9ba83b": "GANGLION_RELEASE_DF9BA83B",
+    "ad3de44f": "GANGLION_RELEASE_AD3DE44F",
 }
 EPOCHS = 5
 # Of 65535. The digits scorer gives identical scores everywhere.
@@ -36,6 +37,10 @@ WEIGHT_SHARE_MIN = 0.45
 # By then, bonds no longer show which validators started first.
 DIVIDEND_EPOCHS = range(30, 40)
 DIVIDEND_GAP_MAX = 0.01
+WARM_UP = 4
+# Marking's sums lose 1/16 in each epoch, so a difference between the versions shows by then.
+ENFORCED_EPOCHS = 20
+FULL_FACTOR = 65_535
 # Each has a miner of each version. The first is the default track.
 TRACKS = ("a", "b")
 
@@ -131,6 +136,39 @@ def require_marks_agree(net: Workload) -> int:
     return epoch
 
 
+def require_nobody_penalised(net: Workload, first: int) -> Figures:
+    """Requires that every validator is paid with a full, enforced factor after the warm-up.
+
+    The measured factor counts too, because the ledger suspends marking if one version's validators,
+    which have half of the stake, all fall to 0.
+    """
+    node = net.nodes["old-validator-1"]
+    names = {validator.hotkey: validator.name for validator in net.role("validator")}
+    # Comparisons begin an epoch after the first round.
+    enforced_from = first + WARM_UP + 2
+    last = enforced_from + ENFORCED_EPOCHS - 1
+    require_equal_roots(net, last)
+
+    coverage = FULL_FACTOR
+    for epoch in range(enforced_from, last + 1):
+        rows = {row["hotkey"]: row for row in node.get(f"/v1/epochs/{epoch}")["rows"]}
+        for hotkey, name in names.items():
+            report = rows[hotkey]["marking"]
+            where = f"{name} in epoch {epoch}: {report}"
+            require(report["status"] == "enforced", f"marking is not enforced for {where}", name)
+            factors = {report["factor"], report["measured_factor"]}
+            require(factors == {FULL_FACTOR}, f"marking penalises {where}", name)
+            require(int(rows[hotkey]["paid_rao"]) > 0, f"there is no pay for {where}", name)
+
+            sides = [report["coverage"][side] for side in ("as_author", "as_marker")]
+            coverage = min([coverage, *(value for value in sides if value is not None)])
+    return {
+        "epochs_with_equal_roots": last,
+        "epochs_without_penalty": ENFORCED_EPOCHS,
+        "lowest_coverage": round(coverage / FULL_FACTOR, 3),
+    }
+
+
 def require_versions(net: Workload, release: str) -> None:
     """Guards against a wrong binary. A debug build does not know its commit."""
     for node in net.nodes.values():
@@ -179,8 +217,11 @@ def mixed(release: str, spec: Spec, context: Context) -> Figures:
             "lowest_weight_share": round(require_even_weights(net, last), 3),
             "external_answers": require_tasks_cross(net, [context.release, context.binary]),
         }
-        if release in ("db92085a", "df9ba83b") and spec is PLAIN:
+        if release in ("db92085a", "df9ba83b", "ad3de44f") and spec is PLAIN:
             figures["dividend_gap"] = round(require_equal_dividends(net, first), 5)
+        if spec is ENFORCED:
+            figures |= require_nobody_penalised(net, first)
+            require_marks_agree(net)
         require_versions(net, release)
         return figures
 
@@ -196,7 +237,7 @@ MARKED = replace(
     PLAIN,
     testnet={"epoch_length": "6s"},
     task={"batch_size": 8, "max_output_bytes": 4096},
-    marking={"tolerance": 0.01, "warm_up": 4, "enforce": True},
+    marking={"tolerance": 0.01, "warm_up": WARM_UP, "enforce": True},
 )
 # Heartbeats, a halving, a burn and a leader all occur within the compared epochs.
 EXTENDED = replace(
@@ -219,6 +260,9 @@ TRACKED = replace(
     manual=with_second_track(PLAIN.manual),
     extensions=RULES_4.extensions | {f"manifest.tracks.{name}": {"share": 0.5} for name in TRACKS},
 )
+TRACKED_5 = replace(TRACKED, rules=5)
+# Without the leader rule and a burn, as in most subnets that mark.
+ENFORCED = RulesSpec(**vars(MARKED), rules=5)
 SCENARIOS = [
     *(scenario(f"mixed-{release}", release, PLAIN) for release in RELEASES),
     scenario("mixed-marking", "3beb3b8f", MARKED, ", with marking and round format 2"),
@@ -227,4 +271,6 @@ SCENARIOS = [
     scenario("mixed-rules-3", "db92085a", RULES_3, ", with marking, optional rules and rules = 3"),
     scenario("mixed-rules-4", "df9ba83b", RULES_4, ", with marking, optional rules and rules = 4"),
     scenario("mixed-tracks", "df9ba83b", TRACKED, ", with the same rules and two tracks"),
+    scenario("mixed-rules-5", "ad3de44f", TRACKED_5, ", with the same, under rules = 5"),
+    scenario("mixed-enforced", "ad3de44f", ENFORCED, ", whom enforced marking must not penalise"),
 ]

@@ -4,7 +4,8 @@
 The binary is GANGLION_BINARY, or the release build. The group `mixed` also needs the binaries of
 the releases: 64a8e2b in GANGLION_RELEASE, 3beb3b8f in GANGLION_RELEASE_3BEB3B8F, aa083e49 in
 GANGLION_RELEASE_AA083E49, 244c934f in GANGLION_RELEASE_244C934F, db92085a in
-GANGLION_RELEASE_DB92085A, and df9ba83b in GANGLION_RELEASE_DF9BA83B.
+GANGLION_RELEASE_DB92085A, df9ba83b in GANGLION_RELEASE_DF9BA83B, and ad3de44f in
+GANGLION_RELEASE_AD3DE44F.
 The commit of a release selects only its scenarios.
 Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
 """
