@@ -143,7 +143,9 @@ def record_steps(
         text = (ended.stdout or ended.stderr).strip()
         output = json.loads(text) if text.startswith(("{", "[", '"')) else text
         if is_testnet and isinstance(output, dict):
-            output |= {key: [] for key in ("failures", "problems") if key in output}
+            # So does whether a miner has a rank yet.
+            lists = ("failures", "problems", "leaderboards")
+            output |= {key: [] for key in lists if key in output}
         output = values(output) if keep == "values" else fields(output)
         steps.append({"command": line, "exit": code, "output": output})
     return steps

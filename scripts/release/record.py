@@ -65,7 +65,7 @@ def create_subnet(home: Home) -> None:
     entries += f'[[account]]\ncoldkey = "{owner}"\nbalance = 1000\n'
     home.write("entries.toml", entries)
     options = f"--epoch-length 2s --genesis-in 5s --participants entries.toml --owner {owner}"
-    options += " --rules 4 --marking --batch-size 4 --max-output-bytes 4096 --param model=first"
+    options += " --rules 5 --marking --batch-size 4 --max-output-bytes 4096 --param model=first"
     home.write_manifest(f"{options} {extensions.OPTIONS}", RULES | MARKING | ERAS)
     for name in ("v", MARKER, "m"):
         init(home, name)

@@ -34,10 +34,15 @@ DISTANT_EPOCH = 900
 COMPACTED_AT = 84
 # Long enough for a validator to start and to send its list.
 TURN_SECONDS = 15
-# Of the 12 comparisons that the challenger of the launched subnet needs to win.
-COMPARISONS = 9
+# Of the 16 comparisons that the challenger of the launched subnet needs to win.
+COMPARISONS = 12
+# The recorded bars must outlast the recording by this many epochs.
+BARRED_EPOCHS = 4
+CRASHER = "sh first/worker.sh -1"
+# The scorer records of the default track and of the second one, by their keys in tracks.json.
+RECORDS = {"default_records": "scorer-records.json", "records": "scorer-records/1.json"}
 CHANGING = {"epoch", "epochs", "cut", "counted", "stake_rao", "burned_pay_rao", "score_to_beat"}
-CHANGING |= {"paid_rao", "lacks_majority", "support_rao", "needed_rao", "committee_rao"}
+CHANGING |= {"paid_rao", "lacks_majority", "support_rao", "needed_rao", "committee_rao", "ranking"}
 
 
 def create(
@@ -67,10 +72,11 @@ def write_project(home: Home, name: str, other: str = 'runner = "sh worker.sh"')
 
 
 @contextmanager
-def joined(home: Home, name: str, options: str) -> Iterator[None]:
+def joined(home: Home, name: str, options: str, coldkey: str = "c") -> Iterator[None]:
     """Runs a miner that joins by the invitation of `v`."""
-    line = f"join {home.get('/v1/invitation')['line']} --node {name} {options} --coldkey c --yes"
-    line += f" --quiet --no-password --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:{free_port()}"
+    line = f"join {home.get('/v1/invitation')['line']} --node {name} {options} --coldkey {coldkey}"
+    line += " --yes --quiet --no-password --listen /ip4/127.0.0.1/tcp/0"
+    line += f" --api 127.0.0.1:{free_port()}"
     with home.start(line) as miner:
         try:
             yield
@@ -82,7 +88,7 @@ def competition(home: Home) -> dict[str, Any]:
     """An invited miner leads with a private submission. An upgrade is pending, without consent."""
     first, _ = write_project(home, "first"), write_project(home, "second")
     options = "--competition --package first --batch-size 1 --hold 2 --time-limit 500ms"
-    options += " --rules 4"
+    options += " --rules 5"
     rules = {"epoch_length": '"3s"', "trials": 1, "fetch_epochs": 1, "work": 1000}
     rules["competition.private_epochs"] = DISTANT_EPOCH
     create(home, options, rules, "--package-worker validator --sandbox-command env")
@@ -105,11 +111,11 @@ def competition(home: Home) -> dict[str, Any]:
 
 
 def successor(home: Home) -> dict[str, Any]:
-    """A subnet with external weights adopts rules 4, is relaunched, and is supplied a vector."""
+    """A subnet with external weights adopts rules 5, is relaunched, and is supplied a vector."""
     create(home, "--external-weights --epoch-length 2s --burn-uid 0", {})
     with home.start(RUN):
         home.wait_for_epoch(1)
-        home.run(f"subnet revise rules=4 {SIGN}")
+        home.run(f"subnet revise rules=5 {SIGN}")
         effective = home.epoch() + RULES["revision_delay"]
         extensions.operate(home)
         home.wait_for_epoch(effective + 1)
@@ -139,7 +145,7 @@ def wait_until_synced(home: Home, api: Api) -> None:
 
 def jump(home: Home) -> dict[str, Any]:
     """Two nodes return after their next epoch is pruned. `idle` jumps, and `waiting` may not."""
-    options = "--rules 4 --external-weights --epoch-length 2s --owner c"
+    options = "--rules 5 --external-weights --epoch-length 2s --owner c"
     create(home, options, {"unbonding_epochs": 16, "rewards.era_epochs": 8})
     home.run("keys new --name waiting --no-password")
     settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0"
@@ -166,7 +172,7 @@ def jump(home: Home) -> dict[str, Any]:
 
 def move(home: Home) -> dict[str, Any]:
     """`v` exports its signing history after it has voted in an epoch that needs all validators."""
-    create(home, "--rules 4 --external-weights --epoch-length 2s", {}, validators="v w x")
+    create(home, "--rules 5 --external-weights --epoch-length 2s", {}, validators="v w x")
     settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0"
     for name in ("w", "x"):
         home.run(f"init --node {name} --hotkey {name} {settings}")
@@ -199,20 +205,27 @@ def wait_for_upgrade(home: Home) -> None:
 
 
 def tracks(home: Home) -> dict[str, Any]:
-    """Tracks are revised and get leaders, revisions are revoked, and a miner is barred."""
+    """Tracks are revised and get leaders, revisions are revoked, and each bars a miner."""
     digest = write_project(home, "first", 'miner = "sh worker.sh 0.5"')
-    options = "--rules 4 --package first --batch-size 1 --epoch-length 3s --param level=1"
+    options = "--rules 5 --package first --batch-size 1 --epoch-length 3s --param level=1"
     options += " --track a=0.5 --track b=0.3 --track old=0.2"
     options += " --track-least-score b=0.01 --track-param b:level=2"
     create(home, options, {"revision_delay": 4}, "--package-worker validator")
     home.run(f"package allow {digest} --node v")
-    records = home.path / "home/nodes/v/scorer-records/1.json"
+
+    def records(name: str) -> Any:
+        return json.loads((home.path / "home/nodes/v" / name).read_text())
 
     def has_leaders() -> bool:
         return all(one["leader_uid"] for one in home.get("/v1/tracks")["tracks"][:2])
 
-    def has_bar() -> bool:
-        return any(one["bar"] for one in json.loads(records.read_text())["miners"].values())
+    def has_bar(name: str) -> bool:
+        bars = [one["bar"] for one in records(name)["miners"].values() if one["bar"]]
+        return any(bar["until"] > home.epoch() + BARRED_EPOCHS for bar in bars)
+
+    def crasher(track: str) -> AbstractContextManager[None]:
+        options = f"--hotkey crasher-{track} --track {track}"
+        return joined(home, f"crasher-{track}", f"{options} --worker-command '{CRASHER}'")
 
     with home.start(f"{RUN} --listen {home.listen}"):
         home.wait_for_epoch(1)
@@ -230,16 +243,18 @@ def tracks(home: Home) -> dict[str, Any]:
                 revise(home, "payout.leader=true payout.hold=2")
                 revise(home, f"--track a=0.6 --track b=0.4 --effective {DISTANT_EPOCH}")
                 wait_for("the leaders", has_leaders, 120)
-                crash = "--hotkey crasher --track b --worker-command 'sh first/worker.sh -1'"
-                with joined(home, "crasher", crash):
-                    wait_for("a bar", has_bar, 120)
-                    home.wait_for_epoch(home.epoch() + 2)
+                with crasher("a"), crasher("b"):
+                    wait_for("the bars", lambda: all(map(has_bar, RECORDS.values())), 240)
                     facts = observe(home, ["/v1/tracks", "/v1/revisions"])
     facts["routes"] |= shared
-    for name in ("packages", "nodes/a", "nodes/crasher"):
+    # After a restart, this is null at first, and then depends on the miners that are online.
+    for track in facts["routes"]["/v1/tracks"]["tracks"]:
+        track["scoring"] = fields(None)
+
+    for name in ("packages", "nodes/a", "nodes/crasher-a", "nodes/crasher-b"):
         shutil.rmtree(home.path / "home" / name)
     home.run("backup --node v --out v.backup")
-    return facts | {"records": json.loads(records.read_text())}
+    return facts | {key: records(name) for key, name in RECORDS.items()}
 
 
 def damage(home: Home, name: str, cut: str) -> None:
@@ -252,7 +267,7 @@ def damage(home: Home, name: str, cut: str) -> None:
 
 def repair(home: Home) -> dict[str, Any]:
     """`archive` fills the gap before its snapshot, and `idle` fetches an epoch lost to damage."""
-    create(home, "--rules 4 --external-weights --epoch-length 2s", {"rewards.era_epochs": 8})
+    create(home, "--rules 5 --external-weights --epoch-length 2s", {"rewards.era_epochs": 8})
     home.run("keys new --name archive --no-password")
     settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0 --snapshot-every 8"
     home.run(f"init --node idle --hotkey idle {settings}")
@@ -338,15 +353,32 @@ def found(home: Home) -> dict[str, Any]:
     return {"founder": line, "invitation": invitation}
 
 
+def has_trial(home: Home) -> bool:
+    """Whether a challenger's trial is well under way."""
+    trials = home.get("/v1/competition")["challengers"]
+    return any(one["epochs"] >= COMPARISONS for one in trials)
+
+
+def observe_trial(home: Home, routes: list[str]) -> dict[str, Any]:
+    """Runs `v` alone. It is no quorum, so its answers stay exactly the same until `w` starts."""
+    with home.start(RUN):
+        home.wait_for_epoch(1)
+        facts = observe(home, [])
+        require(has_trial(home), "the trial has ended: record again")
+        for route in ("/v1/competition", *routes):
+            facts["routes"][route] = values(home.get(route))
+
+    # The ranking is computed from the validators' reports, and a later release may correct it.
+    board = facts["routes"]["/v1/competition"]
+    board["ranking"] = fields(board["ranking"])
+    return facts
+
+
 def launch(home: Home) -> dict[str, Any]:
     """A launched competition stops during a trial, after one vote to undo its upgrade."""
     create_project(home)
     facts = found(home)
     second = Api(free_port())
-
-    def is_under_way() -> bool:
-        trials = home.get("/v1/competition")["challengers"]
-        return any(one["epochs"] >= COMPARISONS for one in trials)
 
     with home.start(RUN), follow(home, "w", second):
         home.wait_for_epoch(1)
@@ -363,19 +395,11 @@ def launch(home: Home) -> dict[str, Any]:
         wait_for_upgrade(home)
         with joined(home, "challenger", "--hotkey challenger --submit number/better.txt"):
             home.run(f"review --undo 1 {SIGN}")
-            wait_for("the trial", is_under_way, 240)
+            wait_for("the trial", lambda: has_trial(home), 240)
         wait_until_synced(home, second)
-    for name in ("leader", "challenger"):
-        shutil.rmtree(home.path / "home/nodes" / name)
-
-    # `v` is no quorum, so its answers stay exactly the same until `w` starts.
-    with home.start(RUN):
-        home.wait_for_epoch(1)
-        facts |= observe(home, [])
-        require(is_under_way(), "the trial has ended: record again")
-        for route in ("/v1/competition", "/v1/revisions"):
-            facts["routes"][route] = values(home.get(route))
-    return facts
+    for name in ("packages", "projects", "nodes/leader", "nodes/challenger"):
+        shutil.rmtree(home.path / "home" / name)
+    return facts | observe_trial(home, ["/v1/revisions"])
 
 
 def lasting(value: Any) -> Any:
@@ -418,24 +442,32 @@ SUBNETS: dict[Callable[[Home], dict[str, Any]], list[str]] = {
 }
 
 
+def record(
+    binary: Path, out: Path, subnet: Callable[[Home], dict[str, Any]], own_commands: list[str]
+) -> None:
+    """Runs a subnet, and saves its files and facts under the function's name."""
+    with tempfile.TemporaryDirectory() as directory:
+        home = Home(binary, Path(directory), past=True)
+        facts = subnet(home)
+        if subnet is not competition:
+            remove_bulk(home)
+        pack(home.path, out / f"{subnet.__name__}.tar.gz")
+
+        commands = [*own_commands, "subnet id home/nodes/v/subnet.toml"]
+        commands += ["db verify --node v", "snapshot list --node v"]
+        commands += [f"epoch replay {facts['epoch']} --dir home/nodes/v"]
+        facts["stopped"] = record_steps(home, [("values", line) for line in commands])
+        save(out / f"{subnet.__name__}.json", facts)
+
+
 def main() -> None:
-    known = {record.__name__: record for record in SUBNETS}
+    known = {subnet.__name__: subnet for subnet in SUBNETS}
     names = sys.argv[3:] or list(known)
     if len(sys.argv) < 3 or not known.keys() >= set(names):
         sys.exit(__doc__)
     binary, out = (Path(argument).resolve() for argument in sys.argv[1:3])
     for name in names:
-        with tempfile.TemporaryDirectory() as directory:
-            home = Home(binary, Path(directory), past=True)
-            facts = known[name](home)
-            if name != "competition":
-                remove_bulk(home)
-            pack(home.path, out / f"{name}.tar.gz")
-            commands = [*SUBNETS[known[name]], "subnet id home/nodes/v/subnet.toml"]
-            commands += ["db verify --node v", "snapshot list --node v"]
-            commands += [f"epoch replay {facts['epoch']} --dir home/nodes/v"]
-            facts["stopped"] = record_steps(home, [("values", line) for line in commands])
-            save(out / f"{name}.json", facts)
+        record(binary, out, known[name], SUBNETS[known[name]])
 
 
 if __name__ == "__main__":
