@@ -124,6 +124,16 @@ mod release_df9ba83b {
     recorded!("df9ba83b": sandbox testnet subtensor sim sim_shapes);
 }
 
+/// Only the checks that the earlier releases do not have.
+mod release_ad3de44f {
+    macro_rules! shape {
+        ($($check:tt)*) => { with_additions!($($check)*) };
+    }
+    recorded!("ad3de44f": types consensus subnet storage persist p2p chain node shapes);
+    recorded!("ad3de44f": base worker openai packs config api gateway explorer services http runtime);
+    recorded!("ad3de44f": project sandbox testnet subtensor sim sim_shapes);
+}
+
 /// Hand-written checks, because the generated ones cover only the default features.
 #[cfg(feature = "evm")]
 mod evm {

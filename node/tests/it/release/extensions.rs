@@ -4,7 +4,7 @@
 use std::fs;
 
 use crate::support::release::{
-    FIFTH, Files, Release, SIXTH, assert_recorded_answers, open, start, test_since,
+    FOURTH, Files, Release, THIRD, assert_recorded_answers, open, start, test_since,
 };
 
 test_since!(THIRD:
@@ -18,7 +18,7 @@ fn results_files_serve_the_epochs_whose_items_are_pruned(release: Release) {
     assert_eq!(node.get("/v1/node").unwrap()["items_from"], 321);
     assert_eq!(node.page("/v1/epochs/1").unwrap().0, 410);
     // Since db92085a, the first segment of the log is pruned too.
-    let first_cut = if [FIFTH.commit, SIXTH.commit].contains(&release.commit) { 65 } else { 1 };
+    let first_cut = if [THIRD.commit, FOURTH.commit].contains(&release.commit) { 1 } else { 65 };
     assert!(node.cut(first_cut).is_some());
     // The emission halved after epoch 200.
     for (epoch, units) in [(200, 100_u64), (201, 50)] {

@@ -10,6 +10,7 @@ mod interfaces;
 mod rules_2;
 mod rules_3;
 mod rules_4;
+mod rules_5;
 mod stored;
 
 use serde_json::{Value, json};

@@ -97,6 +97,9 @@ fn a_launch_resumes_with_the_same_lines(release: Release) {
     files.json(&format!("founder {invitation} --node w --no-run"));
     assert_eq!(files.json("founder --hotkey w --coldkey d")["line"], founder);
 
+    // The template of each release names the newest rules that it had.
+    let version = rules(&files, "number/subnet.toml");
     let new = "subnet new --name x --public --testnet created/testnet.toml --out -";
-    assert!(files.home.ok(&new.split(' ').collect::<Vec<_>>()).contains("\nrules = 4"));
+    let manifest = files.home.ok(&new.split(' ').collect::<Vec<_>>());
+    assert!(manifest.contains(&format!("\nrules = {version}")), "{manifest}");
 }

@@ -5,5 +5,6 @@ mod features;
 mod rules_2;
 mod rules_3;
 mod rules_4;
+mod rules_5;
 mod running;
 mod testnet;

@@ -3,11 +3,13 @@
 mod compare;
 pub(crate) mod pruned;
 
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
 use ganglion_base::internal::pause;
+use ganglion_services::internal::prizes::RefereeSettings;
 use ganglion_watchdog::WATCHDOG;
 use serde_json::Value;
 
@@ -29,7 +31,8 @@ pub(crate) const THIRD: Release = Release { commit: "aa083e49", last_epoch: 379 
 pub(crate) const FOURTH: Release = Release { commit: "244c934f", last_epoch: 379 };
 pub(crate) const FIFTH: Release = Release { commit: "db92085a", last_epoch: 379 };
 pub(crate) const SIXTH: Release = Release { commit: "df9ba83b", last_epoch: 379 };
-pub(crate) const RELEASES: [Release; 6] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH];
+pub(crate) const SEVENTH: Release = Release { commit: "ad3de44f", last_epoch: 379 };
+pub(crate) const RELEASES: [Release; 7] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
 
 /// Makes tests out of functions that take a [`Release`], for the named release and each later one.
 #[allow(unused_macros, reason = "not used by `slow`")]
@@ -45,7 +48,8 @@ macro_rules! test_since {
     (THIRD $name:ident) => { test_since!($name, release_aa083e49, THIRD, FOURTH); };
     (FOURTH $name:ident) => { test_since!($name, release_244c934f, FOURTH, FIFTH); };
     (FIFTH $name:ident) => { test_since!($name, release_db92085a, FIFTH, SIXTH); };
-    (SIXTH $name:ident) => { test_since!($name, release_df9ba83b, SIXTH); };
+    (SIXTH $name:ident) => { test_since!($name, release_df9ba83b, SIXTH, SEVENTH); };
+    (SEVENTH $name:ident) => { test_since!($name, release_ad3de44f, SEVENTH); };
     ($name:ident, $test:ident, $release:ident $(, $next:ident)?) => {
         #[test]
         fn $test() {
@@ -121,6 +125,11 @@ impl Files {
         self.home.json(&command.split(' ').collect::<Vec<_>>())
     }
 
+    /// Reads a JSON file.
+    pub(crate) fn read(&self, path: &str) -> Value {
+        serde_json::from_slice(&std::fs::read(self.home.path(path)).unwrap()).unwrap()
+    }
+
     /// Runs a recorded command and returns how its result differs from the recorded one.
     pub(crate) fn differences(&self, step: &Value) -> Vec<String> {
         step_differences(step, &self.run(step["command"].as_str().unwrap()))
@@ -191,6 +200,20 @@ pub(crate) fn assert_recorded_answers(node: &Node, facts: &Value) {
     for (route, recorded) in facts["routes"].as_object().unwrap() {
         eventually(|| differences(route, recorded, &node.get(route).unwrap_or_default()));
     }
+}
+
+/// Opens the subnet with a prize. Its referees are pointed at the returned listener, because a
+/// build with the feature `evm` would dial the recorded chain's port, which the test does not own.
+pub(crate) fn open_prize(release: Release) -> (Files, Value, TcpListener) {
+    let (files, facts) = open(release, "prize");
+    let chain = TcpListener::bind("127.0.0.1:0").unwrap();
+    for name in ["v", "w"] {
+        let dir = files.home.path(&format!("home/nodes/{name}"));
+        let mut settings = RefereeSettings::read(&dir).unwrap().expect("a referee");
+        settings.rpc = format!("http://{}", chain.local_addr().unwrap());
+        settings.write(&dir).unwrap();
+    }
+    (files, facts, chain)
 }
 
 /// Starts a node on a free port in place of its recorded one. Also returns its address.
