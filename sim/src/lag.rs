@@ -1,7 +1,8 @@
 //! Checks that no miner pays for a validator's lag (`docs/TESTING.md`, "Slow machines").
 //!
 //! Four validators and three miners are production participants whose steps and syncs take time. A
-//! fourth miner copies the best one's answers as soon as they are revealed.
+//! fourth miner copies the best one's answers as soon as they are revealed. In some runs, the third
+//! miner is switched off or late on purpose, which must not cost the validators their rounds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use ganglion_subnet::{Channel, Input, Job, Response};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
     Body, Canonical as _, Hyperparameters, Item, Manifest, OutputBatch, OutputCommit, Payload,
-    Phases, Rao, TaskSpec, limits, memo, sign, task,
+    Phases, Rao, TaskSpec, Uid, limits, memo, sign, task,
 };
 
 use crate::harness::{self, Link, Network, Notice};
@@ -26,10 +27,19 @@ const TASKS: usize = 8;
 /// finishes, so every round has missing answers.
 const MINERS: [(u8, u64); 3] = [(100, 2_000), (60, 10), (80, 6_000)];
 const BEST: usize = VALIDATORS;
+const THIRD: usize = VALIDATORS + 2;
 const COPIER: usize = VALIDATORS + MINERS.len();
 /// The epoch in which the trouble begins, once the miners have weights.
 const START: u64 = 4;
+/// The rounds with trouble. A run in which pay must end or last has more than twice `activity_cutoff`.
 const ROUNDS: u64 = 10;
+const LONG_ROUNDS: u64 = 36;
+/// Such syncs delay a validator's tasks by 1 to 2 s.
+const LAGGING_SYNC_MS: u64 = 300;
+/// What the best miner needs in the runs about the third, so that only the third lacks answers.
+const QUICK_MS: u64 = 500;
+/// A stuttering validator is paused for this long once in each second.
+const STUTTER_MS: u64 = 150;
 
 #[derive(Clone, Copy, Debug)]
 enum Trouble {
@@ -39,28 +49,57 @@ enum Trouble {
     OneDisk(u64),
     /// Validator 0 is paused once in each round, at a random time.
     Pauses,
+    /// Validator 0 is paused briefly in every second.
+    Stutters,
     /// Answers starve every validator's processor, from the start of scoring on.
     Starvation,
 }
 
-impl Trouble {
+/// What the third miner does once the trouble has begun.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Conduct {
+    /// It answers as many tasks as it can.
+    Works,
+    SwitchedOff,
+    /// It commits after the deadline, to keep its average without doing the work.
+    LateOnPurpose,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Case {
+    trouble: Trouble,
+    third_miner: Conduct,
+}
+
+impl Case {
     /// Seeds take turns.
     fn draw(seed: u64, random: &mut Random) -> Self {
-        match seed % 5 {
-            0 => Self::AllDisks(200),
-            1 => Self::AllDisks([500, 1_000, 2_000][random.index(3)]),
-            2 => Self::OneDisk(random.between(100, 1_500)),
-            3 => Self::Pauses,
-            _ => Self::Starvation,
-        }
+        let (trouble, third_miner) = match seed % 10 {
+            0 => (Trouble::AllDisks(200), Conduct::Works),
+            1 => (Trouble::AllDisks([500, 1_000, 2_000][random.index(3)]), Conduct::Works),
+            2 => (Trouble::OneDisk(random.between(100, 1_500)), Conduct::Works),
+            3 => (Trouble::Pauses, Conduct::Works),
+            4 => (Trouble::Starvation, Conduct::Works),
+            5 => (Trouble::AllDisks(LAGGING_SYNC_MS), Conduct::SwitchedOff),
+            6 => (Trouble::OneDisk(LAGGING_SYNC_MS), Conduct::SwitchedOff),
+            7 => (Trouble::Stutters, Conduct::SwitchedOff),
+            8 => (Trouble::OneDisk(LAGGING_SYNC_MS), Conduct::LateOnPurpose),
+            _ => (Trouble::AllDisks(LAGGING_SYNC_MS), Conduct::LateOnPurpose),
+        };
+        Self { trouble, third_miner }
+    }
+
+    fn rounds(self) -> u64 {
+        if self.third_miner == Conduct::LateOnPurpose { LONG_ROUNDS } else { ROUNDS }
     }
 
     /// Whether nine of this validator's rounds in ten must count.
-    const fn spares(self, validator: usize) -> bool {
-        match self {
-            Self::AllDisks(sync_ms) => sync_ms <= 200,
-            Self::OneDisk(_) | Self::Pauses => validator != 0,
-            Self::Starvation => true,
+    fn spares(self, validator: usize) -> bool {
+        match self.trouble {
+            _ if self.third_miner == Conduct::SwitchedOff => true,
+            Trouble::AllDisks(sync_ms) => sync_ms <= 200,
+            Trouble::OneDisk(_) | Trouble::Pauses | Trouble::Stutters => validator != 0,
+            Trouble::Starvation => true,
         }
     }
 }
@@ -73,13 +112,13 @@ pub fn check(seed: u64) -> Result<(), String> {
     memo::begin();
     memo::forget();
     let mut random = Random::new(seed);
-    let trouble = Trouble::draw(seed, &mut random);
-    let mut run = Run::new(seed, trouble, random)?;
-    run.play().and_then(|()| run.judge()).map_err(|facts| format!("{trouble:?}: {facts}"))
+    let case = Case::draw(seed, &mut random);
+    let mut run = Run::new(seed, case, random)?;
+    run.play().and_then(|()| run.judge()).map_err(|facts| format!("{case:?}: {facts}"))
 }
 
 struct Run {
-    trouble: Trouble,
+    case: Case,
     manifest: Arc<Manifest>,
     network: Network,
     /// The last epoch that any node has stored.
@@ -89,7 +128,7 @@ struct Run {
 }
 
 impl Run {
-    fn new(seed: u64, trouble: Trouble, mut random: Random) -> Result<Self, String> {
+    fn new(seed: u64, case: Case, mut random: Random) -> Result<Self, String> {
         let mut nodes: Vec<_> = (0..COPIER).map(harness::node).collect();
         for node in &mut nodes {
             node.pace = Some(Pace { sync_ms: random.below(4), step_ms: random.below(3) });
@@ -100,14 +139,15 @@ impl Run {
         let mut network =
             Network::new(Arc::clone(&manifest), (nodes, peers.collect()), link, random)?;
         network.counted = Some(BTreeMap::new());
-        Ok(Self { trouble, manifest, network, epoch: 0, pause_at: u64::MAX })
+        Ok(Self { case, manifest, network, epoch: 0, pause_at: u64::MAX })
     }
 
     fn play(&mut self) -> Result<(), String> {
         // An epoch has 18 syncs, and a few rounds of agreement may fail.
-        let sync_ms = if let Trouble::AllDisks(sync_ms) = self.trouble { sync_ms } else { 0 };
-        let end = GENESIS + (START + ROUNDS + 1) * EPOCH_MS * 5 / 4 + ROUNDS * 18 * sync_ms;
-        while self.epoch < START + ROUNDS {
+        let sync_ms = if let Trouble::AllDisks(sync_ms) = self.case.trouble { sync_ms } else { 0 };
+        let rounds = self.case.rounds();
+        let end = GENESIS + (START + rounds + 1) * EPOCH_MS * 5 / 4 + rounds * 18 * sync_ms;
+        while self.epoch < START + rounds {
             match self.network.next_notice(end.min(self.pause_at))? {
                 Some((at, Notice::Work(job))) => self.work(at, job),
                 Some((BEST, Notice::Published(Channel::Outputs, bytes))) => self.copy(&bytes),
@@ -117,6 +157,10 @@ impl Run {
                 Some(_) => {}
                 None if self.network.now >= end => {
                     return Err(format!("epoch {} is late", self.epoch + 1));
+                }
+                None if matches!(self.case.trouble, Trouble::Stutters) => {
+                    self.network.pause(0, STUTTER_MS);
+                    self.pause_at = self.network.now + 1_000;
                 }
                 None => {
                     let duration_ms = self.network.random.between(300, 3_000);
@@ -130,18 +174,23 @@ impl Run {
 
     fn begin(&mut self, stored: u64) {
         self.epoch = stored;
-        let (slow, sync_ms) = match self.trouble {
+        let (slow, sync_ms) = match self.case.trouble {
             _ if stored + 1 < START => return,
             Trouble::AllDisks(sync_ms) => (VALIDATORS, sync_ms),
             Trouble::OneDisk(sync_ms) => (1, sync_ms),
             Trouble::Pauses => {
                 return self.pause_at = self.network.now + self.network.random.below(EPOCH_MS);
             }
+            Trouble::Stutters => return self.pause_at = self.pause_at.min(self.network.now + 500),
             Trouble::Starvation => return,
         };
         for pace in self.network.nodes.iter_mut().take(slow).filter_map(|node| node.pace.as_mut()) {
             pace.sync_ms = sync_ms;
         }
+    }
+
+    fn conduct(&self) -> Conduct {
+        if self.epoch + 1 < START { Conduct::Works } else { self.case.third_miner }
     }
 
     fn work(&mut self, at: usize, job: Job) {
@@ -150,8 +199,13 @@ impl Run {
                 let inputs = vec![Payload::Inline(vec![1]); TASKS];
                 self.network.feed(at, 30, Input::TasksMade { job, inputs });
             }
+            // A miner without answers sends no commit.
+            Job::Forward { .. } if at == THIRD && self.conduct() != Conduct::Works => {}
             Job::Forward { job, deadline_ms, .. } => {
-                let (score, needs_ms) = MINERS[at - VALIDATORS];
+                let (score, mut needs_ms) = MINERS[at - VALIDATORS];
+                if at == BEST && self.case.third_miner != Conduct::Works {
+                    needs_ms = QUICK_MS;
+                }
                 let mut outputs = vec![Payload::Inline(vec![score]); TASKS];
                 outputs
                     .iter_mut()
@@ -160,7 +214,7 @@ impl Run {
                 self.network.feed(at, needs_ms.min(deadline_ms), Input::Forwarded { job, outputs });
             }
             Job::Score { job, responses, .. } => {
-                if matches!(self.trouble, Trouble::Starvation) {
+                if matches!(self.case.trouble, Trouble::Starvation) {
                     self.network.pause(at, 900);
                 }
                 let scores = responses.iter().map(score).collect();
@@ -175,7 +229,14 @@ impl Run {
     fn copy(&mut self, bytes: &[u8]) {
         let Ok(item) = Item::from_bytes(bytes, limits::ITEM_BYTES) else { return };
         let Body::OutputBatch(original) = item.body() else { return };
-        let key = harness::key("hotkey", COPIER);
+        self.send_copy(COPIER, original);
+        if self.conduct() == Conduct::LateOnPurpose {
+            self.send_copy(THIRD, original);
+        }
+    }
+
+    fn send_copy(&mut self, miner: usize, original: &OutputBatch) {
+        let key = harness::key("hotkey", miner);
         let signer = sign::hotkey_of(&key);
         let root = task::output_root(&signer, &original.batches);
         let commit =
@@ -191,11 +252,15 @@ impl Run {
 
     fn judge(&self) -> Result<(), String> {
         let hotkey = |at| *sign::hotkey_of(&harness::key("hotkey", at)).as_bytes();
+        let rounds = self.case.rounds();
         let mut counted = [0; VALIDATORS];
         for (&(validator, epoch), scores) in self.network.counted.iter().flatten() {
             let score = |miner| scores.get(&hotkey(miner)).copied().unwrap_or(0);
             if score(COPIER) > 0 {
                 return Err(format!("validator {validator} pays for a copy in epoch {epoch}"));
+            }
+            if epoch > START && self.case.third_miner != Conduct::Works && score(THIRD) > 0 {
+                return Err(format!("validator {validator} scores a late commit in epoch {epoch}"));
             }
             if epoch >= START && score(BEST) < 1_000_000 {
                 return Err(format!(
@@ -203,14 +268,37 @@ impl Run {
                     score(BEST)
                 ));
             }
-            counted[validator] += u64::from((START..START + ROUNDS).contains(&epoch));
+            counted[validator] += u64::from((START..START + rounds).contains(&epoch));
         }
 
-        let is_short = |at: &usize| self.trouble.spares(*at) && counted[*at] * 10 < ROUNDS * 9;
-        match (0..VALIDATORS).find(is_short) {
-            Some(at) => Err(format!("validator {at} counts {} of {ROUNDS} rounds", counted[at])),
-            None => Ok(()),
+        let is_short = |at: &usize| self.case.spares(*at) && counted[*at] * 10 < rounds * 9;
+        if let Some(at) = (0..VALIDATORS).find(is_short) {
+            return Err(format!("validator {at} counts {} of {rounds} rounds", counted[at]));
         }
+        if self.case.third_miner == Conduct::LateOnPurpose { self.judge_weights() } else { Ok(()) }
+    }
+
+    /// The late miner must have lost its weights. Where the others do not lag, it must not have
+    /// made those of validator 0 lapse.
+    fn judge_weights(&self) -> Result<(), String> {
+        let runner = self.network.nodes[1].runner.as_ref().ok_or("validator 1 is down")?;
+        let state = runner.participant().state();
+        let weight = |validator: usize, miner: usize| {
+            let uid = Uid::new(validator as u16);
+            let is_active = state.participant(uid).is_some_and(|member| {
+                member.last_update.get() + state.hyperparameters().activity_cutoff > self.epoch
+            });
+            let entry = state.weights(uid).iter().find(|entry| usize::from(entry.0) == miner);
+            if is_active { entry.map_or(0, |entry| entry.1) } else { 0 }
+        };
+
+        if let Some(at) = (0..VALIDATORS).find(|at| weight(*at, THIRD) > u16::MAX / 50) {
+            return Err(format!("validator {at} still gives the late miner {}", weight(at, THIRD)));
+        }
+        if matches!(self.case.trouble, Trouble::OneDisk(_)) && weight(0, BEST) < u16::MAX {
+            return Err(format!("validator 0 gives the best miner the weight {}", weight(0, BEST)));
+        }
+        Ok(())
     }
 }
 

@@ -60,6 +60,18 @@ impl Context {
         lag.spoils(self.schedule())
     }
 
+    /// By how much this node's lag can make a punctual miner's commit seem late.
+    pub(crate) fn commit_delay_ms(&self) -> u64 {
+        // Whatever arrives during a pause seems to arrive at its end.
+        let commits_due = self.window_time(self.schedule().commit);
+        let hidden_ms = self.timing.stalls.since(commits_due).pause_ms;
+
+        // This node's window may have opened before the miners' windows. It was moved back by
+        // pauses, and the miners may have waited for the two syncs of this node's last vote.
+        let vote_ms = self.slow_sync_ms().saturating_mul(2);
+        hidden_ms.saturating_add(self.timing.early_ms).saturating_add(vote_ms)
+    }
+
     /// Returns when the subnet decided the epoch that this step ends, if that was no sooner than
     /// `earliest`. A validator assumes the worst of its own lag: if its window opened late, it would
     /// accept commits after honest miners have revealed their answers.

@@ -28,6 +28,7 @@ impl Participant {
         match body {
             Body::TaskBatch(batch) => {
                 miner.on_task_batch(env, id, batch);
+                validator.note_tasks_sent(env.ctx);
                 validator.marking().note_author_tasks(env, id, batch);
             }
             Body::TaskSeed(seed) => validator.marking().on_task_seed(env, seed),

@@ -7,14 +7,13 @@
 use std::collections::BTreeSet;
 
 use ganglion_types::internal::inject;
-use ganglion_types::{Hotkey, Kind, Payload};
+use ganglion_types::{Hotkey, Kind};
 
 use super::event::{RoundEvent, VoidReason};
 use super::scores::Scores;
 use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::effect::Report;
-use crate::input::Response;
 
 /// Missing seeds void at most one round in this many epochs, because members can withhold them.
 const SEED_CHECK_EPOCHS: u64 = 16;
@@ -49,26 +48,6 @@ fn has_quorum_without<'a>(ctx: &Context, lost: impl IntoIterator<Item = &'a Hotk
 }
 
 impl Validator {
-    /// Returns whether this node's own lag may have cost an answer that matters. It is asked before
-    /// scoring, so that neither the scores nor the scorer's load can void a round.
-    pub(super) fn is_spoiled(&self, env: &RoundEnv<'_>, responses: &[Response]) -> bool {
-        if !env.ctx.has_lagged() {
-            return false;
-        }
-        let mut outputs = responses.iter().flat_map(|response| &response.outputs);
-        let complete = responses.iter().filter(|it| !it.outputs.iter().any(Payload::is_empty));
-        let complete: BTreeSet<Hotkey> = complete.map(|response| response.hotkey).collect();
-
-        // Weights from `weigh` rest on no averages.
-        let weights = env.ctx.own_entry().map(|(own, _)| env.ctx.state().weights(own));
-        let is_weighted =
-            |uid| weights.is_some_and(|row| row.iter().any(|entry| entry.0 == uid && entry.1 > 0));
-        let miners = env.ctx.miners();
-        let mut lacking = miners.iter().filter(|(_, miner)| !complete.contains(miner));
-        lacking.any(|(uid, miner)| self.scores.has_weight(miner) || is_weighted(*uid))
-            || (!miners.is_empty() && outputs.all(Payload::is_empty))
-    }
-
     /// Returns whether the round that has just been scored counts, at least provisionally.
     pub(super) fn admit_round(&mut self, env: &RoundEnv<'_>, asked: &[Hotkey]) -> bool {
         let mut miners = asked.iter().copied();

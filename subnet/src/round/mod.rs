@@ -10,7 +10,7 @@
 //! ---|---
 //! [`triage`] | Which answers does the scorer get, and what follows when it fails?
 //! [`scoring`] | What does each answer count for, and what is each miner's mean score?
-//! `counting` | Does the round count?
+//! `lagging`, `counting` | Does the round count, although answers are missing?
 //! [`scores`] | What is each miner's moving average?
 //! `weight_source` | Do the weights come from those averages, or from elsewhere?
 //! `weights` | How are they signed and published?
@@ -25,6 +25,7 @@ pub mod event;
 pub(crate) mod expiry;
 mod heartbeat;
 mod inputs;
+mod lagging;
 pub(crate) mod marking;
 pub(crate) mod miner;
 mod owed;
@@ -100,6 +101,8 @@ struct CurrentRound {
     worker: WorkerMode,
     /// Whether the time to publish weights has passed.
     is_published: bool,
+    /// When this node first sent or forwarded any validator's tasks, on the monotonic clock.
+    first_tasks_at: Option<u64>,
     /// The tracks for which the worker made no tasks.
     skipped: Vec<TrackId>,
     /// The released inputs that have come ahead of the scores.

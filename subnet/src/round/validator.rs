@@ -9,12 +9,13 @@ use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 use super::activity::DEFERRING;
 use super::evaluation::evaluate;
 use super::event::{RoundEvent, VoidReason};
+use super::lagging::LagEffect;
 use super::scores::SILENT_EPOCHS;
 use super::scoring::{MeanScore, RoundResult, ScoringRules};
 use super::tasks::{Made, ROUND};
 use super::{RoundEnv, Validator, WorkerMode};
 use crate::context::Context;
-use crate::effect::{Effect, MinerScore, Report};
+use crate::effect::{Effect, MinerScore, Report, Timer};
 use crate::event::Event;
 use crate::input::{Channel, Job, JobId, Response};
 use crate::participant::LOCAL_SCORES;
@@ -64,6 +65,7 @@ impl Validator {
         let at = env.ctx.now().mono;
         if let Some(item) = env.publish(Channel::Tasks, body) {
             env.round.made = Some(Made { job, batch: item.id(), count, at });
+            self.note_tasks_sent(env.ctx);
         }
         inject!(RuleBug::SeedSentEarly, self.marking.publish_task_seed(env));
     }
@@ -100,12 +102,16 @@ impl Validator {
 
         let miners = env.ctx.miners();
         let responses = env.round.responses(&miners);
-        if self.is_spoiled(env, &responses) {
-            // The scores age, but the round is no evidence of silence.
-            env.round.scoring = Some(env.ctx.new_job());
-            env.ctx.report_event(Event::Lagged);
-            report_void(env.ctx, VoidReason::FewAnswers);
-            return self.marking.advance_marking(env);
+        match self.lag_effect(env, &responses) {
+            LagEffect::Harmless => {}
+            LagEffect::UnknownUntil(time) => return env.ctx.set_timer(Timer::Score, time),
+            LagEffect::Spoiled => {
+                // The scores age, but the round is no evidence of silence.
+                env.round.scoring = Some(env.ctx.new_job());
+                env.ctx.report_event(Event::Lagged);
+                report_void(env.ctx, VoidReason::FewAnswers);
+                return self.marking.advance_marking(env);
+            }
         }
 
         let absent =

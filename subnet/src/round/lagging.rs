@@ -1,0 +1,143 @@
+//! Decides whether a validator's own lag has spoiled its round (`docs/spec/epoch.md`, "Lag").
+//!
+//! A lagging validator cannot tell whether a late or partial answer is the miner's fault or its own.
+//! No miner may pay for that doubt, so such an answer makes the round void. Two kinds of miner do
+//! not, because a validator that voids all its rounds loses its own pay:
+//!
+//! * One that sent no commit at all, although it had tasks in time. It is switched off.
+//! * One that the other validators already rate far lower. Its 0 here cannot lower its pay.
+
+use std::collections::BTreeSet;
+
+use ganglion_consensus::internal::{has_weights, is_active};
+use ganglion_consensus::ledger::State;
+use ganglion_types::{Hotkey, Kind, Payload, Uid};
+
+use super::activity::stake_of;
+use super::{RoundEnv, Validator};
+use crate::context::Context;
+use crate::input::Response;
+
+/// A miner's pay is out of this validator's hands if the others give it at most this fraction of the
+/// share that it would keep here. Scores are noisy, so a merely lower share is no evidence.
+const CLEARLY_LOWER: u64 = 2;
+
+/// What a validator's lag means for its round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum LagEffect {
+    /// No miner can lose pay by it, so the round is scored.
+    Harmless,
+    /// A commit may still be on its way. Ask again at this time on the monotonic clock.
+    UnknownUntil(u64),
+    /// It may have cost an answer that matters, so the round is void.
+    Spoiled,
+}
+
+impl Validator {
+    /// Notes that a validator's tasks have been sent or forwarded to the miners.
+    pub(crate) fn note_tasks_sent(&mut self, ctx: &Context) {
+        self.current.first_tasks_at.get_or_insert(ctx.now().mono);
+    }
+
+    /// This is asked before scoring, so that neither the scores nor the scorer's load can void a round.
+    pub(super) fn lag_effect(&self, env: &RoundEnv<'_>, responses: &[Response]) -> LagEffect {
+        let ctx = &*env.ctx;
+        if !ctx.has_lagged() {
+            return LagEffect::Harmless;
+        }
+        let mut outputs = responses.iter().flat_map(|response| &response.outputs);
+        if !ctx.miners().is_empty() && outputs.all(Payload::is_empty) {
+            return LagEffect::Spoiled;
+        }
+
+        let at_risk = self.miners_at_risk(ctx, responses);
+        if at_risk.is_empty() {
+            return LagEffect::Harmless;
+        }
+
+        // A commit shows that its miner is running, even if it was late or is for other validators.
+        let mut running = env.round.signers_of(Kind::OutputCommit);
+        running.extend(env.round.signers_of(Kind::OutputBatch));
+        if at_risk.iter().any(|miner| running.contains(miner)) || !self.had_tasks_in_time(ctx) {
+            return LagEffect::Spoiled;
+        }
+
+        // A commit that this node's lag has delayed may still be on its way.
+        let schedule = ctx.schedule();
+        let latest = schedule.commit_deadline.saturating_add(schedule.margin() / 2);
+        let latest = ctx.window_time(latest).saturating_add(ctx.commit_delay_ms());
+        if ctx.arrived() >= latest {
+            LagEffect::Harmless
+        } else if latest <= ctx.window_time(schedule.score) {
+            LagEffect::UnknownUntil(latest)
+        } else {
+            LagEffect::Spoiled
+        }
+    }
+
+    /// Whether every running miner must have committed, because tasks of some validator reached it
+    /// before its answers were due. A miner without any tasks has nothing to commit to.
+    fn had_tasks_in_time(&self, ctx: &Context) -> bool {
+        let latest = ctx.schedule().commit.saturating_sub(ctx.schedule().margin());
+        self.current.first_tasks_at.is_some_and(|at| at <= ctx.window_time(latest))
+    }
+
+    /// The miners whose answers are missing or incomplete, and who could lose pay if the round counts.
+    fn miners_at_risk(&self, ctx: &Context, responses: &[Response]) -> Vec<Hotkey> {
+        let Some((own, _)) = ctx.own_entry() else { return Vec::new() };
+        let complete = responses.iter().filter(|it| !it.outputs.iter().any(Payload::is_empty));
+        let complete: BTreeSet<Hotkey> = complete.map(|response| response.hotkey).collect();
+
+        // Weights from `weigh` rest on no averages, so the ledger's vector counts too.
+        let published = ctx.state().weights(own);
+        let mut lacking = ctx.miners();
+        lacking.retain(|(uid, miner)| {
+            let has_weight = self.scores.has_weight(miner) || weight_in(published, *uid) > 0;
+            has_weight && !complete.contains(miner)
+        });
+
+        // What `weigh` would make of a gap is unknown.
+        if self.supplied.is_none() && !lacking.is_empty() {
+            let worst = self.weights_at_worst(ctx, &lacking);
+            lacking.retain(|(uid, _)| !is_clipped(ctx.state(), &worst, *uid));
+        }
+        lacking.into_iter().map(|(_, miner)| miner).collect()
+    }
+
+    /// This validator's weights if the `lacking` miners scored 0, and the other averages stayed.
+    fn weights_at_worst(&self, ctx: &Context, lacking: &[(u16, Hotkey)]) -> Vec<(u16, u16)> {
+        let mut scores = self.scores.clone();
+        for (_, miner) in lacking {
+            scores.fold(*miner, 0, ctx.manifest().task.alpha);
+        }
+        let limit = ctx.state().hyperparameters().max_weights_limit;
+        scores.weights_in(ctx.state(), &ctx.miners(), limit)
+    }
+}
+
+/// Whether enough stake gives `miner` so much less than `own` does, that Yuma cuts `own` down to it.
+fn is_clipped(state: &State, own: &[(u16, u16)], miner: u16) -> bool {
+    let own_share = share_in(own, miner);
+    let rates_lower = |validator: Uid| {
+        let share = share_in(state.weights(validator), miner);
+        is_active(state, validator)
+            && has_weights(state, validator)
+            && share.saturating_mul(CLEARLY_LOWER) < own_share
+    };
+
+    // The consensus weight is the highest that `kappa` of the stake supports.
+    let total = u128::from(state.committee_stake().get());
+    let supporting = total.saturating_sub(stake_of(state, rates_lower));
+    let kappa = state.hyperparameters().kappa;
+    supporting.saturating_mul(u16::MAX.into()) < total.saturating_mul(kappa.into())
+}
+
+fn weight_in(weights: &[(u16, u16)], miner: u16) -> u16 {
+    weights.iter().find(|(uid, _)| *uid == miner).map_or(0, |(_, weight)| *weight)
+}
+
+/// A miner's share of a weight vector, in units of 2^-32.
+fn share_in(weights: &[(u16, u16)], miner: u16) -> u64 {
+    let total = weights.iter().map(|(_, weight)| u64::from(*weight)).fold(0, u64::saturating_add);
+    (u64::from(weight_in(weights, miner)) << 32).checked_div(total).unwrap_or(0)
+}
