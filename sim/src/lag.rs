@@ -2,7 +2,8 @@
 //!
 //! Four validators and three miners are production participants whose steps and syncs take time. A
 //! fourth miner copies the best one's answers as soon as they are revealed. In some runs, the third
-//! miner is switched off or late on purpose, which must not cost the validators their rounds.
+//! miner is switched off or late on purpose, which must not cost the validators their rounds. In
+//! others it is a newcomer, which must not pay for their lag.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,13 +32,16 @@ const THIRD: usize = VALIDATORS + 2;
 const COPIER: usize = VALIDATORS + MINERS.len();
 /// The epoch in which the trouble begins, once the miners have weights.
 const START: u64 = 4;
-/// The rounds with trouble. A run in which pay must end or last has more than twice `activity_cutoff`.
+/// The rounds with trouble. In a long run, the third miner's weights fall to 0, and stay there for
+/// more than twice `activity_cutoff`.
 const ROUNDS: u64 = 10;
-const LONG_ROUNDS: u64 = 36;
+const LONG_ROUNDS: u64 = 96;
 /// Such syncs delay a validator's tasks by 1 to 2 s.
 const LAGGING_SYNC_MS: u64 = 300;
 /// What the best miner needs in the runs about the third, so that only the third lacks answers.
 const QUICK_MS: u64 = 500;
+/// What a newcomer needs: more than lag leaves it.
+const NEWCOMER_MS: u64 = 2_600;
 /// A stuttering validator is paused for this long once in each second.
 const STUTTER_MS: u64 = 150;
 
@@ -63,6 +67,9 @@ enum Conduct {
     SwitchedOff,
     /// It commits after the deadline, to keep its average without doing the work.
     LateOnPurpose,
+    /// It only starts work in the round before, so the ledger has no weights for it yet. It needs
+    /// most of its time, and is punctual.
+    Newcomer,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -74,7 +81,7 @@ struct Case {
 impl Case {
     /// Seeds take turns.
     fn draw(seed: u64, random: &mut Random) -> Self {
-        let (trouble, third_miner) = match seed % 10 {
+        let (trouble, third_miner) = match seed % 11 {
             0 => (Trouble::AllDisks(200), Conduct::Works),
             1 => (Trouble::AllDisks([500, 1_000, 2_000][random.index(3)]), Conduct::Works),
             2 => (Trouble::OneDisk(random.between(100, 1_500)), Conduct::Works),
@@ -84,13 +91,18 @@ impl Case {
             6 => (Trouble::OneDisk(LAGGING_SYNC_MS), Conduct::SwitchedOff),
             7 => (Trouble::Stutters, Conduct::SwitchedOff),
             8 => (Trouble::OneDisk(LAGGING_SYNC_MS), Conduct::LateOnPurpose),
-            _ => (Trouble::AllDisks(LAGGING_SYNC_MS), Conduct::LateOnPurpose),
+            9 => (Trouble::AllDisks(LAGGING_SYNC_MS), Conduct::LateOnPurpose),
+            _ => (Trouble::AllDisks(LAGGING_SYNC_MS), Conduct::Newcomer),
         };
         Self { trouble, third_miner }
     }
 
     fn rounds(self) -> u64 {
-        if self.third_miner == Conduct::LateOnPurpose { LONG_ROUNDS } else { ROUNDS }
+        match (self.third_miner, self.trouble) {
+            (Conduct::LateOnPurpose, Trouble::OneDisk(_)) => LONG_ROUNDS,
+            (Conduct::LateOnPurpose, _) => 3 * ROUNDS,
+            _ => ROUNDS,
+        }
     }
 
     /// Whether nine of this validator's rounds in ten must count.
@@ -189,8 +201,13 @@ impl Run {
         }
     }
 
-    fn conduct(&self) -> Conduct {
-        if self.epoch + 1 < START { Conduct::Works } else { self.case.third_miner }
+    fn is_third_working(&self) -> bool {
+        let epoch = self.epoch + 1;
+        match self.case.third_miner {
+            Conduct::Works => true,
+            Conduct::SwitchedOff | Conduct::LateOnPurpose => epoch < START,
+            Conduct::Newcomer => epoch + 1 >= START,
+        }
     }
 
     fn work(&mut self, at: usize, job: Job) {
@@ -200,11 +217,14 @@ impl Run {
                 self.network.feed(at, 30, Input::TasksMade { job, inputs });
             }
             // A miner without answers sends no commit.
-            Job::Forward { .. } if at == THIRD && self.conduct() != Conduct::Works => {}
+            Job::Forward { .. } if at == THIRD && !self.is_third_working() => {}
             Job::Forward { job, deadline_ms, .. } => {
                 let (score, mut needs_ms) = MINERS[at - VALIDATORS];
                 if at == BEST && self.case.third_miner != Conduct::Works {
                     needs_ms = QUICK_MS;
+                }
+                if at == THIRD && self.case.third_miner == Conduct::Newcomer {
+                    needs_ms = NEWCOMER_MS;
                 }
                 let mut outputs = vec![Payload::Inline(vec![score]); TASKS];
                 outputs
@@ -230,7 +250,7 @@ impl Run {
         let Ok(item) = Item::from_bytes(bytes, limits::ITEM_BYTES) else { return };
         let Body::OutputBatch(original) = item.body() else { return };
         self.send_copy(COPIER, original);
-        if self.conduct() == Conduct::LateOnPurpose {
+        if self.case.third_miner == Conduct::LateOnPurpose && !self.is_third_working() {
             self.send_copy(THIRD, original);
         }
     }
@@ -259,8 +279,16 @@ impl Run {
             if score(COPIER) > 0 {
                 return Err(format!("validator {validator} pays for a copy in epoch {epoch}"));
             }
-            if epoch > START && self.case.third_miner != Conduct::Works && score(THIRD) > 0 {
-                return Err(format!("validator {validator} scores a late commit in epoch {epoch}"));
+            let due = match self.case.third_miner {
+                Conduct::Works => score(THIRD),
+                Conduct::SwitchedOff | Conduct::LateOnPurpose => 0,
+                Conduct::Newcomer => i64::from(MINERS[THIRD - VALIDATORS].0) * 10_000,
+            };
+            if epoch >= START && score(THIRD) != due {
+                let given = score(THIRD);
+                return Err(format!(
+                    "validator {validator} gives the third miner {given} in epoch {epoch}"
+                ));
             }
             if epoch >= START && score(BEST) < 1_000_000 {
                 return Err(format!(

@@ -1,5 +1,7 @@
 //! Passes the scores of a modelled scorer through the production tally, as a node's jobs do.
 
+use std::collections::BTreeMap;
+
 use ganglion_subnet::Response;
 use ganglion_subnet::internal::scoring::{Reply, RoundResult, ScoreRows, ScoringRules, Tally};
 use ganglion_subnet::internal::triage::BatchResult;
@@ -11,13 +13,14 @@ pub(crate) fn tally(
     responses: &[Response],
     scores: &ScoreRows,
 ) -> RoundResult {
-    let row_of = |response: &Response| scores.iter().find(|(miner, _)| *miner == response.hotkey);
-    let responses: Vec<_> = responses.iter().filter(|it| row_of(it).is_some()).cloned().collect();
+    let rows: BTreeMap<_, _> = scores.iter().map(|(miner, row)| (*miner, row)).collect();
+    let mut responses = responses.to_vec();
+    responses.retain(|response| rows.contains_key(&response.hotkey));
     let tasks = responses.iter().map(|response| response.outputs.len()).max().unwrap_or(0);
 
     let mut tally = Tally::new(rules, &responses, tasks);
-    for (miner, (_, row)) in responses.iter().filter_map(row_of).enumerate() {
-        for (task, score) in row.iter().enumerate() {
+    for (miner, response) in responses.iter().enumerate() {
+        for (task, score) in rows[&response.hotkey].iter().enumerate() {
             tally.record(miner, task, Reply::of(*score));
         }
     }

@@ -5,22 +5,18 @@
 //! not, because a validator that voids all its rounds loses its own pay:
 //!
 //! * One that sent no commit at all, although it had tasks in time. It is switched off.
-//! * One that the other validators already rate far lower. Its 0 here cannot lower its pay.
+//! * One whose pay a 0 here cannot lower, because the other validators already rate it far lower.
 
 use std::collections::BTreeSet;
 
-use ganglion_consensus::internal::{has_weights, is_active};
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Hotkey, Kind, Payload, Uid};
 
-use super::activity::stake_of;
+use super::activity::age;
+use super::clipping::{Consensus, Shares};
 use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::input::Response;
-
-/// A miner's pay is out of this validator's hands if the others give it at most this fraction of the
-/// share that it would keep here. Scores are noisy, so a merely lower share is no evidence.
-const CLEARLY_LOWER: u64 = 2;
 
 /// What a validator's lag means for its round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,23 +85,35 @@ impl Validator {
         let complete: BTreeSet<Hotkey> = complete.map(|response| response.hotkey).collect();
 
         // Weights from `weigh` rest on no averages, so the ledger's vector counts too.
-        let published = ctx.state().weights(own);
+        let state = ctx.state();
+        let published = Shares::of(state.weights(own));
         let mut lacking = ctx.miners();
         lacking.retain(|(uid, miner)| {
-            let has_weight = self.scores.has_weight(miner) || weight_in(published, *uid) > 0;
+            let has_weight = self.scores.has_weight(miner) || published.get(*uid) > 0;
             has_weight && !complete.contains(miner)
         });
 
         // What `weigh` would make of a gap is unknown.
         if self.supplied.is_none() && !lacking.is_empty() {
-            let worst = self.weights_at_worst(ctx, &lacking);
-            lacking.retain(|(uid, _)| !is_clipped(ctx.state(), &worst, *uid));
+            let after_zeros = self.weights_after_zeros(ctx, &lacking);
+            let after_zeros = Shares::of(&after_zeros);
+            let consensus = Consensus::of(state);
+            lacking.retain(|&(uid, _)| {
+                // The others' vectors are as old as the published one. Against the newer vector
+                // alone, every miner that has just improved would seem to be clipped.
+                let kept = published.get(uid).min(after_zeros.get(uid));
+                let is_clipped = consensus.is_far_below(uid, kept);
+
+                // An average takes about 200 rounds to reach 0, long after its weight has.
+                let is_unpaid = after_zeros.get(uid) == 0 && consensus.is_zero(uid);
+                !(is_clipped || (is_unpaid && !is_newcomer(state, uid)))
+            });
         }
         lacking.into_iter().map(|(_, miner)| miner).collect()
     }
 
     /// This validator's weights if the `lacking` miners scored 0, and the other averages stayed.
-    fn weights_at_worst(&self, ctx: &Context, lacking: &[(u16, Hotkey)]) -> Vec<(u16, u16)> {
+    fn weights_after_zeros(&self, ctx: &Context, lacking: &[(u16, Hotkey)]) -> Vec<(u16, u16)> {
         let mut scores = self.scores.clone();
         for (_, miner) in lacking {
             scores.fold(*miner, 0, ctx.manifest().task.alpha);
@@ -115,29 +123,8 @@ impl Validator {
     }
 }
 
-/// Whether enough stake gives `miner` so much less than `own` does, that Yuma cuts `own` down to it.
-fn is_clipped(state: &State, own: &[(u16, u16)], miner: u16) -> bool {
-    let own_share = share_in(own, miner);
-    let rates_lower = |validator: Uid| {
-        let share = share_in(state.weights(validator), miner);
-        is_active(state, validator)
-            && has_weights(state, validator)
-            && share.saturating_mul(CLEARLY_LOWER) < own_share
-    };
-
-    // The consensus weight is the highest that `kappa` of the stake supports.
-    let total = u128::from(state.committee_stake().get());
-    let supporting = total.saturating_sub(stake_of(state, rates_lower));
-    let kappa = state.hyperparameters().kappa;
-    supporting.saturating_mul(u16::MAX.into()) < total.saturating_mul(kappa.into())
-}
-
-fn weight_in(weights: &[(u16, u16)], miner: u16) -> u16 {
-    weights.iter().find(|(uid, _)| *uid == miner).map_or(0, |(_, weight)| *weight)
-}
-
-/// A miner's share of a weight vector, in units of 2^-32.
-fn share_in(weights: &[(u16, u16)], miner: u16) -> u64 {
-    let total = weights.iter().map(|(_, weight)| u64::from(*weight)).fold(0, u64::saturating_add);
-    (u64::from(weight_in(weights, miner)) << 32).checked_div(total).unwrap_or(0)
+/// Whether a miner may be unpaid merely because its average is still rising from 0.
+fn is_newcomer(state: &State, miner: u16) -> bool {
+    let cutoff = state.hyperparameters().activity_cutoff;
+    state.participant(Uid::new(miner)).is_some_and(|it| age(state, it.registered_at) <= cutoff)
 }

@@ -17,6 +17,7 @@
 
 pub(crate) mod activity;
 pub(crate) mod backoff;
+mod clipping;
 pub mod commit_reveal;
 mod counting;
 mod env;
@@ -103,6 +104,8 @@ struct CurrentRound {
     is_published: bool,
     /// When this node first sent or forwarded any validator's tasks, on the monotonic clock.
     first_tasks_at: Option<u64>,
+    /// Until when a lagging validator waits for commits, instead of starting to score early.
+    waits_until: u64,
     /// The tracks for which the worker made no tasks.
     skipped: Vec<TrackId>,
     /// The released inputs that have come ahead of the scores.

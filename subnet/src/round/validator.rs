@@ -88,7 +88,8 @@ impl Validator {
     /// Starts scoring early once the commit deadline has passed and no more answers are expected.
     fn score_if_complete(&mut self, env: &mut RoundEnv<'_>) {
         let closed = env.ctx.arrived() > env.ctx.window_time(env.ctx.schedule().commit_deadline);
-        if closed && env.round.all_opened() {
+        let is_waiting = env.ctx.arrived() < self.current.waits_until;
+        if closed && !is_waiting && env.round.all_opened() {
             self.score_round(env);
         }
         self.marking.advance_marking(env);
@@ -104,7 +105,10 @@ impl Validator {
         let responses = env.round.responses(&miners);
         match self.lag_effect(env, &responses) {
             LagEffect::Harmless => {}
-            LagEffect::UnknownUntil(time) => return env.ctx.set_timer(Timer::Score, time),
+            LagEffect::UnknownUntil(time) => {
+                self.current.waits_until = time;
+                return env.ctx.set_timer(Timer::Score, time);
+            }
             LagEffect::Spoiled => {
                 // The scores age, but the round is no evidence of silence.
                 env.round.scoring = Some(env.ctx.new_job());

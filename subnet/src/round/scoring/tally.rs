@@ -157,6 +157,10 @@ impl Tally {
             (Delivery::Withheld, _) if self.rules.is_marking => {
                 AnswerOutcome::Missing { score: None }
             }
+            // A sheet has no score for a gap, so the ledger counts 0 whatever the scorer gave.
+            (Delivery::Missing, _) if self.rules.is_marking => {
+                AnswerOutcome::Missing { score: score.and(Some(0)) }
+            }
             (Delivery::Missing | Delivery::Withheld, _) => AnswerOutcome::Missing { score },
             (Delivery::Arrived, None) => AnswerOutcome::Skipped,
             (Delivery::Arrived, Some(Reply::Failed)) => AnswerOutcome::ScorerError,

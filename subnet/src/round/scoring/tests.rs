@@ -119,6 +119,14 @@ fn with_marking_a_withheld_answer_has_no_score_and_service_factors_stay_apart() 
 }
 
 #[test]
+fn with_marking_a_missing_answer_counts_as_zero_as_it_does_in_the_ledger() {
+    for (rules, score) in [(PLAIN, 1_000_000), (MARKING, 0)] {
+        let result = tally(rules, &[response(0, " ")], &[FULL]).result(&BatchResult::for_all(1));
+        assert_eq!(result.outcomes(&hotkey(0)).unwrap(), [Missing { score: Some(score) }]);
+    }
+}
+
+#[test]
 fn the_released_inputs_carry_a_whole_result() {
     let tally = tally(MARKING, &[response(0, "ab")], &[FULL]);
     let mut result =
