@@ -25,15 +25,34 @@ pub enum Event {
     },
 }
 
-/// Embedders may match on these texts, so they must stay as they were released.
+// Embedders may match on these texts, so they must stay as they were released.
+const LAGGED: &str = "this node lagged";
+/// Follows the number of dropped answers.
+const DROPPED: &str = " answers were dropped, because they do not fit into one message";
+
 impl From<Event> for Report {
     fn from(event: Event) -> Self {
         match event {
-            Event::Lagged => Self::Odd("this node lagged".into()),
-            Event::AnswersDropped(count) => Self::Odd(format!(
-                "{count} answers were dropped, because they do not fit into one message"
-            )),
+            Event::Lagged => Self::Odd(LAGGED.into()),
+            Event::AnswersDropped(count) => Self::Odd(format!("{count}{DROPPED}")),
             Event::Signing { active, state } => Self::Voting { active, reason: state.reason() },
+        }
+    }
+}
+
+impl Event {
+    /// Returns the event that a released report stands for, if any. The node's host needs this only
+    /// when an embedder's own host passes reports on to it.
+    #[must_use]
+    pub fn from_released(report: &Report) -> Option<Self> {
+        match report {
+            Report::Odd(text) if text == LAGGED => Some(Self::Lagged),
+            Report::Odd(text) => text.strip_suffix(DROPPED)?.parse().ok().map(Self::AnswersDropped),
+            Report::Voting { active, reason } => {
+                let state = SigningState::ALL.into_iter().find(|it| it.reason() == *reason)?;
+                Some(Self::Signing { active: *active, state })
+            }
+            _ => None,
         }
     }
 }
@@ -58,6 +77,15 @@ impl From<Output> for Effect {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_event_survives_the_way_through_an_embedder() {
+        let states = SigningState::ALL.map(|state| Event::Signing { active: false, state });
+        for event in states.into_iter().chain([Event::Lagged, Event::AnswersDropped(20)]) {
+            assert_eq!(Event::from_released(&event.into()), Some(event));
+        }
+        assert_eq!(Event::from_released(&Report::Odd("own weights: too late".into())), None);
+    }
 
     #[test]
     fn embedders_get_the_released_reports() {

@@ -24,6 +24,18 @@ pub enum SigningState {
 }
 
 impl SigningState {
+    pub(crate) const ALL: [Self; 9] = [
+        Self::Starting,
+        Self::Probing,
+        Self::Listening,
+        Self::RecordLost,
+        Self::BehindRecord,
+        Self::Restored,
+        Self::StartedEmpty,
+        Self::EpochCertified,
+        Self::Active,
+    ];
+
     /// Whether the node does not sign because its key may already have signed in the open epoch.
     #[must_use]
     pub const fn is_mute(self) -> bool {

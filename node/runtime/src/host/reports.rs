@@ -21,6 +21,11 @@ const SYNC_LOG: Duration = Duration::from_secs(5);
 
 impl NodeHost {
     pub(super) fn show(&mut self, report: Report) {
+        // The runner sends typed events, but an embedder's host may pass on their released reports.
+        if let Some(event) = Event::from_released(&report) {
+            return self.show_event(event);
+        }
+
         match report {
             Report::Item { kind, rejected } => {
                 let kind = kind.map(ganglion_types::Kind::name);
@@ -58,7 +63,7 @@ impl NodeHost {
                 });
             }
             Report::Scored { miners, void } => self.show_scored(miners, void),
-            // The runner sends `Event::Signing` instead, but an embedder may pass on a report.
+            // Only an embedder can give a reason that no `SigningState` has.
             Report::Voting { active, reason } => {
                 self.log_signing(active, reason);
                 set_signing_reason(&self.view, active, reason);
