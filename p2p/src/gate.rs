@@ -576,7 +576,8 @@ mod tests {
         assert!((0..100).all(|_| gate.check_redial(&peer(1), now).is_ok()));
         gate.on_established(peer(1), now);
         gate.on_established(peer(1), now);
-        let granted = (0..100).filter(|_| gate.check_redial(&peer(1), now).is_ok()).count();
+        let granted =
+            (0..100).map(|_| u32::from(gate.check_redial(&peer(1), now).is_ok())).sum::<u32>();
         assert_eq!(granted, 6);
         assert_eq!(gate.check_redial(&peer(1), now), Err(Refusal::Redial));
         let later = now + Duration::from_secs_f64(1.0 / REDIAL_PER_SECOND);

@@ -255,7 +255,7 @@ impl Simulation {
         }
         node.archive &= !self.plan.long_absences;
         node.is_guided = self.plan.long_absences;
-        node.pace = self.plan.pace(at).filter(|_| self.has_faults);
+        node.pace = if self.has_faults { self.plan.pace(at) } else { None };
         node.with_lines = self.trace.has_lines();
         self.by_hotkey.entry(node.hotkey).or_insert(at);
         self.nodes.push(node);

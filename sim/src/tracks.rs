@@ -62,7 +62,10 @@ impl Simulation {
             && state.hyperparameters().extensions.rules >= Rules::V4
             && state.revisions().len() < 2;
         if !self.random.permille(if is_overdue { 200 } else { plan.revisions }) {
-            return self.approvals(state).filter(|_| self.random.permille(300)).unwrap_or_default();
+            return match self.approvals(state) {
+                Some(approvals) if self.random.permille(300) => approvals,
+                _ => Vec::new(),
+            };
         }
 
         let effective = Epoch::new(state.next_epoch().get() + self.random.below(5));

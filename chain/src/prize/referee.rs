@@ -433,7 +433,9 @@ impl Prize {
         };
         if lines.iter().any(is_lost) {
             self.halvings = ROWS_MAX.ilog2() - (sent.len() / 2).max(1).ilog2();
-            self.refused.extend(sent.iter().map(|row| row.0).filter(|_| sent.len() == 1));
+            if sent.len() == 1 {
+                self.refused.extend(sent.iter().map(|row| row.0));
+            }
         }
 
         lines.retain(|Line { owner, vote, standing, is_due }| {

@@ -126,7 +126,10 @@ impl Run {
     fn lies(&self, random: &mut Rng) -> [Call; 2] {
         let world = self.world();
         let coldkey = miner(random.u8(1..=4));
-        let true_note = world.notes.get(&coldkey).copied().filter(|_| random.bool());
+        let true_note = match world.notes.get(&coldkey) {
+            Some(note) if random.bool() => Some(*note),
+            _ => None,
+        };
         let (to, serial) = true_note.unwrap_or((THIEF, random.u64(..)));
         let vote = Vote { to, serial, total: random.u128(..=world.terms.amount) };
         [3, 4].map(|seat| Call::Report(PRIZE, seat, vec![(coldkey, vote)]))

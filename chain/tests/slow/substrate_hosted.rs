@@ -99,7 +99,7 @@ async fn retries_after_every_kind_of_rate_limit() {
         (HANDSHAKE, Reply::Plain(429, "", "")),
     ] {
         let (shown, mut once) = (format!("{refusal:?}"), Some(refusal));
-        provider.set(move |call| once.take_if(|_| call.method == method));
+        provider.set(move |call| if call.method == method { once.take() } else { None });
         let chain = node.chain_at(&provider.url, None);
         let verified = chain.verify(&payload(1, 1, 7), &point).await.expect(&shown);
         assert!(verified.checked.contains(&SUCCEEDED) && chain.is_rate_limited(), "{shown}");

@@ -165,7 +165,12 @@ fn any_history_is_relaunched_with_its_ledger_and_continues() {
         for _ in 0..2 {
             run.random_epochs(2 + random.below(10), &mut random);
             let members = run.state.committee().into_iter().skip(1).map(|member| member.hotkey);
-            let without: BTreeSet<Hotkey> = members.filter(|_| random.below(3) == 0).collect();
+            let mut without: BTreeSet<Hotkey> = BTreeSet::new();
+            for member in members {
+                if random.below(3) == 0 {
+                    without.insert(member);
+                }
+            }
             let manifest = run.state.successor(&without, START).unwrap();
             assert_eq!(Manifest::from_bytes(&manifest.to_bytes(), 1 << 20).as_ref(), Ok(&manifest));
             assert_eq!(run.state.check_successor(&manifest), Ok(()));

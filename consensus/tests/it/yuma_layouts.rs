@@ -29,9 +29,9 @@ impl Random {
     fn row(&mut self, n: u16, shared: &[u16]) -> SparseRow {
         let percent = self.pick(&[0, 3, 15, 25, 60, 100, 100]);
         let uids: Vec<u16> = if self.below(3) == 0 {
-            (0..n + 2).filter(|_| self.below(100) < percent).collect()
+            subset(0..n + 2, || self.below(100) < percent)
         } else {
-            shared.iter().copied().filter(|_| self.below(20) > 0).collect()
+            subset(shared.iter().copied(), || self.below(20) > 0)
         };
         let mut row: SparseRow = uids.into_iter().map(|uid| (uid, self.value())).collect();
         if self.below(5) == 0 {
@@ -46,7 +46,7 @@ impl Random {
         let n = self.pick(&[15, 31, 32, 33, 64, 67, 97, 140, 300]);
         let validators = self.pick(&[1, 2, 4, 9, 15]);
         let one_in = self.pick(&[1, 1, 2, 5, 8, u64::from(n)]);
-        let shared: Vec<u16> = (0..n).filter(|_| self.below(one_in) == 0).collect();
+        let shared = subset(0..n, || self.below(one_in) == 0);
         let mut rows = || -> Vec<SparseRow> {
             let row = |uid| if uid <= validators { self.row(n, &shared) } else { Vec::new() };
             (0..n).map(row).collect()
@@ -90,6 +90,17 @@ impl Random {
             rao_emission: self.pick(&[1_000_000_007, u64::MAX]),
         }
     }
+}
+
+/// Calls `draw` once for each uid, and returns the uids for which it was true.
+fn subset(uids: impl Iterator<Item = u16>, mut draw: impl FnMut() -> bool) -> Vec<u16> {
+    let mut chosen = Vec::new();
+    for uid in uids {
+        if draw() {
+            chosen.push(uid);
+        }
+    }
+    chosen
 }
 
 #[test]

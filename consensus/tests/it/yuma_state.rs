@@ -48,7 +48,7 @@ impl State {
             validator_permit: &self.validator_permit,
             weights: &self.weights,
             bonds: &self.bonds,
-            commit_blocks: self.commit_blocks.as_deref().filter(|_| self.commit_reveal),
+            commit_blocks: if self.commit_reveal { self.commit_blocks.as_deref() } else { None },
             rao_emission: self.rao_emission,
             parameters: Hyperparameters {
                 tempo: self.tempo,

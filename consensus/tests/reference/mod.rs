@@ -459,7 +459,10 @@ pub(crate) fn run(input: &EpochInput<'_>) -> Result<EpochOutput, YumaError> {
         amounts.map(|amount| u64::try_from(amount).unwrap_or(u64::MAX)).collect()
     };
     let row = |i: usize| -> SparseRow {
-        let entries = bonds.order[i].iter().filter(|_| permits[i]);
+        if !permits[i] {
+            return Vec::new();
+        }
+        let entries = bonds.order[i].iter();
         entries.map(|j| (u16::try_from(*j).unwrap(), to_u16(bonds.at(i, *j)))).collect()
     };
     let raw = |values: &[i128]| values.iter().map(|x| i64::try_from(*x).unwrap()).collect();

@@ -52,7 +52,7 @@ mod tests {
         const REFILL: Duration = Duration::from_millis(100);
         let start = Instant::now();
         let mut bucket = Bucket::new(20, REFILL, start);
-        let passed = (0..1_000).filter(|_| bucket.admit(start)).count();
+        let passed = (0..1_000).map(|_| u32::from(bucket.admit(start))).sum::<u32>();
         assert_eq!((passed, bucket.take_withheld()), (20, 980));
         assert!(bucket.admit(start + REFILL));
         assert!(!bucket.admit(start + REFILL));

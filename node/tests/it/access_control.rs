@@ -357,7 +357,8 @@ impl Connection {
             assert_ne!(socket.read_line(&mut head).unwrap(), 0, "the connection ended");
         }
         let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
-        let mut body = vec![0; length.filter(|_| has_body).map_or(0, |n| n.parse().unwrap())];
+        let length = if has_body { length.map_or(0, |n| n.parse().unwrap()) } else { 0 };
+        let mut body = vec![0; length];
         socket.read_exact(&mut body).unwrap();
         if head.contains("text/event-stream") || head.contains("connection: close") {
             self.socket = None;

@@ -26,7 +26,9 @@ fn changes_history(joins_late: bool) {
     forged.until_epoch(5);
     let late = format!("4:{}", forged.cut(4).unwrap());
     let mut flags = vec!["--bootnode", &bootnode];
-    flags.extend(["--checkpoint", &late].iter().filter(|_| joins_late));
+    if joins_late {
+        flags.extend(["--checkpoint", &late]);
+    }
     let follower = Node::run(&home, "follower", &follower_api, &flags);
     follower.until_epoch(6);
     assert_eq!(follower.cut(3).is_none(), joins_late);

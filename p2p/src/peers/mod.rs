@@ -551,8 +551,9 @@ mod tests {
         table.on_disconnected(&id, now);
         assert!(table.get(&id).unwrap().failures > 0, "the proven peer has the most failures");
         let later = now + EVICTED_WAIT_MAX;
-        let picks =
-            (0..100).filter(|_| table.pick_dials(1, true, |_, _| true, later) == [id]).count();
+        let picks = (0..100)
+            .map(|_| u32::from(table.pick_dials(1, true, |_, _| true, later) == [id]))
+            .sum::<u32>();
         assert!((50..100).contains(&picks), "{picks}: unproven peers must be dialed too");
     }
 

@@ -160,10 +160,12 @@ impl Simulation {
         let state = runner.participant().state();
         let users = &mut self.users;
         let staked = state.participants().filter(|(_, participant)| !participant.stake.is_zero());
-        let without: BTreeSet<Hotkey> = staked
-            .filter(|_| users.random.permille(250))
-            .map(|(_, participant)| participant.hotkey)
-            .collect();
+        let mut without: BTreeSet<Hotkey> = BTreeSet::new();
+        for (_, participant) in staked {
+            if users.random.permille(250) {
+                without.insert(participant.hotkey);
+            }
+        }
         let successor = match state.successor(&without, self.now) {
             Err(RelaunchError::NoCommittee) => return,
             Err(error) => Err(error.to_string()),

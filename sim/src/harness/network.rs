@@ -223,7 +223,9 @@ impl Network {
     }
 
     fn hop_between(&mut self, from: usize, to: usize) -> Option<u64> {
-        self.hop().filter(|_| !self.is_cut_off(from) && !self.is_cut_off(to))
+        // The delay is drawn first, so that a node that is cut off does not shift later draws.
+        let delay = self.hop()?;
+        if self.is_cut_off(from) || self.is_cut_off(to) { None } else { Some(delay) }
     }
 
     fn hop(&mut self) -> Option<u64> {

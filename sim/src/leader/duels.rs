@@ -64,8 +64,8 @@ fn millionths(score: f64) -> u64 {
 impl Round<'_> {
     /// Draws the score of a model that passes each task with probability `accuracy`.
     fn model(&mut self, accuracy: u64) -> u64 {
-        let passed = (0..self.tasks).filter(|_| self.random.permille(accuracy)).count();
-        passed as u64 * PERFECT / self.tasks
+        let passed: u64 = (0..self.tasks).map(|_| u64::from(self.random.permille(accuracy))).sum();
+        passed * PERFECT / self.tasks
     }
 
     const fn either(&mut self, probability: u64, first: u64, second: u64) -> u64 {

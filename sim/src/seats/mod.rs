@@ -79,11 +79,13 @@ impl Simulation {
                 let admit = |at| (at, extension(ExtensionOp::Admit { hotkey }));
                 // Only some voters approve each time, so that approvals accumulate over several
                 // cuts.
-                self.voters(state)
-                    .into_iter()
-                    .filter(|_| self.random.permille(650))
-                    .map(admit)
-                    .collect()
+                let mut approvals = Vec::new();
+                for voter in self.voters(state) {
+                    if self.random.permille(650) {
+                        approvals.push(admit(voter));
+                    }
+                }
+                approvals
             }
             (_, Some(hotkey)) => {
                 let amount = state.account(&owner(at)).balance.max(Rao::new(1));

@@ -102,7 +102,9 @@ pub(crate) fn compare(reader: &Reader, is_gone: impl Fn(u64) -> bool) {
         assert_eq!(reader.cut(epoch).unwrap(), Some(cut));
         assert_eq!(reader.certificate(epoch).unwrap(), Some(certificate));
         assert_eq!(reader.committee_of_epoch(epoch + 1).unwrap(), Some(next_committee), "{epoch}");
-        results.retain(|_| !is_gone(epoch));
+        if is_gone(epoch) {
+            results.clear();
+        }
         let last = results.last().map(|(_, row)| row.clone());
         assert_eq!(reader.result(epoch, (UIDS - 1) * 3).unwrap(), last, "{epoch}");
         assert_eq!(reader.results(epoch).unwrap(), Some(results), "{epoch}");

@@ -53,9 +53,15 @@ fn old(change: impl FnOnce(&MemoryBackend)) -> FaultyDisk {
                 put(&backend, key(0x05, epoch, &uid.to_be_bytes()), &row);
             }
         }
-        for (id, item) in items.into_iter().filter(|_| epoch > COMPACTED) {
-            put(&backend, [&[0x06][..], &id].concat(), &[&epoch.to_be_bytes()[..], &item].concat());
-            put(&backend, key(0x07, epoch, &id), &(item.len() as u64).to_be_bytes());
+        if epoch > COMPACTED {
+            for (id, item) in items {
+                put(
+                    &backend,
+                    [&[0x06][..], &id].concat(),
+                    &[&epoch.to_be_bytes()[..], &item].concat(),
+                );
+                put(&backend, key(0x07, epoch, &id), &(item.len() as u64).to_be_bytes());
+            }
         }
     }
     change(&backend);

@@ -242,10 +242,12 @@ fn a_peer_that_feeds_epochs_one_by_one_cannot_prolong_the_listening_period() {
     asked.extend(node.step(now, Input::Connected(peer)));
     for epoch in 1..=8 {
         // The node has synced up to epoch 4, and receives the inclusion lists of the later epochs.
-        for other in (1..4).filter(|_| epoch > 4) {
-            let (token, channel) = (GossipToken(0), Channel::Agreement);
-            let bytes = chain.list(other, epoch);
-            asked.extend(node.step(now, Input::Gossip { from: peer, token, channel, bytes }));
+        if epoch > 4 {
+            for other in 1..4 {
+                let (token, channel) = (GossipToken(0), Channel::Agreement);
+                let bytes = chain.list(other, epoch);
+                asked.extend(node.step(now, Input::Gossip { from: peer, token, channel, bytes }));
+            }
         }
         let bundle = chain.bundles[epoch as usize - 1].to_proto();
         while node.state().epoch().get() < epoch {

@@ -264,7 +264,7 @@ fn four_unresponsive_byzantine_peers_do_not_stall_syncing() {
     for _ in 0..15 {
         for (id, from, request, _) in asks_for_epochs(&effects) {
             let honest = from == Hotkey::new([1; 32]);
-            let response = chain.answer(&request).filter(|_| honest);
+            let response = if honest { chain.answer(&request) } else { None };
             open.push((now.mono + if honest { 0 } else { 10_000 }, id, from, response));
         }
         let (due, rest) = open.into_iter().partition(|(at, ..)| *at <= now.mono);
@@ -301,7 +301,7 @@ fn a_stream_of_unresponsive_byzantine_peers_does_not_stall_syncing() {
         }
         effects.extend(send_status(&mut node, now, honest, claim(100)));
         for (id, from, request, _) in asks_for_epochs(&effects) {
-            let response = chain.answer(&request).filter(|_| from == honest);
+            let response = if from == honest { chain.answer(&request) } else { None };
             open.push((now.mono + if from == honest { 100 } else { 10_000 }, id, from, response));
         }
         let (due, rest): (Vec<_>, Vec<_>) = open.into_iter().partition(|ask| ask.0 <= now.mono);

@@ -181,8 +181,10 @@ mod tests {
             let rounds: Vec<_> = (0..400).map(|_| [draw(level + gain), draw(level)]).collect();
             let [worse, better] = [0, 1].map(|side| {
                 let mut rounds = rounds.clone();
-                for round in rounds.iter_mut().filter(|_| below(every) == 0) {
-                    round[side] = round[side] * percent / 100;
+                for round in &mut rounds {
+                    if below(every) == 0 {
+                        round[side] = round[side] * percent / 100;
+                    }
                 }
                 findings(&rounds, terms)
             });

@@ -175,7 +175,7 @@ where
     pub fn owner(&mut self, result: &EpochResult, track: TrackId) -> Result<Option<Coldkey>, E> {
         let standings = self.standings(result, track);
         let has_failed = standings.and_then(|all| all.prize).is_some_and(|terms| terms.has_failed);
-        let paid = leader(result, standings).filter(|_| !has_failed);
+        let paid = if has_failed { None } else { leader(result, standings) };
 
         let winner = self.winner(track, result.header.epoch)?;
         inject!(RuleBug::BurnedPrizeNotClaimed, winner = paid.and(winner));
@@ -219,7 +219,7 @@ where
             None => self.find_claim(track, epoch)?,
         };
         self.claims.insert(track, claim);
-        Ok(claim.coldkey.filter(|_| claim.won_at > epoch))
+        Ok(if claim.won_at > epoch { claim.coldkey } else { None })
     }
 
     /// Entries win in the order of their submission, so a binary search finds the last result whose

@@ -266,7 +266,9 @@ impl Execution {
             if revision.approved_at.is_some() {
                 // A later upgrade that is already approved still takes effect. So do tracks, which
                 // an owner could otherwise overrule.
-                revision.task_params.take_if(|_| named == replaced);
+                if named == replaced {
+                    revision.task_params = None;
+                }
                 return named != replaced || self.state.tracks.proposed.contains_key(number);
             }
             if named != package {

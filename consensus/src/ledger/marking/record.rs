@@ -188,7 +188,10 @@ fn mean_scores(
 
     let services = service.iter().copied().chain(std::iter::repeat(TOP_SCORE));
     let means = totals.into_iter().zip(services).map(|((sum, tasks, is_measured), service)| {
-        let mean = sum.saturating_mul(SCORE_STEP).checked_div(tasks).filter(|_| is_measured)?;
+        if !is_measured {
+            return None;
+        }
+        let mean = sum.saturating_mul(SCORE_STEP).checked_div(tasks)?;
         mean.saturating_mul(service.into()).checked_div(TOP_SCORE.into())
     });
     sheet.miners.iter().copied().zip(means).collect()

@@ -11,7 +11,7 @@ pub fn named_tables<'d>(notes: &mut Notes, parent: &Section<'d>) -> Vec<(&'d str
 
         // TOML reads `[tracks.v1.5]` as the table `5` inside an implicit `v1`.
         let is_split = item.as_table().is_some_and(|own| own.is_implicit() && !own.is_dotted());
-        let table = item.as_table_like().filter(|_| !is_split);
+        let table = if is_split { None } else { item.as_table_like() };
         if table.is_none() {
             let hint =
                 format!("Write [{}.NAME], with NAME in quotes if it has a dot.", parent.path);

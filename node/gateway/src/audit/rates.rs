@@ -272,7 +272,7 @@ mod tests {
                 // Eight calls per miner and round, until the windows are nearly full.
                 for _ in 0..6 {
                     for _ in 0..8 * count {
-                        let fault = UNSERVED.filter(|_| random.f64() < rate);
+                        let fault = if random.f64() < rate { UNSERVED } else { None };
                         miners[random.usize(..count)].add_call(Kind::Short, 0, fault);
                     }
                     alarms += judge(&miners.iter().collect::<Vec<_>>()).iter().flatten().count();

@@ -172,7 +172,9 @@ impl Sampler {
         let mut total = 0;
         for kept in state.kept.iter_mut().rev() {
             total += kept.call.content.as_ref().map_or(0, bytes);
-            kept.call.content.take_if(|_| total > CONTENTS_BYTES);
+            if total > CONTENTS_BYTES {
+                kept.call.content = None;
+            }
         }
     }
 

@@ -35,7 +35,8 @@ pub(super) fn status(app: &App, access: Access) -> StatusReport {
     let shows_log = worker == WorkerHealth::Starting
         && !access.is_public()
         && !crate::privacy::has_private_texts(app);
-    let log = app.context.view.worker().filter(|_| shows_log).and_then(WorkerHandle::last_line);
+    let log =
+        if shows_log { app.context.view.worker().and_then(WorkerHandle::last_line) } else { None };
 
     // Borrow the view instead of copying it: it has thousands of receipts, and clients poll this
     // route.

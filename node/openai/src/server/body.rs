@@ -48,7 +48,7 @@ impl BodyReader {
             return Ok(());
         }
         let is_plain = self.events.is_none() && bytes.trim_ascii_start().starts_with(b"{");
-        if let Some(body) = self.body.take_if(|_| is_plain) {
+        if is_plain && let Some(body) = self.body.take() {
             return add(&[bytes, read(body, limit).await?].concat(), output, deltas);
         }
         let events = self.events.get_or_insert_with(|| sse::Reader::new(limit));

@@ -332,7 +332,9 @@ impl Walk<'_> {
 
     fn push(&mut self, mut taken: TokenMatch, others: VecDeque<TokenMatch>) {
         let state = &mut self.state;
-        taken.position.take_if(|_| state.steps.len() < self.window.start);
+        if state.steps.len() < self.window.start {
+            taken.position = None;
+        }
         let context = state.context.len();
         let from = state.offset;
         state.context.push(taken.id);

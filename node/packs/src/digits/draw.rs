@@ -241,7 +241,7 @@ mod tests {
     #[test]
     fn an_eighth_of_the_images_moves_along_an_axis() {
         let mut stream = Stream::new(&SEED, Domain::Train, 0, 0);
-        let moved = (0..8_000).filter(|_| stream.shift() != 0).count();
+        let moved = (0..8_000).map(|_| u32::from(stream.shift() != 0)).sum::<u32>();
         assert!((900..1_100).contains(&moved), "{moved}");
     }
 

@@ -60,8 +60,12 @@ impl Parent {
 }
 
 fn date(state: &State, cursor: &Cursor, entry: &Entrant) -> u64 {
-    let carried = cursor.carried.get(&entry.uid.get()).filter(|_| entry.submitted_at.get() == 0);
-    carried.copied().unwrap_or_else(|| state.manifest().age_at(entry.submitted_at))
+    if entry.submitted_at.get() == 0
+        && let Some(carried) = cursor.carried.get(&entry.uid.get())
+    {
+        return *carried;
+    }
+    state.manifest().age_at(entry.submitted_at)
 }
 
 fn queues(state: &State, cursor: &Cursor) -> BTreeMap<u8, Queue> {

@@ -53,8 +53,9 @@ impl AnchoredArgs {
         block_on(async {
             // A wrong or outdated hint only costs the search that it would have saved.
             let trusted = &self.chain.anchor_publisher;
-            if let Some(claim) =
-                hinted(proof).filter(|_| from_file.is_none() && self.has_publishers())
+            if from_file.is_none()
+                && self.has_publishers()
+                && let Some(claim) = hinted(proof)
                 && let Ok(summary) = verify_anchor(&*chain, &claim, subnet, proven, trusted).await
             {
                 merge_into_report(report, &summary);

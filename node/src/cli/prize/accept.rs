@@ -104,7 +104,9 @@ pub(super) fn run(global: &Global, args: &AcceptArgs) -> Result<(), Failure> {
     rows.push(("gas", format!("at most {shown} coins in all; the account has {coins}")));
 
     let mut doubts = doubts(terms, &report);
-    doubts.extend(missing_history(&client, terms.start).filter(|_| before.is_none()));
+    if before.is_none() {
+        doubts.extend(missing_history(&client, terms.start));
+    }
     let has_parent =
         ganglion_storage::internal::parent_dir(&own.dir, terms.subnet.as_bytes()).exists();
     if terms.subnet.to_hex() != report.subnet && !has_parent {

@@ -100,8 +100,10 @@ impl CreateArgs {
         seats.sort_unstable();
         seats.dedup();
 
-        let count = u8::try_from(seats.len()).ok().filter(|_| seats.len() <= SEATS_MAX);
-        let count = count.ok_or_else(|| invalid("a prize has at most 7 referees"))?;
+        let count = match u8::try_from(seats.len()) {
+            Ok(count) if seats.len() <= SEATS_MAX => count,
+            _ => return Err(invalid("a prize has at most 7 referees")),
+        };
         match self.quorum.unwrap_or(count / 2 + 1) {
             quorum if quorum > count / 2 && quorum <= count => Ok((seats, quorum)),
             _ => Err(invalid(format!("--quorum must be a majority of the {count} referees"))),

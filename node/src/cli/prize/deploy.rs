@@ -59,8 +59,10 @@ fn send(
             return Ok(Some(format!("{what}...")));
         }
 
-        let gas = chain.estimate(call)?.filter(|_| ids.len() < ATTEMPTS_MAX);
-        let gas = gas.ok_or_else(|| AnchorError::Refused(Reason::new(format!("{what} failed"))))?;
+        let gas = match chain.estimate(call)? {
+            Some(gas) if ids.len() < ATTEMPTS_MAX => gas,
+            _ => return Err(AnchorError::Refused(Reason::new(format!("{what} failed")))),
+        };
         let pending = last.as_ref().filter(|(_, sent)| sent.nonce == nonce);
         let prepared =
             chain.prepare(call, gas + gas / 4, nonce, pending.map_or(&[], |(_, it)| &it.bytes))?;

@@ -270,7 +270,8 @@ fn take_bandwidth(found: &Found<'_>) -> Result<u64, String> {
     let size = text.trim().trim_end_matches("/s");
     let bytes = match size.strip_suffix("bit").or_else(|| size.strip_suffix("bps")) {
         Some(bits) => units::parse_size(&format!("{bits}B")).ok().map(|bits| bits / 8),
-        None => units::parse_size(size).ok().filter(|_| size.ends_with('B')),
+        None if size.ends_with('B') => units::parse_size(size).ok(),
+        None => None,
     };
 
     let bytes = bytes.ok_or("must be bytes (B) or bits (bit) per second")?;

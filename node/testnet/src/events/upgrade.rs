@@ -54,7 +54,7 @@ pub(crate) fn moved(command: &[String], from: &Path, to: &Path) -> Option<Vec<St
 /// Returns whether a node's command, or one that an event gives it, has this absolute path.
 fn names(spec: &Spec, events: &[&Event], node: &NodeSpec, first: &Path, file: &Path) -> bool {
     // The package's own command is replaced with the package.
-    let own = command_of(spec, node).filter(|_| !runs_package(spec, node, first));
+    let own = if runs_package(spec, node, first) { None } else { command_of(spec, node) };
     let mut words = own.unwrap_or_default();
     for event in events.iter().filter(|event| event.nodes.contains(&node.name)) {
         if let Action::Command(command) = &event.action {
@@ -73,7 +73,8 @@ pub(super) fn check(event: &Event, spec: &Spec, parts: &Entrants) -> Result<(), 
         }
         return Err(("the subnet has no task params".into(), "Add [manifest.task.params].".into()));
     };
-    let Some(first) = parts.package.as_ref().filter(|_| !spec.has_external_weights()) else {
+    let package = if spec.has_external_weights() { None } else { parts.package.as_ref() };
+    let Some(first) = package else {
         let hint = "Add package = \".\" above the first table. Neurons cannot be upgraded.";
         return Err(("upgrade needs a subnet whose workers have a package".into(), hint.into()));
     };
@@ -105,7 +106,7 @@ pub(super) fn check(event: &Event, spec: &Spec, parts: &Entrants) -> Result<(), 
             has_program
         } else if node.role == Role::Validator && has_program {
             // Only a node that runs the package gets its runner.
-            let command = command_of(spec, node).filter(|_| !spec.is_competition());
+            let command = if spec.is_competition() { None } else { command_of(spec, node) };
             command.and_then(|command| moved(&command, &first.dir, dir)).is_some()
         } else {
             true

@@ -94,7 +94,7 @@ impl Run {
         let first = self.first_weights.as_ref().map_or(1, |first| first.first_epoch().min(wanted));
         let mut summary =
             Summary::new(report, &work, &self.reserved, first..=wanted, rounds, cases);
-        summary.lag = lag.sentence().filter(|_| is_rated);
+        summary.lag = if is_rated { lag.sentence() } else { None };
         summary
     }
 

@@ -146,10 +146,12 @@ impl Sponsor {
         let mut command = process::command(&self.fleet.ganglion, &self.fleet.layout);
         command.args(line.split(' ')).args(["--node", node, "--json"]).kill_on_drop(true);
         let output = command.output().await.map_err(|error| error.to_string())?;
-        let reply = serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success());
-        reply.ok_or_else(|| {
-            String::from_utf8_lossy(&output.stderr).lines().last().unwrap_or_default().into()
-        })
+        if output.status.success()
+            && let Ok(reply) = serde_json::from_slice(&output.stdout)
+        {
+            return Ok(reply);
+        }
+        Err(String::from_utf8_lossy(&output.stderr).lines().last().unwrap_or_default().into())
     }
 
     fn running(&self, role: Role) -> Vec<String> {

@@ -76,9 +76,10 @@ impl Release {
         let mut steps = self.recorded("commands.json")[group].as_array().unwrap().clone();
         // The first two releases wrongly reported the signers' current stake for past epochs.
         let rows = steps.iter_mut().filter_map(|step| step["output"].as_array_mut()).flatten();
-        let rows = rows.filter(|_| [FIRST.commit, SECOND.commit].contains(&self.commit));
-        for stake in rows.filter_map(|row| row.get_mut("signed_rao")) {
-            *stake = "<number>".into();
+        if [FIRST.commit, SECOND.commit].contains(&self.commit) {
+            for stake in rows.filter_map(|row| row.get_mut("signed_rao")) {
+                *stake = "<number>".into();
+            }
         }
         // 0.2.0 wrongly listed its own directory `packages` as a stray.
         for strays in steps.iter_mut().filter_map(|step| step.pointer_mut("/output/strays")) {

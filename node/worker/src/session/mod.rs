@@ -244,7 +244,9 @@ impl Session {
             max_line_bytes: Some(spec.payloads.line()),
         };
         let is_first = role == Role::Validator && track.name.is_some() && !track.has_own_dir;
-        self.data.take_if(|_| role != Role::Validator);
+        if role != Role::Validator {
+            self.data = None;
+        }
         let data = self.data.as_ref().map(|data| data.path.clone());
         let hello = TrackHello { hello, track: track.name, is_first, data };
         let result = self.exchange(Request::Hello(hello)).await?;

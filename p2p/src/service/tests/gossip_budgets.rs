@@ -94,7 +94,9 @@ async fn own_messages_of_a_peer_with_a_uid_pass_any_flood_within_a_bound() {
     let (_, foreign) = node.connect(Class::Registered);
     node.flood(Class::Member, Topic::Outputs);
     assert!(!node.passes(miner, Topic::Outputs, &foreign));
-    assert_eq!((0..100).filter(|_| node.passes(miner, Topic::Outputs, &commit)).count(), 32);
+    let passed: u32 =
+        (0..100).map(|_| u32::from(node.passes(miner, Topic::Outputs, &commit))).sum();
+    assert_eq!(passed, 32);
 }
 
 #[tokio::test]

@@ -85,7 +85,7 @@ fn history(step: &Step) -> Check {
     let paid = step.paid_leader();
     let stored = step.after.leader();
     let remaining = if step.leader_resubmits() { None } else { staying(paid) };
-    let next_leader = remaining.filter(|_| !step.retires());
+    let next_leader = if step.retires() { None } else { remaining };
     require(stored == next_leader, || format!("{paid:?} is paid, but {stored:?} then leads"))?;
     // A leader that submits again or switches is an ordinary miner from then on.
     let resigns = |uid| {

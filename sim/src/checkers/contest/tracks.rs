@@ -182,8 +182,10 @@ fn table(step: &Step) -> Check {
         expected = &restored;
     }
 
-    for proposal in before.proposals.iter().filter(|_| !waits) {
-        if proposal.revision.approved_at > 0 && proposal.revision.effective <= step.epoch + 1 {
+    for proposal in &before.proposals {
+        let is_due =
+            proposal.revision.approved_at > 0 && proposal.revision.effective <= step.epoch + 1;
+        if is_due && !waits {
             is_proposed |= after.table == proposal.table && extends(&after.table, &before.table);
             if extends(&proposal.table, expected) && fits(&step.after, &proposal.table) {
                 expected = &proposal.table;
@@ -234,7 +236,7 @@ fn placement(step: &Step, uid: u32) -> Check {
         && now.hotkey == before.participants[&uid].hotkey
         && now.nonce > before.participants[&uid].nonce;
     let is_on_trial = before.submissions.get(&uid).is_some_and(|row| row.status == ON_TRIAL);
-    let expected = asked.first().copied().filter(|_| before.is_miner(uid)).unwrap_or(old);
+    let expected = if before.is_miner(uid) { asked.first().copied().unwrap_or(old) } else { old };
     require(!has_run || is_on_trial || track == expected, || {
         format!("uid {uid} is on track {track}, not on {expected}")
     })

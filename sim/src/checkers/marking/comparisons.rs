@@ -76,7 +76,7 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
                 payments: &payments,
                 claims,
                 owed,
-                spare: sheet.own.as_ref().filter(|_| is_small),
+                spare: if is_small { sheet.own.as_ref() } else { None },
             };
             record(step, (author, *marker), &pair.compare(&tasks));
         }

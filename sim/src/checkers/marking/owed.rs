@@ -33,9 +33,10 @@ pub(super) fn tasks(step: &Step<'_>, validator: u32) -> Option<u64> {
 
 /// The whole tasks owed to a validator in comparisons.
 pub(super) fn whole_tasks(step: &Step<'_>, validator: u32) -> u64 {
-    let owed =
-        tasks(step, validator).filter(|_| step.now.active(step.epoch).contains_key(&validator));
-    owed.map_or(step.task.batch_size.into(), |owed| owed / MILLION)
+    match tasks(step, validator) {
+        Some(owed) if step.now.active(step.epoch).contains_key(&validator) => owed / MILLION,
+        _ => step.task.batch_size.into(),
+    }
 }
 
 /// A miner's score on the owed tasks, given its scores before the first gap and its old average.

@@ -268,7 +268,8 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
         (*miner, fold(old, score, task.alpha))
     };
     let averages: ByUid = miners.iter().map(average).filter(|(_, average)| *average > 0).collect();
-    let largest = averages.values().copied().max().filter(|_| step.now.extensions().rules >= 4);
+    let largest =
+        if step.now.extensions().rules >= 4 { averages.values().copied().max() } else { None };
     let unit = largest.unwrap_or(BILLION);
     let scaled = averages.iter().map(|(miner, value)| (*miner, value * BILLION / unit)).collect();
     let weights = if step.now.layout.has_tracks() {
@@ -282,7 +283,10 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
 
 /// Returns whether a sheet's round has no score for any miner that is still on a track.
 pub(super) fn is_void(view: &View, sheet: &Revealed, track: u32) -> bool {
-    let Some(own) = sheet.own.as_ref().filter(|_| view.layout.has_tracks()) else { return false };
+    if !view.layout.has_tracks() {
+        return false;
+    }
+    let Some(own) = &sheet.own else { return false };
     let mut scored = own.lines.iter().flat_map(Line::keys);
     !scored.any(|miner| view.is_on(track, *miner) && view.is_known_in(sheet.epoch, *miner))
 }

@@ -208,7 +208,10 @@ impl Scores {
         // A restarted node repeats weights that need not be those of its latest round.
         let is_first = validator.signed.insert(epoch) && validator.windows.get(&epoch) == Some(&1);
         let is_current = is_first && validator.process.epoch == epoch;
-        let Some(round) = validator.process.counted.take_if(|_| is_current) else { return Ok(()) };
+        if !is_current {
+            return Ok(());
+        }
+        let Some(round) = validator.process.counted.take() else { return Ok(()) };
 
         let setting = &self.settings[&epoch];
         for (uid, _) in round.iter().filter(|(_, (score, _))| *score > 0) {

@@ -143,7 +143,9 @@ impl Run {
         prizes.settle(state)?;
         let first = leaders.iter().map(|uid| (uid, 1..from));
         for (uid, epochs) in first.chain(better.iter().map(|uid| (uid, from..u64::MAX))) {
-            if let Some(miner) = state.participant(*uid).filter(|_| self.entries[uid].is_honest()) {
+            if let Some(miner) = state.participant(*uid)
+                && self.entries[uid].is_honest()
+            {
                 prizes.expect(miner.coldkey, TrackState::of_miner(state, *uid).share(), epochs)?;
             }
         }

@@ -59,7 +59,7 @@ impl Validator<'_> {
     /// The epochs in which only a cheap answer can be scored.
     fn outage(&self) -> Option<&Range<u64>> {
         let defect = self.plan.scorers[self.at].defect.as_ref();
-        defect.filter(|_| self.plan.twist == Twist::Outage).map(|defect| &defect.epochs)
+        if self.plan.twist == Twist::Outage { defect.map(|defect| &defect.epochs) } else { None }
     }
 
     /// A bar that an outage causes outlasts it by at most twice its length, and the last search and pause.

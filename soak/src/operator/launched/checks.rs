@@ -126,8 +126,11 @@ impl Operator {
 
     /// The leading and pending entries.
     fn entries(&self) -> anyhow::Result<Vec<SubmissionDetail>> {
+        if !self.shape.is_competition {
+            return Ok(Vec::new());
+        }
         let mut entries = Vec::new();
-        for author in self.machines[self.miner()..].iter().filter(|_| self.shape.is_competition) {
+        for author in &self.machines[self.miner()..] {
             let route = format!("/v1/submissions/{}", author.hotkey);
             entries.push(self.get::<SubmissionDetail>(LAUNCHER, &route)?);
         }

@@ -353,14 +353,16 @@ impl Cluster {
         }
         let recovered = Recovered {
             signed: host.signed,
-            log: host.signed.filter(|_| !host.log_lost).map(|_| host.log.clone()),
+            log: (host.signed.is_some() && !host.log_lost).then(|| host.log.clone()),
             seq_reserved: host.seq,
             scores: host.local.get(LOCAL_SCORES).cloned(),
             sealed: host.local.get(LOCAL_SEALED).cloned(),
         };
         if let Some(corrupt) = self.corrupt.take() {
             state = corrupt(state);
-            last = last.filter(|_| !self.loses_last_cut);
+            if self.loses_last_cut {
+                last = None;
+            }
         }
         let node = &mut self.nodes[at];
         node.incarnation += 1;
@@ -664,7 +666,9 @@ impl Cluster {
                     Some(proto::response::Response::Trade(trade)) => trade.status.as_mut(),
                     _ => None,
                 };
-                if let Some(status) = claimed.filter(|_| self.byzantine == Some(at)) {
+                if self.byzantine == Some(at)
+                    && let Some(status) = claimed
+                {
                     status.epoch += 1_000;
                 }
                 let Some((to, id, kind)) = self.nodes[at].asked.remove(&token) else { return };

@@ -74,8 +74,8 @@ impl Random {
             let mut arguments = self.pieces(&call.arguments);
             arguments.splice(..0, has_header.then(String::new));
             let mut pieces = arguments.into_iter().enumerate().map(|(place, arguments)| {
-                let id = Some(&call.id).filter(|_| has_ids && (place == 0 || repeats_id));
-                let name = Some(&call.name).filter(|_| place == 0 || repeats_name);
+                let id = (has_ids && (place == 0 || repeats_id)).then_some(&call.id);
+                let name = (place == 0 || repeats_name).then_some(&call.name);
                 let function = json!({"name": name, "arguments": arguments});
                 json!({"tool_calls": [{"index": index, "id": id, "function": function}]})
             });
@@ -105,7 +105,8 @@ impl Random {
         let (finish, last) =
             (if reports_stop { Some(Finish::Stop) } else { choice.finish }, deltas.len());
         let chunk = |(delta, place)| {
-            let piece = json!({"index": index, "delta": delta, "finish_reason": finish.filter(|_| place == last)});
+            let reason = if place == last { finish } else { None };
+            let piece = json!({"index": index, "delta": delta, "finish_reason": reason});
             json!({"choices": [piece], "usage": running.then(|| usage(TOKENS * place / last))})
         };
         deltas.into_iter().zip(1..).map(chunk).collect()

@@ -111,7 +111,7 @@ impl Model {
     /// Returns the likeliest tokens after `text`.
     fn top(&self, text: &str) -> Vec<(u64, f64)> {
         let header = self.miner_header.as_ref().unwrap_or(&self.header);
-        let answer = text.rsplit_once("assistant\n").filter(|_| text.starts_with(header));
+        let answer = if text.starts_with(header) { text.rsplit_once("assistant\n") } else { None };
         let mut rest = answer.and_then(|(_, answer)| answer.strip_prefix(self.opening));
         for (at, token) in self.writes.iter().enumerate() {
             if rest == Some("") {

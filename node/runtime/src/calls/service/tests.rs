@@ -68,7 +68,7 @@ fn one_outage_is_forgiven_and_the_next_only_after_many_passed_probes() {
     assert_eq!([outage(), outage()], [1.0, AFTER_FAILURE]);
     (0..16).for_each(|_| service.record(MINER, 0, Ok(())));
     assert!(outage() > 0.9 && outage() < AFTER_FAILURE);
-    let counted = || (0..10).filter(|_| service.outage_counts(MINER, 0)).count();
+    let counted = || (0..10).map(|_| u32::from(service.outage_counts(MINER, 0))).sum::<u32>();
     assert_eq!([counted(), counted()], [3, 0]);
     service.record(MINER, 0, Ok(()));
     assert_eq!(counted(), 3);

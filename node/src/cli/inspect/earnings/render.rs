@@ -19,11 +19,17 @@ fn note_of<'a>(statement: &'a Statement, row: &StatementRow) -> Option<&'a Note>
 pub(super) fn json(statement: &Statement) -> Value {
     let mut value = json!(statement);
     value["schema"] = "ganglion/earnings/1".into();
-    for (index, row) in statement.rows.iter().enumerate().filter(|_| statement.payees.is_some()) {
-        let payee = note_of(statement, row).map(|note| {
-            json!({"chain_id": note.chain_id, "account": note.account, "note": note.to_string()})
-        });
-        value["rows"][index]["payee"] = payee.into();
+    if statement.payees.is_some() {
+        for (index, row) in statement.rows.iter().enumerate() {
+            let payee = note_of(statement, row).map(|note| {
+                json!({
+                    "chain_id": note.chain_id,
+                    "account": note.account,
+                    "note": note.to_string(),
+                })
+            });
+            value["rows"][index]["payee"] = payee.into();
+        }
     }
     value["warnings"] = warnings(statement).into();
     value

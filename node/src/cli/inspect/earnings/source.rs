@@ -83,7 +83,8 @@ fn stored_notes(dir: &Path, state: &State) -> BTreeMap<Coldkey, Vec<Note>> {
     // At a relaunch, the notes stay with the node.
     let dir = dir.canonicalize().unwrap_or_else(|_| dir.into());
     let is_parent = dir.file_name().is_some_and(|name| is_parent_dir(&name.to_string_lossy()));
-    let mut notes = Notes::load(dir.parent().filter(|_| is_parent).unwrap_or(&dir));
+    let node_dir = if is_parent { dir.parent().unwrap_or(&dir) } else { &dir };
+    let mut notes = Notes::load(node_dir);
     notes.follow(state);
     notes.all()
 }

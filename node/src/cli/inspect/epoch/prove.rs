@@ -61,7 +61,9 @@ pub(crate) fn run(global: &Global, args: &ProveArgs) -> Result<(), Failure> {
         None => from_node(global, args, payee, at)?,
     };
     let anchored = anchor.as_ref().map(|anchor| compare(&proof, anchor)).transpose()?;
-    if let Some(anchor) = anchor.filter(|_| !args.no_hint) {
+    if !args.no_hint
+        && let Some(anchor) = anchor
+    {
         proof["anchor"] = crate::cli::inspect::anchored::hint(&anchor).into();
     }
 

@@ -47,7 +47,11 @@ pub(super) struct Upgrade<'a> {
 impl Workers {
     pub(super) fn new(spec: &Spec, parts: &Entrants) -> Self {
         let is_upgraded = parts.events.iter().any(|event| event.package().is_some());
-        let first = parts.package.as_ref().filter(|_| is_upgraded).map(|source| source.dir.clone());
+        let first = if is_upgraded {
+            parts.package.as_ref().map(|source| source.dir.clone())
+        } else {
+            None
+        };
         Self { spec: spec.clone(), first, sources: Mutex::default() }
     }
 }

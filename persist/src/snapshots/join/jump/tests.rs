@@ -80,7 +80,7 @@ struct Settings {
 
 impl AnchorSource for Settings {
     async fn covering(&self, epoch: Epoch) -> Result<Vec<(Epoch, CutId)>, String> {
-        let found = self.anchors.iter().copied().filter(|_| epoch.get() == 32).collect();
+        let found = if epoch.get() == 32 { self.anchors.clone() } else { Vec::new() };
         if self.is_chain_down { Err("down".into()) } else { Ok(found) }
     }
 }
