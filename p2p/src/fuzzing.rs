@@ -31,7 +31,7 @@ pub fn request(bytes: &[u8]) -> Option<proto::Request> {
     let frame = block_on(frame::read::<_, RequestShape, _>(&mut bytes, limit, &budget()));
     let message = received(frame)?;
     // The service classifies every request before it passes it on.
-    let _ = request::kind(&message);
+    let _ = crate::request_kind::RequestKind::of(&message);
     Some(message)
 }
 

@@ -19,6 +19,7 @@ use crate::faults::NetworkFaults;
 use crate::libp2p_metrics::MetricsReader;
 use crate::nat::Reach;
 use crate::request;
+use crate::request_kind::RequestKind;
 use crate::topics::Topic;
 
 /// Capacity of the command queue. The service handles thousands per second, so this covers a stall
@@ -252,7 +253,7 @@ pub(crate) struct Snapshot {
 #[derive(Debug)]
 pub(crate) enum Command {
     Publish { topic: Topic, bytes: Vec<u8> },
-    Request { peer: Hotkey, request: proto::Request, reply: request::Reply },
+    Request { peer: Hotkey, kind: RequestKind, request: proto::Request, reply: request::Reply },
     Penalize { peer: Hotkey, fault: Fault },
     OpenChannel { peer: Hotkey, reply: StreamReply },
     SetFaults { faults: NetworkFaults, applied: oneshot::Sender<()> },
@@ -511,14 +512,12 @@ impl Handle {
         request: proto::Request,
         reply: request::Reply,
     ) -> Result<(), RequestError> {
-        if request.request.is_none() {
-            return Err(RequestError::Empty);
-        }
+        let kind = RequestKind::of(&request).ok_or(RequestError::Empty)?;
         let size = request.encoded_len();
         if size > request::REQUEST_BYTES {
             return Err(RequestError::TooLarge { size, limit: request::REQUEST_BYTES });
         }
-        let command = Command::Request { peer, request, reply };
+        let command = Command::Request { peer, kind, request, reply };
         self.shared.commands.try_send(command).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => RequestError::Busy,
             mpsc::error::TrySendError::Closed(_) => RequestError::Stopped,

@@ -98,6 +98,7 @@ mod record;
 mod relaying;
 mod repoll;
 mod request;
+mod request_kind;
 mod resolver;
 mod response_budget;
 mod scope;

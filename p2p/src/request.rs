@@ -1,4 +1,4 @@
-//! Requests and responses: their kinds and limits, and tracking of those in flight.
+//! Requests and responses: their limits, and tracking of those in flight.
 //!
 //! The limits on all requests together apply to each peer class separately.
 
@@ -9,14 +9,14 @@ use libp2p::PeerId;
 use libp2p::request_response::{self, InboundRequestId, OutboundRequestId, ResponseChannel};
 use tokio::sync::oneshot;
 
-use ganglion_types::internal::asks_for_rows;
-use ganglion_types::proto::{self, request, response};
+use ganglion_types::proto::{self, response};
 use ganglion_types::{SubnetId, limits};
 
 use crate::class::Class;
 use crate::error::RequestError;
 use crate::frame::{BadFrame, Codec, Frame, Permits};
 use crate::handle::{RequestId, ResponseToken};
+use crate::request_kind::RequestKind;
 use crate::response_budget::Source;
 use crate::topics;
 
@@ -57,9 +57,6 @@ pub const OUTBOUND_WORK_MAX: usize = OUTBOUND_MAX / 2;
 /// the peer's requests.
 pub const OUTBOUND_PEER_MAX: usize = 32;
 
-/// The kind of request that fetches a part of a bundle or of a submission.
-pub(crate) const BUNDLE: &str = "bundle";
-
 /// The `Refused` codes that this crate sends. Application codes start at 16.
 pub mod refused {
     /// The request is not valid protobuf, or has too many elements.
@@ -89,68 +86,10 @@ pub(crate) fn behaviour(subnet: &SubnetId) -> Behaviour {
     )
 }
 
-/// Returns the kind of a request, as used in logs and metrics.
-pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
-    Some(match request.request.as_ref()? {
-        request::Request::Status(_) => "status",
-        request::Request::Items(_) => "items",
-        request::Request::ListBodies(_) => "list_bodies",
-        request::Request::Epochs(_) => "epochs",
-        request::Request::Blob(_) => "blob",
-        request::Request::Peers(_) => "peers",
-        request::Request::Push(_) => "push",
-        request::Request::Task(_) => "task",
-        request::Request::Stages(_) => "stages",
-        request::Request::StageRows(_) => "stage_rows",
-        request::Request::Forks(_) => "forks",
-        request::Request::Witness(_) => "witness",
-        request::Request::Differences(_) => "differences",
-        request::Request::Trade(_) => "trade",
-        request::Request::Snapshots(_) => "snapshots",
-        request::Request::Chunk(_) => "chunk",
-        request::Request::Cuts(_) => "cuts",
-        request::Request::Extension(body) if body.differences.is_some() => "differences",
-        request::Request::Extension(body) if body.follow.is_some() => "status",
-        request::Request::Extension(body) if body.decided.is_some() => "push",
-        request::Request::Extension(body) if body.records.is_some() => "peers",
-        request::Request::Extension(body) if body.milestones.is_some() => "cuts",
-        request::Request::Extension(body) if asks_for_rows(body) => "chunk",
-        request::Request::Bundle(_) | request::Request::Extension(_) => BUNDLE,
-        request::Request::Sample(_) => "sample",
-    })
-}
-
-/// Returns the request kind that a response belongs to, or `None` for a refusal, which fits any
-/// kind.
-fn request_kind_of(response: &response::Response) -> Option<&'static str> {
-    Some(match response {
-        response::Response::Status(_) => "status",
-        response::Response::Items(_) => "items",
-        response::Response::ListBodies(_) => "list_bodies",
-        response::Response::Epochs(_) => "epochs",
-        response::Response::Blob(_) => "blob",
-        response::Response::Peers(_) => "peers",
-        response::Response::Pushed(_) => "push",
-        response::Response::Task(_) => "task",
-        response::Response::Stages(_) => "stages",
-        response::Response::StageRows(_) => "stage_rows",
-        response::Response::Forks(_) => "forks",
-        response::Response::Witness(_) => "witness",
-        response::Response::Differences(_) => "differences",
-        response::Response::Trade(_) => "trade",
-        response::Response::Snapshots(_) => "snapshots",
-        response::Response::Chunk(_) => "chunk",
-        response::Response::Cuts(_) => "cuts",
-        response::Response::Bundle(_) | response::Response::Extension(_) => BUNDLE,
-        response::Response::Sample(_) => "sample",
-        response::Response::Refused(_) => return None,
-    })
-}
-
 /// Converts a received frame into the result of a request of `kind`.
 pub(crate) fn outcome(
     frame: Frame<proto::Response>,
-    kind: &'static str,
+    kind: RequestKind,
 ) -> Result<proto::Response, RequestError> {
     /// Characters of a refusal's reason that are kept for logs.
     const REASON_CHARS_MAX: usize = 256;
@@ -164,7 +103,7 @@ pub(crate) fn outcome(
                 code: refused.code,
                 reason: refused.reason.chars().take(REASON_CHARS_MAX).collect(),
             }),
-            Some(response) if request_kind_of(response) == Some(kind) => Ok(message),
+            Some(response) if RequestKind::answered_by(response) == Some(kind) => Ok(message),
             Some(_) => Err(RequestError::Malformed),
             // Unknown kinds decode to `None`. The peer may run a newer version.
             None => Err(RequestError::Unsupported),
@@ -194,14 +133,9 @@ pub(crate) enum Reply {
 pub(crate) struct OutboundRequest {
     pub(crate) peer: PeerId,
     pub(crate) class: Class,
-    pub(crate) kind: &'static str,
+    pub(crate) kind: RequestKind,
     pub(crate) reply: Reply,
     pub(crate) since: Instant,
-}
-
-/// Returns whether requests of `kind` carry miners' work, as opposed to consensus data.
-fn is_work(kind: &str) -> bool {
-    matches!(kind, "task" | "blob" | BUNDLE | "sample")
 }
 
 /// The outbound requests in flight.
@@ -212,12 +146,12 @@ pub(crate) struct Outbound {
 
 impl Outbound {
     /// Returns whether another request of `kind` may be sent to `peer`.
-    pub(crate) fn has_capacity(&self, peer: &PeerId, class: Class, kind: &str) -> bool {
+    pub(crate) fn has_capacity(&self, peer: &PeerId, class: Class, kind: RequestKind) -> bool {
         // Stalling peers can hold every shared slot of their class until the timeout.
         let is_first = self.count(|request| request.peer == *peer && request.kind == kind) == 0;
-        let work = self.count(|request| request.class == class && is_work(request.kind));
+        let work = self.count(|request| request.class == class && request.kind.is_work());
         let has_shared_slot = self.count(|request| request.class == class) < OUTBOUND_MAX
-            && (!is_work(kind) || work < OUTBOUND_WORK_MAX);
+            && (!kind.is_work() || work < OUTBOUND_WORK_MAX);
         self.count(|request| request.peer == *peer) < OUTBOUND_PEER_MAX
             && (has_shared_slot || (is_first && class.has_uid()))
     }
@@ -248,18 +182,6 @@ impl Outbound {
     }
 }
 
-/// Returns the maximum response size for a request kind that needs a slow store read, or 0 for
-/// other kinds.
-pub(crate) fn read_limit(kind: &str) -> usize {
-    match kind {
-        // A single epoch may exceed the byte limit for a batch of epochs.
-        "epochs" => limits::RPC_BYTES,
-        "items" | "cuts" => limits::RESPONSE_ITEMS_BYTES,
-        "chunk" => limits::SNAPSHOT_CHUNK_BYTES,
-        _ => 0,
-    }
-}
-
 /// The sender of an inbound request, and the channel for the response.
 #[derive(Debug)]
 pub(crate) struct Requester {
@@ -273,7 +195,7 @@ pub(crate) struct Requester {
 #[derive(Debug)]
 pub(crate) struct InboundRequest {
     pub(crate) requester: Requester,
-    pub(crate) kind: &'static str,
+    pub(crate) kind: RequestKind,
     deadline: Instant,
     /// The request, while it is deferred and not yet passed to the node.
     deferred: Option<proto::Request>,
@@ -315,7 +237,7 @@ impl Inbound {
     pub(crate) fn insert(
         &mut self,
         requester: Requester,
-        kind: &'static str,
+        kind: RequestKind,
         permits: Permits,
         now: Instant,
     ) -> ResponseToken {
@@ -329,7 +251,8 @@ impl Inbound {
 
     /// Returns whether `peer` may queue another request that needs a store read.
     pub(crate) fn has_capacity_to_read(&self, peer: &PeerId, source: &Source) -> bool {
-        let reads = || self.of_class(source.class).filter(|waiting| read_limit(waiting.kind) > 0);
+        let reads =
+            || self.of_class(source.class).filter(|waiting| waiting.kind.read_limit().is_some());
         let from_sender = reads().filter(|waiting| waiting.requester.source == *source).count();
         (source.class.has_uid() && reads().all(|waiting| waiting.requester.peer != *peer))
             || Self::fits(INBOUND_READS_MAX, reads().count(), from_sender)
@@ -358,8 +281,8 @@ impl Inbound {
             .filter(|(_, waiting)| waiting.deferred.is_some())
             .min_by_key(|(token, _)| **token)?;
         let in_progress = of_source().filter(|(_, waiting)| waiting.deferred.is_none());
-        let bytes = in_progress.map(|(_, waiting)| read_limit(waiting.kind)).sum::<usize>();
-        if !fits(bytes + read_limit(next.kind)) {
+        let bytes = in_progress.filter_map(|(_, waiting)| waiting.kind.read_limit()).sum::<usize>();
+        if !fits(bytes + next.kind.read_limit().unwrap_or(0)) {
             return None;
         }
         let token = *token;
@@ -383,6 +306,8 @@ impl Inbound {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_types::proto::request;
+
     use super::*;
 
     fn task(input: usize) -> proto::Request {
@@ -396,7 +321,9 @@ mod tests {
         let mut outbound = Outbound::default();
         let mut peers = Vec::new();
         let class = Class::Unregistered;
-        for kind in ["task", "blob"].into_iter().cycle().take(OUTBOUND_WORK_MAX) {
+        for kind in
+            [RequestKind::Task, RequestKind::Blob].into_iter().cycle().take(OUTBOUND_WORK_MAX)
+        {
             let peer = PeerId::random();
             assert!(outbound.has_capacity(&peer, class, kind));
             let id = rpc.send_request(&peer, Frame::new(task(0)));
@@ -408,15 +335,15 @@ mod tests {
         }
         let peer = PeerId::random();
         assert!(
-            !outbound.has_capacity(&peer, class, "task")
-                && !outbound.has_capacity(&peer, class, "blob")
+            !outbound.has_capacity(&peer, class, RequestKind::Task)
+                && !outbound.has_capacity(&peer, class, RequestKind::Blob)
         );
         assert!(
-            outbound.has_capacity(&peer, class, "list_bodies")
-                && outbound.has_capacity(&peer, class, "epochs")
+            outbound.has_capacity(&peer, class, RequestKind::ListBodies)
+                && outbound.has_capacity(&peer, class, RequestKind::Epochs)
         );
         outbound.take(peers[0]).unwrap();
-        assert!(outbound.has_capacity(&peer, class, "task"));
+        assert!(outbound.has_capacity(&peer, class, RequestKind::Task));
     }
 
     /// Sends requests of `kind` to `peer` until one is refused, and returns their number.
@@ -425,7 +352,7 @@ mod tests {
         rpc: &mut Behaviour,
         peer: PeerId,
         class: Class,
-        kind: &'static str,
+        kind: RequestKind,
     ) -> usize {
         let mut sent = 0;
         while outbound.has_capacity(&peer, class, kind) {
@@ -443,7 +370,8 @@ mod tests {
         let mut rpc = behaviour(&SubnetId::new([1; 32]));
         let mut outbound = Outbound::default();
         for class in [Class::Unregistered, Class::Registered, Class::Member] {
-            let mut send = || fill(&mut outbound, &mut rpc, PeerId::random(), class, "items");
+            let mut send =
+                || fill(&mut outbound, &mut rpc, PeerId::random(), class, RequestKind::Items);
             let sent: usize = (0..OUTBOUND_MAX / OUTBOUND_PEER_MAX).map(|_| send()).sum();
             assert_eq!(sent, OUTBOUND_MAX, "{class:?}");
             assert_eq!(send(), usize::from(class.has_uid()), "{class:?}");
@@ -456,10 +384,17 @@ mod tests {
         let mut outbound = Outbound::default();
         let mut send = |peer, kind| fill(&mut outbound, &mut rpc, peer, Class::Registered, kind);
         for _ in 0..OUTBOUND_MAX {
-            send(PeerId::random(), BUNDLE);
+            send(PeerId::random(), RequestKind::Bundle);
         }
         let honest = PeerId::random();
-        assert_eq!([send(honest, "task"), send(honest, BUNDLE), send(honest, "push")], [1; 3]);
+        assert_eq!(
+            [
+                send(honest, RequestKind::Task),
+                send(honest, RequestKind::Bundle),
+                send(honest, RequestKind::Push)
+            ],
+            [1; 3]
+        );
     }
 
     #[test]
@@ -485,12 +420,13 @@ mod tests {
         let status = || proto::Response {
             response: Some(response::Response::Status(proto::Status::default())),
         };
-        assert!(outcome(Frame::Complete(status(), Permits::new()), "status").is_ok());
+        assert!(outcome(Frame::Complete(status(), Permits::new()), RequestKind::Status).is_ok());
         let other = Frame::Complete(status(), Permits::new());
-        assert_eq!(outcome(other, "items"), Err(RequestError::Malformed));
+        assert_eq!(outcome(other, RequestKind::Items), Err(RequestError::Malformed));
         let newer = Frame::Complete(proto::Response::default(), Permits::new());
-        assert_eq!(outcome(newer, "items"), Err(RequestError::Unsupported));
-        let refused = outcome(Frame::Complete(refusal(16, "no"), Permits::new()), "items");
+        assert_eq!(outcome(newer, RequestKind::Items), Err(RequestError::Unsupported));
+        let refused =
+            outcome(Frame::Complete(refusal(16, "no"), Permits::new()), RequestKind::Items);
         assert_eq!(refused, Err(RequestError::Refused { code: 16, reason: "no".into() }));
     }
 }

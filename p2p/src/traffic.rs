@@ -18,7 +18,8 @@ use crate::forwarding::is_list_of;
 use crate::frame::{BadFrame, Frame, Permits};
 use crate::gossip::{PendingMessage, UNSENT_TIME};
 use crate::handle::{Command, Completion, Event, Fault, MessageToken, ResponseToken, Verdict};
-use crate::request::{self, BUNDLE, Channel, OutboundRequest, Reply, Requester, refused};
+use crate::request::{self, Channel, OutboundRequest, Reply, Requester, refused};
+use crate::request_kind::RequestKind;
 use crate::response_budget::{Sender, Source};
 use crate::service::Service;
 use crate::topics::{Subscription, Topic};
@@ -52,8 +53,8 @@ impl Service {
                     let _ = self.swarm.behaviour_mut().gossip.publish(lists, list);
                 }
             }
-            Command::Request { peer, request, reply } => {
-                self.send_request(peer, request, reply, now);
+            Command::Request { peer, kind, request, reply } => {
+                self.send_request(peer, kind, request, reply, now);
             }
             Command::OpenChannel { peer, reply } => {
                 if let Some(id) = identity::peer_of(&peer) {
@@ -285,12 +286,11 @@ impl Service {
     fn send_request(
         &mut self,
         hotkey: Hotkey,
+        kind: RequestKind,
         request: proto::Request,
         reply: Reply,
         now: Instant,
     ) {
-        // `Handle::send` has already rejected requests without a kind.
-        let kind = request::kind(&request).unwrap_or("none");
         let Some(peer) = identity::peer_of(&hotkey).filter(|peer| *peer != self.peer_id) else {
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
         };
@@ -326,11 +326,11 @@ impl Service {
     fn finish(
         &mut self,
         peer: Hotkey,
-        kind: &'static str,
+        kind: RequestKind,
         reply: Reply,
         result: Result<proto::Response, RequestError>,
     ) {
-        metrics::request(kind, metrics::result_label(&result));
+        metrics::request(kind.label(), metrics::result_label(&result));
         match reply {
             Reply::Event(id) => self.event_queue.deliver(Event::Response { id, peer, result }),
             // The caller may have dropped the receiver.
@@ -384,7 +384,7 @@ impl Service {
             Frame::Bad(bad) => return self.on_bad_request(from, bad, requester.channel),
         };
 
-        let Some(kind) = request::kind(&request) else {
+        let Some(kind) = RequestKind::of(&request) else {
             // A newer peer may send a request kind that this version does not know.
             let reason = "no request that this version knows";
             self.refuse(requester.channel, "unknown", refused::UNKNOWN, reason);
@@ -394,7 +394,7 @@ impl Service {
         let rates = self.peers.get_mut(&from).map(|peer| &mut peer.rates);
         if !rates.is_some_and(|rates| rates.requests.take(1, now)) {
             let reason = "more requests than one peer may send";
-            self.refuse(requester.channel, kind, refused::BUSY, reason);
+            self.refuse(requester.channel, kind.label(), refused::BUSY, reason);
             if self.peers.get_mut(&from).is_some_and(|peer| peer.rates.record_flood(now)) {
                 self.penalize(from, Fault::Flood);
             }
@@ -441,7 +441,12 @@ impl Service {
             source.sender = Sender::Peer(peer);
         }
         if !self.uploads.has_capacity(&source) {
-            return self.refuse(upload.requester.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
+            return self.refuse(
+                upload.requester.channel,
+                RequestKind::Bundle.label(),
+                refused::BUSY,
+                UPLOADS_BUSY,
+            );
         }
         self.uploads.push(Queued { id, source, since: now, upload });
         self.start_uploads(now);
@@ -456,7 +461,8 @@ impl Service {
             let next = self.uploads.start_next(ready, now);
             let Some(Queued { since, upload, .. }) = next else { return };
             let peer = upload.requester.peer;
-            let token = self.inbound.insert(upload.requester, BUNDLE, upload.permits, since);
+            let token =
+                self.inbound.insert(upload.requester, RequestKind::Bundle, upload.permits, since);
             self.deliver_request(token, &peer, upload.request);
         }
     }
@@ -464,7 +470,12 @@ impl Service {
     /// Refuses the bundle requests that got no slot in time.
     pub(crate) fn expire_uploads(&mut self, now: Instant) {
         for upload in self.uploads.expire(now) {
-            self.refuse(upload.requester.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
+            self.refuse(
+                upload.requester.channel,
+                RequestKind::Bundle.label(),
+                refused::BUSY,
+                UPLOADS_BUSY,
+            );
         }
         self.start_uploads(now);
     }
@@ -472,25 +483,34 @@ impl Service {
     fn enqueue_request(
         &mut self,
         requester: Requester,
-        kind: &'static str,
+        kind: RequestKind,
         request: proto::Request,
         permits: Permits,
         now: Instant,
     ) {
-        let max_bytes = request::read_limit(kind);
+        let read_limit = kind.read_limit();
         let Requester { peer, source, .. } = requester;
         let has_capacity =
             self.event_queue.has_capacity() && self.inbound.has_capacity(&peer, source.class);
-        if !has_capacity || (max_bytes > 0 && !self.inbound.has_capacity_to_read(&peer, &source)) {
-            return self.refuse(requester.channel, kind, refused::BUSY, "too many requests wait");
+        if !has_capacity
+            || (read_limit.is_some() && !self.inbound.has_capacity_to_read(&peer, &source))
+        {
+            return self.refuse(
+                requester.channel,
+                kind.label(),
+                refused::BUSY,
+                "too many requests wait",
+            );
         }
-        let is_slow = max_bytes > 0 && self.responses.is_slow(&source, now);
-        if is_slow && !self.responses.has_shared_capacity(&source, max_bytes, now) {
-            return self.refuse(requester.channel, kind, refused::BUSY, UNREAD_BUSY);
+        if let Some(max_bytes) = read_limit
+            && self.responses.is_slow(&source, now)
+            && !self.responses.has_shared_capacity(&source, max_bytes, now)
+        {
+            return self.refuse(requester.channel, kind.label(), refused::BUSY, UNREAD_BUSY);
         }
 
         let token = self.inbound.insert(requester, kind, permits, now);
-        if max_bytes > 0 {
+        if read_limit.is_some() {
             self.inbound.defer(token, request);
             self.start_reads(&source);
         } else {
@@ -528,19 +548,20 @@ impl Service {
         self.penalize(from, fault);
     }
 
-    fn refuse(&mut self, channel: Channel, kind: &'static str, code: u32, reason: &str) {
-        self.send_response(channel, kind, "refused", request::refusal(code, reason));
+    /// Sends a refusal. `label` names the request's kind in metrics, or says why that is not known.
+    fn refuse(&mut self, channel: Channel, label: &'static str, code: u32, reason: &str) {
+        self.send_response(channel, label, "refused", request::refusal(code, reason));
     }
 
     /// Sends a response. Returns false if the connection has closed.
     fn send_response(
         &mut self,
         channel: Channel,
-        kind: &'static str,
+        label: &'static str,
         result: &'static str,
         response: proto::Response,
     ) -> bool {
-        metrics::served(kind, result);
+        metrics::served(label, result);
         let frame = Frame::new(response);
         self.swarm.behaviour_mut().rpc.send_response(channel, frame).is_ok()
     }
@@ -573,22 +594,22 @@ impl Service {
     fn send_within_budget(
         &mut self,
         requester: Requester,
-        kind: &'static str,
+        kind: RequestKind,
         response: proto::Response,
     ) {
         let Requester { peer, source, id, channel } = requester;
         let now = Instant::now();
         let size = response.encoded_len();
         if size > request::RESPONSE_BYTES {
-            tracing::error!(size, kind, "the node's response is over the limit");
+            tracing::error!(size, kind = kind.label(), "the node's response is over the limit");
             let refusal = request::refusal(refused::BUSY, "the response is over the limit");
-            self.send_response(channel, kind, "oversize", refusal);
+            self.send_response(channel, kind.label(), "oversize", refusal);
         } else if self.uploads.has_slot(id) {
             self.uploads.on_sending(id, size);
-            self.send_response(channel, kind, "answered", response);
+            self.send_response(channel, kind.label(), "answered", response);
         } else if !self.responses.has_capacity(&peer, &source, size, now) {
-            self.refuse(channel, kind, refused::BUSY, UNREAD_BUSY);
-        } else if self.send_response(channel, kind, "answered", response) {
+            self.refuse(channel, kind.label(), refused::BUSY, UNREAD_BUSY);
+        } else if self.send_response(channel, kind.label(), "answered", response) {
             self.responses.insert(id, peer, source, size, now);
         }
     }
@@ -597,14 +618,14 @@ impl Service {
     pub(crate) fn expire_inbound(&mut self, now: Instant) {
         for waiting in self.inbound.expired(now) {
             let refusal = request::refusal(refused::UNANSWERED, "not answered in time");
-            self.send_response(waiting.requester.channel, waiting.kind, "expired", refusal);
+            self.send_response(waiting.requester.channel, waiting.kind.label(), "expired", refusal);
             self.start_reads(&waiting.requester.source);
         }
     }
 
     fn on_response(&mut self, id: OutboundRequestId, frame: Frame<proto::Response>, now: Instant) {
         let Some(outbound) = self.outbound.take(id) else { return };
-        if outbound.kind == BUNDLE {
+        if outbound.kind == RequestKind::Bundle {
             self.on_transfer(&outbound.peer, now);
         }
         let result = request::outcome(frame, outbound.kind);
@@ -621,7 +642,7 @@ impl Service {
     /// Penalizes a timeout, except for bundle requests. Those time out whenever either peer's link
     /// is saturated, so a penalty would hit honest peers.
     fn penalize_timeout(&mut self, outbound: &OutboundRequest) {
-        if outbound.kind != BUNDLE {
+        if outbound.kind != RequestKind::Bundle {
             self.penalize(outbound.peer, Fault::Unhelpful);
         }
     }

@@ -15,6 +15,7 @@ use crate::handle::{Event, Fault, Verdict};
 use crate::peers::Peer;
 use crate::record::{self, RecordContext, RecordError};
 use crate::request::{OutboundRequest, Reply};
+use crate::request_kind::RequestKind;
 use crate::service::Service;
 use crate::topics::Topic;
 use crate::{metrics, peers};
@@ -110,7 +111,7 @@ impl Service {
         let entry = self.peers.get_mut(&peer);
         let within_rate = entry.is_some_and(|entry| entry.rates.outbound.take(1, Instant::now()));
         let class = self.class_of(&peer);
-        if !within_rate || !self.outbound.has_capacity(&peer, class, "peers") {
+        if !within_rate || !self.outbound.has_capacity(&peer, class, RequestKind::Peers) {
             return;
         }
         let request = proto::Request { request: Some(request) };
@@ -120,7 +121,7 @@ impl Service {
             OutboundRequest {
                 peer,
                 class,
-                kind: "peers",
+                kind: RequestKind::Peers,
                 reply: Reply::Records,
                 since: Instant::now(),
             },

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::bucket::Bucket;
 use crate::relaying::{CIRCUITS_BURST, CIRCUITS_PER_SECOND};
-use crate::request::BUNDLE;
+use crate::request_kind::RequestKind;
 use crate::topics::Topic;
 
 /// Burst limit for one peer's requests. The largest blob takes 16 requests, and an epoch's
@@ -88,8 +88,8 @@ impl Rates {
     }
 
     /// Takes a token for an outbound request of `kind`. Returns false if none is available.
-    pub(crate) fn allow_outbound(&mut self, kind: &str, now: Instant) -> bool {
-        let reserve = if kind == BUNDLE { BUNDLE_RESERVE } else { 0 };
+    pub(crate) fn allow_outbound(&mut self, kind: RequestKind, now: Instant) -> bool {
+        let reserve = if kind == RequestKind::Bundle { BUNDLE_RESERVE } else { 0 };
         self.outbound.take_leaving(1, reserve, now)
     }
 
@@ -128,7 +128,7 @@ mod tests {
         let now = Instant::now();
         let mut rates = Rates::new(now);
         let mut passed = |kind| (0..10_000).take_while(|_| rates.allow_outbound(kind, now)).count();
-        assert_eq!((passed(BUNDLE), passed("push")), (160, 64));
+        assert_eq!((passed(RequestKind::Bundle), passed(RequestKind::Push)), (160, 64));
     }
 
     #[test]

@@ -10,6 +10,7 @@ use crate::frame::Frame;
 use crate::gossip::PendingMessage;
 use crate::handle::{RequestId, Verdict};
 use crate::request::{LOST_AFTER, OUTBOUND_PEER_MAX, OutboundRequest, Reply};
+use crate::request_kind::RequestKind;
 use ganglion_types::proto;
 use libp2p::gossipsub;
 
@@ -82,16 +83,22 @@ async fn lost_request_fails_and_disconnects_its_peer() {
         let reply = Reply::Event(RequestId(1));
         service.outbound.insert(
             id,
-            OutboundRequest { peer, class: Class::Unregistered, kind: "status", reply, since: now },
+            OutboundRequest {
+                peer,
+                class: Class::Unregistered,
+                kind: RequestKind::Status,
+                reply,
+                since: now,
+            },
         );
     }
     service.fail_lost_requests(now + LOST_AFTER / 2);
     assert!(
-        !service.outbound.has_capacity(&peer, Class::Unregistered, "status")
+        !service.outbound.has_capacity(&peer, Class::Unregistered, RequestKind::Status)
             && events.try_recv().is_err()
     );
     service.fail_lost_requests(now + LOST_AFTER);
-    assert!(service.outbound.has_capacity(&peer, Class::Unregistered, "status"));
+    assert!(service.outbound.has_capacity(&peer, Class::Unregistered, RequestKind::Status));
     assert_eq!(service.peers.connected_count(), 0);
     service.on_disconnected(peer, now + LOST_AFTER);
     let (mut failures, mut disconnects) = (0, 0);
@@ -120,7 +127,13 @@ async fn lost_request_does_not_disconnect_a_reconnected_peer() {
         let (reply, since) = (Reply::Records, now + Duration::from_secs(after));
         service.outbound.insert(
             id,
-            OutboundRequest { peer, class: Class::Unregistered, kind: "status", reply, since },
+            OutboundRequest {
+                peer,
+                class: Class::Unregistered,
+                kind: RequestKind::Status,
+                reply,
+                since,
+            },
         );
     }
     let reconnected = now + Duration::from_secs(2);
