@@ -8,7 +8,7 @@ use ganglion_types::Coldkey;
 use serde::{Deserialize, Serialize};
 
 use super::Account;
-use super::sending::Flight;
+use super::sending::PendingTransaction;
 
 /// A coldkey, which is stored as its address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -144,5 +144,6 @@ impl Sums {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Book {
     pub(super) prizes: BTreeMap<Account, Sums>,
-    pub(super) flight: Option<Flight>,
+    #[serde(rename = "flight")]
+    pub(super) pending: Option<PendingTransaction>,
 }

@@ -210,7 +210,7 @@ impl Referee {
             return Err(stalled("the chain's node has fallen behind blocks that it has shown"));
         }
         self.height = world.head.height;
-        self.book.land(world.chain, &world.head).map_err(stalled)?;
+        self.book.settle_pending(world.chain, &world.head).map_err(stalled)?;
 
         let mut is_free = !self.book.is_waiting(&world.head, 3 * self.pause());
         let mut order: Vec<_> = accepted.iter().collect();

@@ -1,4 +1,19 @@
-//! Keeps one transaction in flight, replaces it by nonce, and charges its fee to a prize's budget.
+//! Sends a referee's transactions one at a time, and charges their fees to the prizes' budgets.
+//!
+//! An account's transactions are numbered by their *nonce*, and the chain includes at most one
+//! transaction for each nonce. An *attempt* is one signed transaction. If it is not included in
+//! time, the referee signs a *replacement*: another attempt with the same nonce and a higher fee.
+//! The chain may include any of the attempts, so the [`Book`] remembers them together, as its
+//! [`PendingTransaction`].
+//!
+//! State | Meaning | What follows
+//! ---|---|---
+//! Idle | No transaction is pending | [`Book::send`] makes the first attempt
+//! Waiting | The last attempt is recent ([`Book::is_waiting`]) | Nothing is sent
+//! Overdue | The last attempt was not included in time | [`Book::send`] makes a replacement
+//!
+//! Once the account's nonce has changed, [`Book::settle_pending`] charges the fee and returns to
+//! the idle state.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,56 +33,66 @@ pub const fn report_gas(rows: u64) -> u64 {
     120_000 + 220_000 * rows
 }
 
-/// The attempts to use one nonce.
+/// The attempts to use one nonce. It is stored as JSON, so its keys must not change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Flight {
+pub(super) struct PendingTransaction {
+    /// The prize whose budget pays the fee, which is the prize of the last attempt.
     prize: Account,
     nonce: u64,
-    /// The chain's time at the last attempt.
+    /// The chain's time at the last attempt, in Unix seconds.
     sent_at: u64,
-    /// The most that any attempt can cost.
+    /// The most that any attempt can cost, in wei.
     fee_max: u128,
-    ids: Vec<[u8; 32]>,
-    /// The last attempt, in hexadecimal.
-    signed: String,
+    /// The transaction hashes of the attempts, newest first.
+    #[serde(rename = "ids")]
+    attempt_ids: Vec<[u8; 32]>,
+    /// The signed transaction that a replacement must outbid, in hexadecimal. It is the last
+    /// attempt that the endpoint did not refuse, and is empty if there is none.
+    #[serde(rename = "signed")]
+    last_attempt: String,
 }
 
-/// A call that a prize needs.
+/// A contract call that a prize needs.
 #[derive(Debug)]
 pub(super) struct Job {
     pub(super) prize: Account,
     pub(super) call: Call,
+    /// The transaction's gas limit.
     pub(super) gas: u64,
+    /// The most that this referee spends on all of the prize's fees together, in wei.
     pub(super) budget: u128,
 }
 
 impl Book {
-    /// Charges the flight once its nonce is no longer the next one.
-    pub(super) fn land(&mut self, chain: &dyn Escrows, head: &Head) -> Result<(), AnchorError> {
-        let Some(flight) = self.flight.as_ref().filter(|it| it.nonce != head.nonce) else {
+    /// Charges the pending transaction's fee to its prize and forgets the transaction, once the
+    /// account's next nonce is no longer the one that its attempts use.
+    pub(super) fn settle_pending(
+        &mut self,
+        chain: &dyn Escrows,
+        head: &Head,
+    ) -> Result<(), AnchorError> {
+        let Some(pending) = &self.pending else { return Ok(()) };
+        if pending.nonce == head.nonce {
             return Ok(());
+        }
+
+        let fee = match chain.cost(&pending.attempt_ids)? {
+            // No attempt has a receipt, as after a reorganisation. One may still be included later,
+            // so the budget assumes the highest fee.
+            0 => pending.fee_max,
+            paid => paid,
         };
-        // Without a receipt, as after a reorganisation, it may yet cost the most.
-        let fee = Some(chain.cost(&flight.ids)?).filter(|fee| *fee > 0).unwrap_or(flight.fee_max);
-        self.prizes.entry(flight.prize).or_default().spent += fee;
-        self.flight = None;
+        self.prizes.entry(pending.prize).or_default().spent += fee;
+        self.pending = None;
         Ok(())
     }
 
-    /// Returns whether a transaction was sent less than `patience` seconds ago, and is not included.
-    pub(super) fn is_waiting(&self, head: &Head, patience: u64) -> bool {
-        self.flight.as_ref().is_some_and(|flight| head.time < flight.sent_at + patience)
+    /// Returns whether the pending transaction's last attempt is less than `timeout_seconds` old.
+    pub(super) fn is_waiting(&self, head: &Head, timeout_seconds: u64) -> bool {
+        self.pending.as_ref().is_some_and(|pending| head.time < pending.sent_at + timeout_seconds)
     }
 
-    /// Sends the last attempt again, in case the endpoint has lost it.
-    fn repeat(&self, chain: &dyn Escrows) {
-        if let Some(Flight { nonce, fee_max, signed, .. }) = self.flight.clone() {
-            let bytes = hex::decode(signed).unwrap_or_default();
-            // The caller reports why there is no better one.
-            let _ = chain.submit(&Prepared { id: [0; 32], nonce, expires: None, fee_max, bytes });
-        }
-    }
-
+    /// Signs and submits the call of `job`. If a transaction is pending, this one replaces it.
     pub(super) fn send(
         &mut self,
         chain: &dyn Escrows,
@@ -75,49 +100,105 @@ impl Book {
         head: &Head,
         job: &Job,
     ) -> Result<(), Alert> {
-        let before = self.flight.as_ref().and_then(|flight| hex::decode(&flight.signed).ok());
-        let before = before.unwrap_or_default();
-        let highest = chain.fee().map_err(stalled)?.saturating_mul(BID_FACTOR);
+        let replaced =
+            self.pending.as_ref().map(PendingTransaction::last_attempt_bytes).unwrap_or_default();
+        let bid_max = chain.fee().map_err(stalled)?.saturating_mul(BID_FACTOR);
         let spent = self.prizes.get(&job.prize).map_or(0, |sums| sums.spent);
-        let prepared = match chain.prepare(&job.call, job.gas, head.nonce, &before) {
+
+        let attempt = match chain.prepare(&job.call, job.gas, head.nonce, &replaced) {
             // An endpoint that drops transactions must not drive the bid up.
-            Ok(prepared) if prepared.fee_max / u128::from(job.gas) > highest => {
+            Ok(attempt) if attempt.fee_max / u128::from(job.gas) > bid_max => {
                 Err(stalled("its transactions are not included, although they bid enough"))
             }
-            Ok(prepared) if spent.saturating_add(prepared.fee_max) <= job.budget => Ok(prepared),
+            Ok(attempt) if spent.saturating_add(attempt.fee_max) <= job.budget => Ok(attempt),
             Ok(_) => Err(Alert::BudgetLow),
             Err(AnchorError::Funds { .. }) => Err(Alert::GasLow),
             Err(error) => Err(stalled(error)),
         };
-        let prepared = prepared.inspect_err(|_| self.repeat(chain))?;
+        let attempt = attempt.inspect_err(|_| self.rebroadcast(chain))?;
 
-        let (mut ids, fee_max) =
-            self.flight.take().map(|it| (it.ids, it.fee_max)).unwrap_or_default();
-        ids.insert(0, prepared.id);
-        ids.truncate(ATTEMPTS_MAX);
-        self.flight = Some(Flight {
-            prize: job.prize,
-            nonce: head.nonce,
-            sent_at: head.time,
-            fee_max: fee_max.max(prepared.fee_max),
-            ids,
-            signed: hex::encode(&prepared.bytes),
-        });
-
-        // The budget must account for every transaction that has left.
+        // The attempt is stored before it is submitted, so that the budget accounts for every
+        // transaction that has left this node, even after a crash.
+        self.record_attempt(job.prize, head, &attempt);
         host.save(self).map_err(Alert::Stalled)?;
-        match chain.submit(&prepared) {
-            // The next attempt bids more, or has the next nonce.
+
+        match chain.submit(&attempt) {
+            // After an underpriced attempt, the next one bids more or has the next nonce.
             Ok(()) | Err(AnchorError::Underpriced(_)) => Ok(()),
-            Err(error) => {
-                // An invalid transaction is in no pool, so the next need not outbid it.
-                if let (AnchorError::Refused(_) | AnchorError::Stale(_), Some(flight)) =
-                    (&error, &mut self.flight)
-                {
-                    flight.signed = hex::encode(before);
+            Err(error @ (AnchorError::Refused(_) | AnchorError::Stale(_))) => {
+                // An invalid transaction is in no pool, so the next attempt need not outbid it.
+                if let Some(pending) = &mut self.pending {
+                    pending.last_attempt = hex::encode(replaced);
                 }
                 Err(stalled(error))
             }
+            Err(error) => Err(stalled(error)),
         }
+    }
+
+    /// Adds an attempt to the pending transaction, or starts one with it.
+    fn record_attempt(&mut self, prize: Account, head: &Head, attempt: &Prepared) {
+        let mut attempt_ids = vec![attempt.id];
+        let mut fee_max = attempt.fee_max;
+        if let Some(earlier) = self.pending.take() {
+            attempt_ids.extend(earlier.attempt_ids);
+            fee_max = fee_max.max(earlier.fee_max);
+        }
+        attempt_ids.truncate(ATTEMPTS_MAX);
+
+        self.pending = Some(PendingTransaction {
+            prize,
+            nonce: head.nonce,
+            sent_at: head.time,
+            fee_max,
+            attempt_ids,
+            last_attempt: hex::encode(&attempt.bytes),
+        });
+    }
+
+    /// Submits the last attempt again when no replacement can be made, in case the endpoint has
+    /// lost it.
+    fn rebroadcast(&self, chain: &dyn Escrows) {
+        let Some(pending) = &self.pending else { return };
+        let attempt = Prepared {
+            id: [0; 32],
+            nonce: pending.nonce,
+            expires: None,
+            fee_max: pending.fee_max,
+            bytes: pending.last_attempt_bytes(),
+        };
+        // A failure is ignored, because the caller already reports why there is no replacement.
+        let _ = chain.submit(&attempt);
+    }
+}
+
+impl PendingTransaction {
+    fn last_attempt_bytes(&self) -> Vec<u8> {
+        hex::decode(&self.last_attempt).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_pending_transaction_keeps_its_stored_keys() {
+        let id = [7_u8; 32];
+        let pending = json!({
+            "prize": Account([1; 20]),
+            "nonce": 3,
+            "sent_at": 50,
+            "fee_max": 900,
+            "ids": [id],
+            "signed": "02ff",
+        });
+        let stored = json!({"prizes": {}, "flight": pending});
+
+        let book: Book = serde_json::from_str(&stored.to_string()).unwrap();
+        assert_eq!(book.pending.as_ref().unwrap().last_attempt_bytes(), [0x02, 0xff]);
+        assert_eq!(serde_json::to_value(&book).unwrap(), stored);
     }
 }
