@@ -1,16 +1,23 @@
 //! The stored form of [`Scores`], and how its averages follow miners across hotkey changes.
 //!
+//! The bytes are a list of [`Record`]s of 40 bytes each, and then a shorter trailer. All numbers are
+//! big-endian.
+//!
 //! ```text
-//! bytes   = (row ‖ outage?)* ‖ scored? ‖ track* ‖ trailer?  big-endian
-//! row     = hotkey 32 ‖ average u64             the top bit of the average marks it as suspended
+//! bytes   = (average ‖ outage?)* ‖ scored? ‖ track* ‖ trailer?
+//! average = hotkey 32 ‖ average u64             the top bit of the average marks it as suspended
 //! outage  = average u64 ‖ missed u32 ‖ owed u32 ‖ excused u32 ‖ 0x00 × 12 ‖ 0xff × 8
 //! scored  = epoch u64 ‖ 0x00 × 24 ‖ 0xff × 7 ‖ 0xf0
 //! track   = id u64 ‖ scored epoch u64 ‖ first and last silent epoch u64 × 2 ‖ 0xff × 7 ‖ 0xe0
 //! trailer = epoch u64 ‖ first silent epoch u64 ‖ last silent epoch u64 ‖ void rounds u32
 //! ```
-//! A trailer of zeros is omitted. Earlier releases wrote none. An empty outage is omitted too.
-//! To a reader that knows no outages, one is the suspended average of an unregistered hotkey.
-//! So is `scored` to releases up to 0.4.0.
+//!
+//! The first release stored only averages, so the format has no field for the kind of a record.
+//! The later kinds put a tag in the last eight bytes, with a value that no average can have. A
+//! release that does not know a tag reads the record as the suspended average of an unregistered
+//! hotkey. Releases up to 0.4.0 read `scored` in that way, for example.
+//!
+//! An empty outage is omitted. So is a trailer of zeros, and earlier releases wrote no trailer.
 
 use ganglion_consensus::internal::Outage;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
@@ -21,15 +28,68 @@ use ganglion_types::{Epoch, Hotkey, Item};
 use super::tracks::TrackRounds;
 use super::{Average, Scores};
 
-const ROW_BYTES: usize = 40;
+const RECORD_BYTES: usize = 40;
 const TRAILER_BYTES: usize = 28;
-const SUSPENDED: u64 = 1 << 63;
-/// Takes the place of the average in a row that holds an outage.
-const OUTAGE: u64 = u64::MAX;
-/// Takes the place of the average in the row that dates the averages.
-const SCORED: u64 = u64::MAX << 4;
-/// Takes the place of the average in a track's row.
-const TRACK: u64 = u64::MAX << 5;
+/// The bit of a stored average that marks it as suspended.
+const SUSPENDED_BIT: u64 = 1 << 63;
+const OUTAGE_TAG: u64 = 0xffff_ffff_ffff_ffff;
+const SCORED_TAG: u64 = 0xffff_ffff_ffff_fff0;
+const TRACK_TAG: u64 = 0xffff_ffff_ffff_ffe0;
+
+/// One record of the stored scores.
+enum Record {
+    /// A miner's moving average.
+    Average { hotkey: Hotkey, value: u64, suspended: bool },
+    /// The outage of the miner whose average comes before this record.
+    Outage(Outage),
+    /// The epoch in which the averages were last scored.
+    Scored(Epoch),
+    /// When a track was last scored, and when its miners were silent.
+    Track(TrackId, TrackRounds),
+}
+
+impl Record {
+    /// Appends the record's [`RECORD_BYTES`] bytes.
+    fn encode(&self, bytes: &mut Vec<u8>) {
+        match self {
+            Self::Average { hotkey, value, suspended } => {
+                let word = if *suspended { value | SUSPENDED_BIT } else { *value };
+                bytes.extend(hotkey.as_bytes());
+                bytes.extend(word.to_be_bytes());
+            }
+            Self::Outage(outage) => {
+                let counts = [outage.missed, outage.owed, outage.excused, 0, 0, 0];
+                bytes.extend(outage.average.to_be_bytes());
+                bytes.extend(counts.into_iter().flat_map(u32::to_be_bytes));
+                bytes.extend(OUTAGE_TAG.to_be_bytes());
+            }
+            Self::Scored(epoch) => {
+                let words = [epoch.get(), 0, 0, 0, SCORED_TAG];
+                bytes.extend(words.into_iter().flat_map(u64::to_be_bytes));
+            }
+            Self::Track(track, TrackRounds { scored, silence }) => {
+                let (first, last) = silence.unwrap_or_default();
+                let words = [track.0.into(), scored.get(), first.get(), last.get(), TRACK_TAG];
+                bytes.extend(words.into_iter().flat_map(u64::to_be_bytes));
+            }
+        }
+    }
+
+    /// Returns `None` if the record is malformed.
+    fn decode(bytes: &[u8; RECORD_BYTES]) -> Option<Self> {
+        let (body, last_word) = bytes.split_last_chunk()?;
+        match u64::from_be_bytes(*last_word) {
+            OUTAGE_TAG => read_outage(body).map(Self::Outage),
+            SCORED_TAG => Some(Self::Scored(Epoch::new(u64::from_be_bytes(*body.first_chunk()?)))),
+            TRACK_TAG => read_track(body).map(|(track, rounds)| Self::Track(track, rounds)),
+            average => Some(Self::Average {
+                hotkey: Hotkey::from_slice(body)?,
+                value: (average & !SUSPENDED_BIT).min(ONE),
+                suspended: average & SUSPENDED_BIT != 0,
+            }),
+        }
+    }
+}
 
 impl Scores {
     /// Applies the hotkey changes and deregistrations of the cut that leads from `before` to
@@ -81,24 +141,17 @@ impl Scores {
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
-        for (hotkey, Average { value, suspended, outage }) in &self.averages {
-            bytes.extend(hotkey.as_bytes());
-            bytes.extend((if *suspended { value | SUSPENDED } else { *value }).to_be_bytes());
-            if *outage != Outage::default() {
-                bytes.extend(outage.average.to_be_bytes());
-                let counts = [outage.missed, outage.owed, outage.excused, 0, 0, 0];
-                bytes.extend(counts.into_iter().flat_map(u32::to_be_bytes));
-                bytes.extend(OUTAGE.to_be_bytes());
+        for (&hotkey, &Average { value, suspended, outage }) in &self.averages {
+            Record::Average { hotkey, value, suspended }.encode(&mut bytes);
+            if outage != Outage::default() {
+                Record::Outage(outage).encode(&mut bytes);
             }
         }
-
-        if let Some(scored) = self.scored {
-            bytes.extend([scored.get(), 0, 0, 0, SCORED].into_iter().flat_map(u64::to_be_bytes));
+        if let Some(epoch) = self.scored {
+            Record::Scored(epoch).encode(&mut bytes);
         }
-        for (track, TrackRounds { scored, silence }) in &self.tracks {
-            let (first, last) = silence.unwrap_or_default();
-            let words = [track.0.into(), scored.get(), first.get(), last.get(), TRACK];
-            bytes.extend(words.into_iter().flat_map(u64::to_be_bytes));
+        for (&track, &rounds) in &self.tracks {
+            Record::Track(track, rounds).encode(&mut bytes);
         }
 
         let (first, last) = self.silence.unwrap_or((Epoch::GENESIS, Epoch::GENESIS));
@@ -113,28 +166,24 @@ impl Scores {
     /// Decodes the output of [`Scores::to_bytes`]. Returns `None` if the bytes are malformed.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let (rows, trailer) = bytes.as_chunks::<ROW_BYTES>();
+        let (records, trailer) = bytes.as_chunks::<RECORD_BYTES>();
         let mut averages: Vec<(Hotkey, Average)> = Vec::new();
         let mut scores = Self::default();
-        for row in rows {
-            let (head, word) = row.split_last_chunk()?;
-            let word = u64::from_be_bytes(*word);
-            if word == SCORED {
-                scores.scored = Some(Epoch::new(u64::from_be_bytes(*head.first_chunk()?)));
-                continue;
+        for record in records {
+            match Record::decode(record)? {
+                Record::Average { hotkey, value, suspended } => {
+                    averages
+                        .push((hotkey, Average { value, suspended, outage: Outage::default() }));
+                }
+                Record::Outage(outage) => {
+                    let (_, average) = averages.last_mut()?;
+                    average.outage = outage;
+                }
+                Record::Scored(epoch) => scores.scored = Some(epoch),
+                Record::Track(track, rounds) => {
+                    scores.tracks.insert(track, rounds);
+                }
             }
-            if word == TRACK {
-                scores.tracks.extend([read_track(head)?]);
-                continue;
-            }
-            if word == OUTAGE {
-                averages.last_mut()?.1.outage = read_outage(head)?;
-                continue;
-            }
-            let value = (word & !SUSPENDED).min(ONE);
-            let suspended = word & SUSPENDED != 0;
-            let average = Average { value, suspended, outage: Outage::default() };
-            averages.push((Hotkey::from_slice(head)?, average));
         }
         scores.averages = averages.into_iter().collect();
 
@@ -162,4 +211,29 @@ fn read_outage(bytes: &[u8]) -> Option<Outage> {
     let [missed, owed, excused] =
         counts.as_chunks::<4>().0.first_chunk::<3>()?.map(u32::from_be_bytes);
     Some(Outage { average: u64::from_be_bytes(*average).min(ONE), missed, owed, excused })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_kind_of_record_keeps_its_stored_bytes() {
+        let records: [[u64; 5]; 4] = [
+            [0, 0, 0, 1, 0x8000_0000_0000_0005],
+            [9, 0x0000_0001_0000_0002, 0x0000_0003_0000_0000, 0, 0xffff_ffff_ffff_ffff],
+            [7, 0, 0, 0, 0xffff_ffff_ffff_fff0],
+            [2, 6, 4, 5, 0xffff_ffff_ffff_ffe0],
+        ];
+        let bytes: Vec<u8> = records.into_iter().flatten().flat_map(u64::to_be_bytes).collect();
+
+        let scores = Scores::from_bytes(&bytes).unwrap();
+        let outage = Outage { average: 9, missed: 1, owed: 2, excused: 3 };
+        let average = Average { value: 5, suspended: true, outage };
+        assert_eq!(Vec::from_iter(scores.averages.values()), [&average]);
+        assert_eq!(scores.scored, Some(Epoch::new(7)));
+        let silence = Some((Epoch::new(4), Epoch::new(5)));
+        assert_eq!(scores.tracks[&TrackId(2)], TrackRounds { scored: Epoch::new(6), silence });
+        assert_eq!(scores.to_bytes(), bytes);
+    }
 }
