@@ -1,149 +1,345 @@
 //! A manifest as `subnet show --json` prints it.
+//!
+//! The field names of these structs are the released schema `ganglion/manifest/1`: a field may be
+//! added, but not renamed or removed. A field of type [`Value`] is built by the module that also
+//! words that section for the terminal.
+
+use std::collections::BTreeMap;
 
 use ganglion_api::internal::TrackRule;
-use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases};
+use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao};
+use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::current::Current;
-use super::{marking, payout, safety, show, task};
+use super::{
+    fields, lifecycle, marking, payout, periods, relaunch, safety, serving, show, task, win_time,
+};
 use crate::cli::output;
 use crate::manifest::{Committee, timetable};
 
+/// Returns the whole document. `manifest` is the subnet at genesis, and `current` has the revisions
+/// that are in force.
 pub(super) fn manifest_json(
     manifest: &Manifest,
     committee: &Committee,
     current: &Current,
 ) -> Value {
-    let extensions = current.manifest.hyperparameters.extensions;
-    let [committee_rules, rewards] = super::lifecycle::json(current);
-    let [payout, records, competition] = payout::json(current);
-    let times: Vec<Value> = timetable(manifest)
-        .iter()
-        .map(|moment| json!({"name": moment.name, "at_ms": moment.at_ms, "what": moment.what}))
-        .collect();
-    let participants = manifest.participants_by_uid();
-    let accounts = manifest.accounts.iter().map(|(coldkey, balance)| {
-        json!({"coldkey": coldkey.to_string(), "balance_rao": output::rao_json(*balance)})
-    });
-    let mut value = json!({
-        "schema": "ganglion/manifest/1",
-        "subnet": manifest.subnet_id().to_hex(),
-        "name": manifest.name,
-        "genesis_time_ms": manifest.genesis_time,
-        "epoch_ms": manifest.epoch_ms,
-        "phases": phases_json(&manifest.phases),
-        "timetable": times,
-        "task": task::task_json(&manifest.task),
-        "round": task::round_json(manifest),
-        "hyperparameters": hyperparameters_json(&manifest.hyperparameters),
-        "rules": extensions.rules.number(),
-        "parameters": super::fields::parameters_json(&current.manifest),
-        "periods": super::periods::json(current),
-        "fixed": Value::from_iter(super::fields::fixed(manifest)),
-        "marking": marking::json(current),
-        "payout": payout,
-        "records": records,
-        "competition": competition,
-        "win_time": super::win_time::json(&current.manifest),
-        "weights": {"external": extensions.external_weights},
-        "links": {"enabled": extensions.links},
-        "committee_rules": committee_rules,
-        "rewards": rewards,
-        "serving": super::serving::json(current),
-        "participants": participants
-            .map(|(uid, participant)| participant_json(Some(uid.index()), participant, show::track_of(manifest, participant)))
-            .collect::<Vec<_>>(),
-        "accounts": accounts.collect::<Vec<_>>(),
-        "owner": manifest.owner.map(|owner| owner.to_string()),
-        "parent": manifest.parent.map(|parent| parent.to_hex()),
-        "relaunch": super::relaunch::show_json(manifest),
-        "registry": manifest.registry.map(|source| json!({
-            "genesis": source.genesis.to_hex(),
-            "netuid": source.netuid,
-            "every": source.every,
-            "max_uids": manifest.hyperparameters.registry_limit(),
-        })),
-        "committee": {
-            "stake_rao": output::rao_json(committee.total()),
-            "to_certify_rao": output::rao_json(committee.to_certify()),
-            "to_halt_rao": output::rao_json(committee.to_halt()),
-            "fewest_to_certify": committee.fewest_holding(committee.to_certify()),
-            "fewest_to_halt": committee.fewest_holding(committee.to_halt()),
-        },
-        "warnings": ([show::large_holders(committee), safety::warnings(manifest, current)].concat()),
-    });
+    // A `Value` prints its keys in alphabetical order, whatever the order of the fields.
+    json!(ManifestJson::new(manifest, committee, current))
+}
 
-    let tracks = &current.manifest.extensions.tracks.tracks;
-    if !tracks.is_empty() {
-        value["tracks"] = json!(Vec::from_iter(tracks.0.iter().map(TrackRule::from)));
+#[derive(Serialize)]
+struct ManifestJson<'a> {
+    schema: &'static str,
+    subnet: String,
+    name: &'a str,
+    genesis_time_ms: u64,
+    epoch_ms: u64,
+    phases: PhasesJson,
+    timetable: Vec<MomentJson>,
+    task: Value,
+    round: Value,
+    /// The values at genesis.
+    hyperparameters: HyperparametersJson,
+    rules: u32,
+    /// The values in force.
+    parameters: Value,
+    periods: Value,
+    /// The properties that no revision can change.
+    fixed: BTreeMap<&'static str, String>,
+    marking: Value,
+    payout: Value,
+    records: Value,
+    competition: Value,
+    win_time: Value,
+    weights: WeightsJson,
+    links: LinksJson,
+    committee_rules: Value,
+    rewards: Value,
+    serving: Value,
+    participants: Vec<ParticipantJson<'a>>,
+    accounts: Vec<AccountJson>,
+    owner: Option<String>,
+    parent: Option<String>,
+    relaunch: Value,
+    registry: Option<RegistryJson>,
+    committee: CommitteeJson,
+    warnings: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tracks: Vec<TrackRule>,
+}
+
+impl<'a> ManifestJson<'a> {
+    fn new(manifest: &'a Manifest, committee: &Committee, current: &Current) -> Self {
+        let extensions = current.manifest.hyperparameters.extensions;
+        let tracks = &current.manifest.extensions.tracks.tracks;
+        let [committee_rules, rewards] = lifecycle::json(current);
+        let [payout, records, competition] = payout::json(current);
+
+        let moments = timetable(manifest).into_iter().map(|moment| MomentJson {
+            name: moment.name,
+            at_ms: moment.at_ms,
+            what: moment.what,
+        });
+        let participants = manifest.participants_by_uid().map(|(uid, participant)| {
+            ParticipantJson::new(
+                Some(uid.index()),
+                participant,
+                show::track_of(manifest, participant),
+            )
+        });
+        let accounts = manifest.accounts.iter().map(|(coldkey, balance)| AccountJson {
+            coldkey: coldkey.to_string(),
+            balance_rao: RaoJson(*balance),
+        });
+
+        Self {
+            schema: "ganglion/manifest/1",
+            subnet: manifest.subnet_id().to_hex(),
+            name: &manifest.name,
+            genesis_time_ms: manifest.genesis_time,
+            epoch_ms: manifest.epoch_ms,
+            phases: PhasesJson::new(&manifest.phases),
+            timetable: moments.collect(),
+            task: task::task_json(&manifest.task),
+            round: task::round_json(manifest),
+            hyperparameters: HyperparametersJson::new(&manifest.hyperparameters),
+            rules: extensions.rules.number(),
+            parameters: fields::parameters_json(&current.manifest),
+            periods: periods::json(current),
+            fixed: fields::fixed(manifest).into_iter().collect(),
+            marking: marking::json(current),
+            payout,
+            records,
+            competition,
+            win_time: win_time::json(&current.manifest),
+            weights: WeightsJson { external: extensions.external_weights },
+            links: LinksJson { enabled: extensions.links },
+            committee_rules,
+            rewards,
+            serving: serving::json(current),
+            participants: participants.collect(),
+            accounts: accounts.collect(),
+            owner: manifest.owner.map(|owner| owner.to_string()),
+            parent: manifest.parent.map(|parent| parent.to_hex()),
+            relaunch: relaunch::show_json(manifest),
+            registry: RegistryJson::new(manifest),
+            committee: CommitteeJson::new(committee),
+            warnings: [show::large_holders(committee), safety::warnings(manifest, current)]
+                .concat(),
+            tracks: tracks.0.iter().map(TrackRule::from).collect(),
+        }
     }
-    value
 }
 
-fn phases_json(phases: &Phases) -> Value {
-    json!({
-        "commit_deadline": phases.commit_deadline,
-        "margin": phases.margin,
-        "weights": phases.weights,
-        "least_window": phases.least_window,
-        "grace": phases.grace,
-        "propose": phases.propose,
-        "vote": phases.vote,
-        "delta": phases.delta,
-    })
+/// An amount, which is a number if JavaScript can read it exactly, and otherwise a string.
+struct RaoJson(Rao);
+
+impl Serialize for RaoJson {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        output::rao_json(self.0).serialize(serializer)
+    }
 }
 
-fn hyperparameters_json(h: &Hyperparameters) -> Value {
-    json!({
-        "emission": output::rao_json(h.emission),
-        "kappa": h.kappa,
-        "yuma3_enabled": h.yuma3_enabled,
-        "liquid_alpha_enabled": h.liquid_alpha_enabled,
-        "alpha_low": h.alpha_low,
-        "alpha_high": h.alpha_high,
-        "alpha_sigmoid_steepness": h.alpha_sigmoid_steepness,
-        "liquid_alpha_consensus_mode": h.liquid_alpha_consensus_mode.map(ConsensusMode::name),
-        "bonds_moving_avg": h.bonds_moving_avg,
-        "bonds_penalty": h.bonds_penalty,
-        "activity_cutoff": h.activity_cutoff,
-        "stake_threshold": output::rao_json(h.stake_threshold),
-        "max_validators": h.max_validators,
-        "max_allowed_uids": h.max_allowed_uids,
-        "min_allowed_weights": h.min_allowed_weights,
-        "max_weights_limit": h.max_weights_limit,
-        "commit_reveal_weights_enabled": h.commit_reveal_weights_enabled,
-        "registration_allowed": h.registration_allowed,
-        "max_registrations_per_epoch": h.max_registrations_per_epoch,
-        "min_difficulty": h.min_difficulty,
-        "max_difficulty": h.max_difficulty,
-        "min_balance": output::rao_json(h.min_balance),
-        "reveal_grace": h.reveal_grace,
-        "weights_rate_limit": h.weights_rate_limit,
-        "immunity_period": h.immunity_period,
-        "min_non_immune_uids": h.min_non_immune_uids,
-        "min_burn": output::rao_json(h.min_burn),
-        "max_burn": output::rao_json(h.max_burn),
-        "unbonding_epochs": h.unbonding_epochs,
-        "slash_fraction": h.slash_fraction,
-        "revision_delay": h.revision_delay,
-    })
+#[derive(Serialize)]
+struct PhasesJson {
+    commit_deadline: u16,
+    margin: u16,
+    weights: u16,
+    least_window: u16,
+    grace: u16,
+    propose: u16,
+    vote: u16,
+    delta: u16,
 }
 
-pub(super) fn participant_json(
+impl PhasesJson {
+    const fn new(phases: &Phases) -> Self {
+        Self {
+            commit_deadline: phases.commit_deadline,
+            margin: phases.margin,
+            weights: phases.weights,
+            least_window: phases.least_window,
+            grace: phases.grace,
+            propose: phases.propose,
+            vote: phases.vote,
+            delta: phases.delta,
+        }
+    }
+}
+
+/// One event of an epoch's timetable.
+#[derive(Serialize)]
+struct MomentJson {
+    name: &'static str,
+    at_ms: u64,
+    what: String,
+}
+
+#[derive(Serialize)]
+struct HyperparametersJson {
+    emission: RaoJson,
+    kappa: u16,
+    yuma3_enabled: bool,
+    liquid_alpha_enabled: bool,
+    alpha_low: u16,
+    alpha_high: u16,
+    alpha_sigmoid_steepness: i16,
+    liquid_alpha_consensus_mode: Option<&'static str>,
+    bonds_moving_avg: u64,
+    bonds_penalty: u16,
+    activity_cutoff: u64,
+    stake_threshold: RaoJson,
+    max_validators: u16,
+    max_allowed_uids: u16,
+    min_allowed_weights: u16,
+    max_weights_limit: u16,
+    commit_reveal_weights_enabled: bool,
+    registration_allowed: bool,
+    max_registrations_per_epoch: u16,
+    min_difficulty: u64,
+    max_difficulty: u64,
+    min_balance: RaoJson,
+    reveal_grace: u16,
+    weights_rate_limit: u64,
+    immunity_period: u64,
+    min_non_immune_uids: u16,
+    min_burn: RaoJson,
+    max_burn: RaoJson,
+    unbonding_epochs: u64,
+    slash_fraction: u16,
+    revision_delay: u64,
+}
+
+impl HyperparametersJson {
+    fn new(values: &Hyperparameters) -> Self {
+        Self {
+            emission: RaoJson(values.emission),
+            kappa: values.kappa,
+            yuma3_enabled: values.yuma3_enabled,
+            liquid_alpha_enabled: values.liquid_alpha_enabled,
+            alpha_low: values.alpha_low,
+            alpha_high: values.alpha_high,
+            alpha_sigmoid_steepness: values.alpha_sigmoid_steepness,
+            liquid_alpha_consensus_mode: values
+                .liquid_alpha_consensus_mode
+                .map(ConsensusMode::name),
+            bonds_moving_avg: values.bonds_moving_avg,
+            bonds_penalty: values.bonds_penalty,
+            activity_cutoff: values.activity_cutoff,
+            stake_threshold: RaoJson(values.stake_threshold),
+            max_validators: values.max_validators,
+            max_allowed_uids: values.max_allowed_uids,
+            min_allowed_weights: values.min_allowed_weights,
+            max_weights_limit: values.max_weights_limit,
+            commit_reveal_weights_enabled: values.commit_reveal_weights_enabled,
+            registration_allowed: values.registration_allowed,
+            max_registrations_per_epoch: values.max_registrations_per_epoch,
+            min_difficulty: values.min_difficulty,
+            max_difficulty: values.max_difficulty,
+            min_balance: RaoJson(values.min_balance),
+            reveal_grace: values.reveal_grace,
+            weights_rate_limit: values.weights_rate_limit,
+            immunity_period: values.immunity_period,
+            min_non_immune_uids: values.min_non_immune_uids,
+            min_burn: RaoJson(values.min_burn),
+            max_burn: RaoJson(values.max_burn),
+            unbonding_epochs: values.unbonding_epochs,
+            slash_fraction: values.slash_fraction,
+            revision_delay: values.revision_delay,
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct WeightsJson {
+    external: bool,
+}
+
+#[derive(Serialize)]
+struct LinksJson {
+    enabled: bool,
+}
+
+/// A participant at genesis.
+#[derive(Serialize)]
+pub(super) struct ParticipantJson<'a> {
+    /// It is `null` in the output of the command that adds the participant to a manifest.
     uid: Option<usize>,
-    participant: &GenesisParticipant,
-    track: Option<&str>,
-) -> Value {
-    let mut value = json!({
-        "uid": uid,
-        "role": participant.role.name(),
-        "hotkey": participant.hotkey.to_string(),
-        "coldkey": participant.coldkey.to_string(),
-        "stake_rao": output::rao_json(participant.stake),
-        "seed_tail": participant.seed_tail.map(|tail| tail.to_hex()),
-    });
-    if let Some(track) = track {
-        value["track"] = track.into();
+    role: &'static str,
+    hotkey: String,
+    coldkey: String,
+    stake_rao: RaoJson,
+    seed_tail: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    track: Option<&'a str>,
+}
+
+impl<'a> ParticipantJson<'a> {
+    pub(super) fn new(
+        uid: Option<usize>,
+        participant: &GenesisParticipant,
+        track: Option<&'a str>,
+    ) -> Self {
+        Self {
+            uid,
+            role: participant.role.name(),
+            hotkey: participant.hotkey.to_string(),
+            coldkey: participant.coldkey.to_string(),
+            stake_rao: RaoJson(participant.stake),
+            seed_tail: participant.seed_tail.map(|tail| tail.to_hex()),
+            track,
+        }
     }
-    value
+}
+
+/// A balance at genesis.
+#[derive(Serialize)]
+struct AccountJson {
+    coldkey: String,
+    balance_rao: RaoJson,
+}
+
+/// The external registry that the subnet follows.
+#[derive(Serialize)]
+struct RegistryJson {
+    genesis: String,
+    netuid: u16,
+    every: u64,
+    max_uids: usize,
+}
+
+impl RegistryJson {
+    fn new(manifest: &Manifest) -> Option<Self> {
+        let source = manifest.registry?;
+        Some(Self {
+            genesis: source.genesis.to_hex(),
+            netuid: source.netuid,
+            every: source.every,
+            max_uids: manifest.hyperparameters.registry_limit(),
+        })
+    }
+}
+
+/// The stake, and the fewest validators, that can certify an epoch or halt the subnet.
+#[derive(Serialize)]
+struct CommitteeJson {
+    stake_rao: RaoJson,
+    to_certify_rao: RaoJson,
+    to_halt_rao: RaoJson,
+    fewest_to_certify: usize,
+    fewest_to_halt: usize,
+}
+
+impl CommitteeJson {
+    fn new(committee: &Committee) -> Self {
+        Self {
+            stake_rao: RaoJson(committee.total()),
+            to_certify_rao: RaoJson(committee.to_certify()),
+            to_halt_rao: RaoJson(committee.to_halt()),
+            fewest_to_certify: committee.fewest_holding(committee.to_certify()),
+            fewest_to_halt: committee.fewest_holding(committee.to_halt()),
+        }
+    }
 }

@@ -32,7 +32,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use ganglion_types::{GenesisParticipant, Hotkey, Rao, Role};
 use serde_json::json;
 
-use self::json::participant_json;
+use self::json::ParticipantJson;
 use super::common::address;
 use super::common::api::ApiArgs;
 use super::exit::Failure;
@@ -280,7 +280,7 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/participant/1",
-            "participant": participant_json(None, &participant, args.track.as_deref()),
+            "participant": ParticipantJson::new(None, &participant, args.track.as_deref()),
         }));
     }
     let genesis = Genesis { participants: vec![participant], accounts: Vec::new() };
