@@ -6,7 +6,7 @@ use std::time::Duration;
 use ganglion_types::Hotkey;
 
 use super::resolve::{Resolver, Violation, number};
-use super::table::{Setting, ValueKind, setting};
+use super::table::{Setting, setting};
 
 pub(super) const ANCHOR: Setting = setting!(
     "anchor",
@@ -22,7 +22,7 @@ pub(super) const ANCHOR_RPC: Setting = setting!(
     "anchor_rpc",
     "GANGLION_ANCHOR_RPC",
     false,
-    ValueKind::Url.unit(),
+    "URL",
     "https://HOST or http://HOST:PORT of an EVM chain, wss://HOST or ws://HOST:PORT of a \
      Substrate chain",
     "",
@@ -80,7 +80,7 @@ pub(super) const ANCHOR_KEY_FILE: Setting = setting!(
     "anchor_key_file",
     "GANGLION_ANCHOR_KEY_FILE",
     false,
-    ValueKind::Path.unit(),
+    "path",
     "a file with mode 0600",
     "",
     "File with the secp256k1 key that pays the fees, as 64 hexadecimal digits. If unset, the \

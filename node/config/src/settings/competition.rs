@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use ganglion_types::extensions::is_record_name;
 
 use super::resolve::Resolver;
-use super::table::{Setting, ValueKind, setting};
+use super::table::{Setting, setting};
 
 pub(super) const RUNNER_COMMAND: Setting = setting!(
     "runner_command",
     "GANGLION_RUNNER_COMMAND",
     false,
-    ValueKind::Command.unit(),
+    "command line",
     "a program and its arguments",
     "",
     "In a competition, the worker that loads a submission. Validators and nodes that host the leader \
@@ -31,7 +31,7 @@ pub(super) const SANDBOX_COMMAND: Setting = setting!(
     "sandbox_command",
     "GANGLION_SANDBOX_COMMAND",
     false,
-    ValueKind::Command.unit(),
+    "command line",
     "a program and its arguments",
     "",
     "Your own sandbox, instead of bubblewrap. The runner's command is appended to it. It must isolate \

@@ -20,6 +20,7 @@ pub(crate) mod remote;
 mod resolve;
 mod serving;
 mod table;
+mod value_kind;
 
 use std::fmt;
 use std::net::SocketAddr;

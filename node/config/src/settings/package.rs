@@ -6,7 +6,7 @@ use ganglion_types::Role;
 
 use super::resolve::{CONFLICT_HINT, Resolver, Violation, precedence};
 use super::serving::WORKER_URL;
-use super::table::{Setting, ValueKind, WORKER, WORKER_COMMAND, setting};
+use super::table::{Setting, WORKER, WORKER_COMMAND, setting};
 use super::{Config, Worker};
 
 pub(super) const PACKAGE_WORKER: Setting = setting!(
@@ -57,7 +57,7 @@ pub(super) const TEST_DATA: Setting = setting!(
     "test_data",
     "GANGLION_TEST_DATA",
     false,
-    ValueKind::Path.unit(),
+    "path",
     "a directory or a file",
     "",
     "A validator's private test set, which only the scorer in force may read, as `ctx.data`. Every \

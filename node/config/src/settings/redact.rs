@@ -2,7 +2,7 @@
 
 use ganglion_base::{files, text};
 
-use super::table::ValueKind;
+use super::value_kind::ValueKind;
 use super::{Setting, split_words};
 
 impl Setting {
@@ -10,14 +10,9 @@ impl Setting {
     #[must_use]
     pub fn redact(&self, values: &[String]) -> Vec<String> {
         match self.kind() {
-            Some(ValueKind::Command) => command(values),
-            _ if self.field.key == super::serving::WORKER_REFERENCES.field.key => {
-                values.iter().map(|entry| text::redact_urls(entry).into_owned()).collect()
-            }
-            Some(ValueKind::Url | ValueKind::Urls) => {
-                values.iter().map(|url| text::redact_url(url)).collect()
-            }
-            Some(ValueKind::Path) | None => {
+            ValueKind::Command => command(values),
+            ValueKind::Url => values.iter().map(|url| text::redact_url(url)).collect(),
+            ValueKind::Path | ValueKind::Text => {
                 values.iter().map(|value| text::redact_urls(value).into_owned()).collect()
             }
         }

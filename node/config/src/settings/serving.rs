@@ -10,13 +10,13 @@ use serde::{Deserialize, Serialize};
 use super::explorer::Explorer;
 use super::history::History;
 use super::resolve::{Resolver, Violation, number, time};
-use super::table::{Setting, ValueKind, setting};
+use super::table::{Setting, setting};
 
 pub(super) const WORKER_URL: Setting = setting!(
     "worker_url",
     "GANGLION_WORKER_URL",
     false,
-    ValueKind::Url.unit(),
+    "URL",
     "http://HOST:PORT or https://HOST, with an optional path",
     "",
     "A running server to use as the worker: a miner's model, or the reference model of a validator's \
@@ -27,7 +27,7 @@ pub(super) const WORKER_REFERENCES: Setting = setting!(
     "worker_references",
     "GANGLION_WORKER_REFERENCES",
     true,
-    ValueKind::Urls.unit(),
+    "URLs",
     "0 to 16, each TRACK=URL",
     "[]",
     "A validator's reference model for each track after the first, whose reference is worker_url. A \
@@ -37,7 +37,7 @@ pub(super) const WORKER_API_KEY_FILE: Setting = setting!(
     "worker_api_key_file",
     "GANGLION_WORKER_API_KEY_FILE",
     false,
-    ValueKind::Path.unit(),
+    "path",
     "a readable file",
     "",
     "File whose first line is the API key of the server at worker_url."
@@ -134,7 +134,7 @@ pub(super) const AUDIT_GATEWAYS: Setting = setting!(
     "audit_gateways",
     "GANGLION_AUDIT_GATEWAYS",
     true,
-    ValueKind::Urls.unit(),
+    "URLs",
     "0 to 8 base URLs",
     "[]",
     "Gateways through which a validator also sends its probes. Run them yourself, under unregistered \
@@ -155,7 +155,7 @@ pub(super) const AUDIT_TOKEN_FILE: Setting = setting!(
     "audit_token_file",
     "GANGLION_AUDIT_TOKEN_FILE",
     false,
-    ValueKind::Path.unit(),
+    "path",
     "a file whose first line has at least 16 characters",
     "",
     "File with a secret that a validator shares with its audit gateways. A gateway that has it lets \

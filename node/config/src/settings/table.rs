@@ -20,48 +20,6 @@ pub struct Setting {
     pub many: bool,
 }
 
-/// The kinds of values that are parsed or redacted in their own way.
-///
-/// The released [`Setting`] cannot gain a field, so a setting declares its kind by taking its unit
-/// from [`Self::unit`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ValueKind {
-    Path,
-    Command,
-    Url,
-    Urls,
-}
-
-impl ValueKind {
-    const ALL: [Self; 4] = [Self::Path, Self::Command, Self::Url, Self::Urls];
-
-    pub(super) const fn unit(self) -> &'static str {
-        match self {
-            Self::Path => "path",
-            Self::Command => "command line",
-            Self::Url => "URL",
-            Self::Urls => "URLs",
-        }
-    }
-}
-
-impl Setting {
-    pub(super) fn kind(&self) -> Option<ValueKind> {
-        ValueKind::ALL.into_iter().find(|kind| kind.unit() == self.field.unit)
-    }
-
-    /// Returns whether the setting's value is always a path.
-    #[must_use]
-    pub fn is_path(&self) -> bool {
-        self.kind() == Some(ValueKind::Path)
-    }
-
-    /// Returns whether the setting's value is a command, given as one line or as a list of words.
-    pub(super) fn is_command(&self) -> bool {
-        self.kind() == Some(ValueKind::Command)
-    }
-}
-
 macro_rules! setting {
     ($key:literal, $env:literal, $many:literal, $unit:expr, $bounds:literal, $default:literal, $about:literal) => {
         Setting {
@@ -84,7 +42,7 @@ pub(super) const MANIFEST: Setting = setting!(
     "manifest",
     "GANGLION_MANIFEST",
     false,
-    ValueKind::Path.unit(),
+    "path",
     "a readable file",
     "\"subnet.toml\"",
     "The subnet's manifest."
@@ -102,7 +60,7 @@ pub(super) const PASSWORD_FILE: Setting = setting!(
     "password_file",
     "GANGLION_PASSWORD_FILE",
     false,
-    ValueKind::Path.unit(),
+    "path",
     "a file with mode 0600",
     "",
     "File whose first line is the hotkey's password. If unset and the key is encrypted, the \
@@ -200,7 +158,7 @@ pub(super) const WORKER_COMMAND: Setting = setting!(
     "worker_command",
     "GANGLION_WORKER_COMMAND",
     false,
-    ValueKind::Command.unit(),
+    "command line",
     "a program and its arguments",
     "",
     "Program to run as the worker instead of a built-in one. It exchanges line-delimited \
@@ -271,7 +229,7 @@ pub(super) const REGISTRY_RPC: Setting = setting!(
     "registry_rpc",
     "GANGLION_REGISTRY_RPC",
     false,
-    ValueKind::Url.unit(),
+    "URL",
     "wss://HOST or ws://HOST:PORT",
     "",
     "RPC endpoint of the chain that registers the subnet's participants, if the manifest names \
