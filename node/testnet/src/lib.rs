@@ -37,6 +37,7 @@ mod live;
 pub mod load;
 pub mod measure;
 mod network;
+mod node_state;
 pub mod observe;
 mod package;
 pub mod paths;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::events::{Action, Event};
 use crate::history::HALT_LENGTHS;
-use crate::observe::{Life, NodeView};
-use crate::table;
+use crate::node_state::NodeState;
+use crate::observe::NodeView;
 use crate::timeline::Moment;
 
 /// The network faults in force, and a halt.
@@ -38,11 +38,11 @@ impl LiveFaults {
     }
 
     /// Returns a node's state. A fault replaces only `running`, so that it hides nothing worse.
-    pub(crate) fn state(&self, node: &NodeView) -> String {
-        match table::state(node) {
-            state if state != Life::Running.word() => state,
-            _ if self.isolated.contains(&node.record.name) => "isolated".into(),
-            _ if self.slowed.contains(&node.record.name) => "slowed".into(),
+    pub(crate) fn state(&self, node: &NodeView) -> NodeState {
+        let name = &node.record.name;
+        match NodeState::of(node) {
+            NodeState::Running if self.isolated.contains(name) => NodeState::Isolated,
+            NodeState::Running if self.slowed.contains(name) => NodeState::Slowed,
             state => state,
         }
     }

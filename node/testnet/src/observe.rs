@@ -19,6 +19,7 @@ use ganglion_api::types::{
 use ganglion_runtime::internal::ROUNDS_MAX;
 use serde::{Deserialize, Serialize};
 
+use super::node_state::NodeState;
 use super::problems::{self, NodeProblem};
 use super::setup::NodeRecord;
 use super::spec::Role;
@@ -31,8 +32,6 @@ pub use crate::compat::Standing;
 const PAGE: u64 = 100;
 /// Longest wait for the rounds of a node that is about to stop.
 const LAST_ROUNDS_TIMEOUT: Duration = Duration::from_secs(2);
-/// The obstacle of a paused node. The released [`Life`] cannot gain a variant.
-const PAUSED: &str = "paused";
 
 /// The state of a node's process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,9 +53,9 @@ impl Life {
     #[must_use]
     pub const fn word(&self) -> &'static str {
         match self {
-            Self::Running => "running",
-            Self::Stopped => "stopped",
-            Self::Ended { .. } => "ENDED",
+            Self::Running => NodeState::Running.label(),
+            Self::Stopped => NodeState::Stopped.label(),
+            Self::Ended { .. } => NodeState::Ended.label(),
         }
     }
 }
@@ -130,17 +129,6 @@ impl NodeView {
         self.status.as_ref().is_some_and(|status| status.worker == state)
     }
 
-    /// Returns whether an event has frozen the node's process.
-    pub(crate) fn is_paused(&self) -> bool {
-        self.obstacle.as_deref() == Some(PAUSED)
-    }
-
-    pub(crate) fn set_paused(&mut self, is_paused: bool) {
-        self.obstacle = is_paused.then(|| PAUSED.into());
-        self.was_away = true;
-        self.status = None;
-    }
-
     /// Returns the worker's last log line, sanitised for printing.
     #[must_use]
     pub fn worker_log(&self) -> Option<String> {
@@ -165,7 +153,9 @@ impl NodeView {
     /// Records that the node's process has ended.
     pub fn end_life(&mut self, life: Life) {
         self.life = life;
-        self.obstacle.take_if(|obstacle| obstacle == PAUSED);
+        if self.is_paused() {
+            self.obstacle = None;
+        }
         self.was_away = true;
         self.status = None;
         self.record.pid = None;

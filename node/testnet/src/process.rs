@@ -160,14 +160,10 @@ pub(crate) fn append_to(log: &Path) -> io::Result<File> {
 pub fn how(status: ExitStatus) -> String {
     use std::os::unix::process::ExitStatusExt as _;
     match (status.code(), status.signal()) {
-        (Some(code), _) => describe_exit_code(code),
+        (Some(code), _) => crate::node_state::describe_exit_code(code),
         (None, Some(signal)) => format!("signal {signal}"),
         (None, None) => "for an unknown reason".into(),
     }
-}
-
-pub(crate) fn describe_exit_code(code: i32) -> String {
-    format!("exit code {code}")
 }
 
 /// Returns a failed `ganglion` command's output from its `error[CODE]` tag on, which drops earlier

@@ -223,22 +223,6 @@ fn ready(seen: &Observation) -> String {
     format!("{up}/{all} nodes respond, {ready}/{of} workers are ready")
 }
 
-/// Returns the node's state in a word or two.
-pub(crate) fn state(node: &NodeView) -> String {
-    let has_exited = node.problems.iter().any(|problem| problem.cause == problems::NEURON_EXITED);
-    match (&node.life, &node.status) {
-        (Life::Running, _) if node.is_paused() => "paused".to_owned(),
-        (Life::Stopped, _) if node.starts == 0 && !node.record.from_genesis => "joins later".into(),
-        (Life::Running, None) => "starting".to_owned(),
-        (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
-        (Life::Running, _) if has_exited => "neuron ENDED".into(),
-        (Life::Running, Some(status)) if status.worker == "failing" => "worker failing".into(),
-        (Life::Running, Some(status)) if status.worker == "starting" => "loading".into(),
-        (Life::Running, Some(status)) if status.phase == "catching_up" => "catching up".into(),
-        (life, _) => life.word().into(),
-    }
-}
-
 pub(crate) fn row(
     seen: &Observation,
     node: &NodeView,
@@ -266,7 +250,7 @@ pub(crate) fn row(
         row.map(|row| share(row.dividends)).unwrap_or_default(),
         paid(row.map_or(0, |row| row.paid_rao.0)),
         paid(total),
-        faults.state(node),
+        faults.state(node).label().into(),
     ]
 }
 

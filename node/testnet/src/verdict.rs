@@ -195,11 +195,10 @@ impl Evidence {
             failures.push("nothing was certified: the run has no epochs or no validators".into());
         }
 
-        let diverged = crate::process::describe_exit_code(DIVERGED);
         for node in &self.nodes {
             match &node.life {
                 Life::Stopped => continue,
-                Life::Ended { how } if node.damaged.is_some() && *how == diverged => continue,
+                life if node.damaged.is_some() && life.exit_code() == Some(DIVERGED) => continue,
                 Life::Ended { how } => {
                     failures.push(format!("{} exited unexpectedly: {how}", node.name));
                     continue;

@@ -3,6 +3,7 @@
 //! This module parses them and validates them against the node list; [`super::measure`] computes
 //! the values.
 
+mod ledger_metric;
 mod work;
 
 use std::collections::BTreeMap;
@@ -12,6 +13,7 @@ use ganglion_base::document::{Field, Found, Notes, Section, nearest, take};
 use ganglion_config::internal::TRACK;
 use toml_edit::Value;
 
+pub(crate) use self::ledger_metric::LedgerMetric;
 pub(crate) use self::work::{WorkAssertion, WorkMetric};
 use super::behaviour::Behaviour;
 use super::measure::{Metric, Scope};
@@ -21,11 +23,6 @@ pub use crate::compat::{check, read_all};
 /// Maximum number of assertions in one file.
 const ASSERTIONS_MAX: usize = 200;
 const REMOVE_SELECTION: &str = "Remove role, node, behaviour and model.";
-/// Name of the `burned` metric. The released [`Metric`] enum cannot gain a variant, so this metric
-/// is stored as [`Metric::Emitted`] with [`BURN_RECIPIENT`] as the selected node.
-const BURNED: &str = "burned";
-/// Sentinel for the `burned` metric. It is not a valid node name, so it cannot collide with one.
-const BURN_RECIPIENT: &str = "(burned)";
 
 /// The assertions about the work, by name.
 pub(crate) type WorkAssertions = BTreeMap<String, WorkAssertion>;
@@ -47,13 +44,6 @@ pub struct Assertion {
     pub epochs: Epochs,
     /// Line number in the testnet file.
     pub line: usize,
-}
-
-impl Assertion {
-    /// Returns the metric's name as written in the testnet file.
-    pub(crate) fn metric_name(&self) -> &'static str {
-        if self.subject.is_burn() { BURNED } else { self.metric.name() }
-    }
 }
 
 /// A selection of nodes, and how their values are aggregated.
@@ -81,14 +71,6 @@ impl Subject {
             && word(&self.node, name)
             && word(&self.behaviour, behaviour.name())
             && word(&self.model, model)
-    }
-
-    pub(crate) fn is_burn(&self) -> bool {
-        self.node.as_deref() == Some(BURN_RECIPIENT)
-    }
-
-    fn selects_all(&self) -> bool {
-        self.is_burn() || Self { of: Of::Mean, ..self.clone() } == Self::default()
     }
 }
 
@@ -340,12 +322,11 @@ fn read_one(
         read_rule(notes, table, index)?
     };
 
-    let Rule { quantity, code, subject, comparison, against } = rule;
+    let Rule { quantity, code, mut subject, comparison, against } = rule;
     let needs_track = quantity == Quantity::Work(WorkMetric::TrackPay);
     let track = needs_track.then(|| table.require(notes, &TRACK, take::text)).flatten();
     let metric = match quantity {
-        Quantity::Released(metric) => metric,
-        Quantity::Burned => Metric::Emitted,
+        Quantity::Ledger(metric) => metric.into_released(&mut subject),
         // A stand-in that applies to every node.
         Quantity::Work(_) => Metric::Certified,
     };
@@ -363,8 +344,7 @@ fn read_one(
 /// Any metric that a file can name.
 #[derive(Clone, Copy, PartialEq)]
 enum Quantity {
-    Released(Metric),
-    Burned,
+    Ledger(LedgerMetric),
     Work(WorkMetric),
 }
 
@@ -380,9 +360,9 @@ struct Rule {
 fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option<Rule> {
     let quantity = table.require(notes, &METRIC, read_metric);
     let (usual_of, work_metric) = match quantity {
-        Some(Quantity::Released(metric)) => (metric.usual_of(), None),
+        Some(Quantity::Ledger(LedgerMetric::Released(metric))) => (metric.usual_of(), None),
         Some(Quantity::Work(metric)) => (metric.usual_of(), Some(metric)),
-        Some(Quantity::Burned) | None => (Of::Mean, None),
+        Some(Quantity::Ledger(LedgerMetric::Burned)) | None => (Of::Mean, None),
     };
     let code = work::read_code(notes, table, work_metric);
     let comparison = table.require(notes, &COMPARISON, |found| {
@@ -391,13 +371,10 @@ fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option
         known.ok_or_else(|| "must be >=, <=, >, < or ==".to_owned())
     });
 
-    let mut subject = read_subject(notes, table, usual_of);
-    if quantity == Some(Quantity::Burned) {
-        if !subject.selects_all() {
-            let rule = "is a metric of the whole subnet".into();
-            notes.broken(&format!("assert[{index}].metric"), rule, REMOVE_SELECTION.into());
-        }
-        subject.node = Some(BURN_RECIPIENT.into());
+    let subject = read_subject(notes, table, usual_of);
+    if quantity == Some(Quantity::Ledger(LedgerMetric::Burned)) && !subject.selects_all() {
+        let rule = "is a metric of the whole subnet".into();
+        notes.broken(&format!("assert[{index}].metric"), rule, REMOVE_SELECTION.into());
     }
 
     let against = if table.is_table("against") {
@@ -430,10 +407,10 @@ fn read_metric(found: &Found<'_>) -> Result<Quantity, String> {
             .into());
     }
 
-    let released = Metric::ALL.map(|metric| (metric.name(), Quantity::Released(metric)));
+    let ledger = Metric::ALL.into_iter().map(LedgerMetric::Released).chain([LedgerMetric::Burned]);
+    let ledger = ledger.map(|metric| (metric.name(), Quantity::Ledger(metric)));
     let work = WorkMetric::NAMED.map(|metric| (metric.name(), Quantity::Work(metric)));
-    let all = released.into_iter().chain([(BURNED, Quantity::Burned)]).chain(work);
-    let (names, quantities): (Vec<_>, Vec<_>) = all.unzip();
+    let (names, quantities): (Vec<_>, Vec<_>) = ledger.chain(work).unzip();
 
     let index = names.iter().position(|name| *name == word);
     index.map(|index| quantities[index]).ok_or_else(|| unknown("metric", &word, &names))
@@ -504,7 +481,9 @@ pub(crate) fn check_selections(
     for assertion in assertions {
         let (metric, against) = match work.get(&assertion.name) {
             Some(work) => ((work.metric.name(), work.metric.scope()), &work.against),
-            None => ((assertion.metric_name(), assertion.metric.scope()), &assertion.against),
+            None => {
+                ((assertion.ledger_metric().name(), assertion.metric.scope()), &assertion.against)
+            }
         };
         let mut check = |subject: &Subject, at| {
             check_subject(

@@ -8,7 +8,7 @@ use ganglion_api::types::ResultRow;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::work::{RoundCount, Work, mean};
-use super::assertions::{Against, Assertion, Comparison, Of, Subject};
+use super::assertions::{Against, Assertion, Comparison, LedgerMetric, Of, Subject};
 use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
 use super::spec::{Model, Role};
@@ -277,7 +277,7 @@ fn compare(
     let passes = |(value, against)| assertion.comparison.passes(value, against);
     Outcome {
         name: assertion.name.clone(),
-        metric: assertion.metric_name().into(),
+        metric: assertion.ledger_metric().name().into(),
         subject: assertion.subject.to_string(),
         epochs: span,
         measured: value,
@@ -323,12 +323,10 @@ pub(crate) fn selected_values(
     span: (u64, u64),
 ) -> Option<BTreeMap<String, f64>> {
     let view = Span::new(seen, span)?;
-    if subject.is_burn() {
-        // Weights have 16 bits, so a burn of 30 % is never exactly 0.3.
-        let share = |epoch| (crate::burn::share(epoch) * 1e4).round() / 1e4;
-        let epochs = seen.epochs.range(view.epochs());
-        return Some(epochs.map(|(epoch, detail)| (epoch.to_string(), share(detail))).collect());
-    }
+    let metric = match LedgerMetric::from_released(metric, subject) {
+        LedgerMetric::Released(metric) => metric,
+        LedgerMetric::Burned => return Some(view.burned_shares()),
+    };
     if metric.scope() == Scope::Subnet {
         let epochs = view.epochs();
         return epochs
@@ -364,6 +362,14 @@ impl<'s> Span<'s> {
 
     fn epochs(&self) -> std::ops::RangeInclusive<u64> {
         self.first..=self.last
+    }
+
+    /// Returns the burned share of each epoch.
+    fn burned_shares(&self) -> BTreeMap<String, f64> {
+        // Weights have 16 bits, so a burn of 30 % is never exactly 0.3.
+        let share = |epoch| (crate::burn::share(epoch) * 1e4).round() / 1e4;
+        let epochs = self.seen.epochs.range(self.epochs());
+        epochs.map(|(epoch, detail)| (epoch.to_string(), share(detail))).collect()
     }
 
     fn count(&self) -> f64 {
