@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use rustix::fs::{Mode, OFlags};
 
@@ -82,14 +83,26 @@ pub(crate) fn note_failure(dir: &Path, failure: Option<&Failure>) {
     }
 }
 
-/// Returns the first line of the error with which the node's service last stopped.
-pub(crate) fn failure(dir: &Path) -> Option<String> {
+/// The error with which the node's service last stopped.
+pub(crate) struct LastFailure {
+    /// It is `None` if this release does not know the code.
+    pub(crate) code: Option<Code>,
+    /// The first line as it was printed, which is `error[CODE]: MESSAGE`.
+    pub(crate) line: String,
+}
+
+/// Reads what [`note_failure`] stored.
+pub(crate) fn failure(dir: &Path) -> Option<LastFailure> {
     // Root may be the reader, and the node's user could have put a link here.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let file = std::fs::File::from(rustix::fs::open(dir.join(FAILURE), flags, Mode::empty()).ok()?);
     let mut text = String::new();
     file.take(BYTES_MAX).read_to_string(&mut text).ok()?;
-    text.lines().next().map(String::from)
+
+    let line = text.lines().next()?;
+    let tag = line.strip_prefix("error[").and_then(|rest| rest.split_once(']'));
+    let code = tag.and_then(|(name, _)| Code::named(name));
+    Some(LastFailure { code, line: line.into() })
 }
 
 /// Returns whether a command with these flags takes settings from `last-run.json`.

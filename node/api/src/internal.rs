@@ -5,6 +5,7 @@ pub use crate::entry_scores::{EntryId, Medians, Reported, TrackReports, entry_sc
 #[cfg(feature = "consensus")]
 pub use crate::leaderboard::track_result;
 pub use crate::ledger::LedgerReport;
+pub use crate::outcome_kind::OutcomeKind;
 pub use crate::package_readme::{PackageReadme, ReadmeElement};
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]

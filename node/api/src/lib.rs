@@ -29,6 +29,7 @@ mod marking;
 #[cfg(feature = "consensus")]
 mod marking_reason;
 mod miners;
+mod outcome_kind;
 pub mod own_weights;
 pub mod package;
 mod package_readme;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 
-use ganglion_api::types::OUTCOME_GAP;
+use ganglion_api::internal::OutcomeKind;
 use ganglion_consensus::ledger::{NONCE_WINDOW, State, admissible};
 use ganglion_services::view::Snapshot;
 use ganglion_types::{
@@ -77,7 +77,7 @@ impl TrackedOp {
     /// Returns whether no cut has executed the operation and the next one could include it.
     fn is_pending(&self, now: &Snapshot) -> bool {
         let receipt = now.receipts.get(&self.item.id());
-        receipt.is_none_or(|(_, outcome)| outcome.starts_with(OUTCOME_GAP))
+        receipt.is_none_or(|(_, outcome)| OutcomeKind::of(outcome) == OutcomeKind::Gap)
             && admissible(&now.state, &self.item).is_ok()
     }
 }

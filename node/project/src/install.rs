@@ -26,8 +26,33 @@ pub(crate) const BUILD: &str = "build";
 pub(crate) const VENV: &str = "venv";
 const SAMPLE_BYTES_MAX: u64 = 2 << 20;
 
-/// Why a package cannot be installed. The lines after the first quote the installer.
-pub type InstallError = String;
+/// Why a package cannot be installed.
+#[derive(Debug)]
+pub struct InstallError {
+    /// The message. The lines after the first quote the installer.
+    pub text: String,
+    /// Whether the installer failed under a kernel that denies it harmless operations, so that the
+    /// package may not be at fault.
+    pub(crate) is_kernel_limited: bool,
+}
+
+impl From<String> for InstallError {
+    fn from(text: String) -> Self {
+        Self { text, is_kernel_limited: false }
+    }
+}
+
+impl From<InstallError> for String {
+    fn from(error: InstallError) -> Self {
+        error.text
+    }
+}
+
+impl AsRef<str> for InstallError {
+    fn as_ref(&self) -> &str {
+        &self.text
+    }
+}
 
 /// Shows the lines that an [`InstallError`] quotes, and returns its first one.
 pub fn note_quoted<'a>(error: &'a str, progress: &mut dyn Progress) -> &'a str {
@@ -112,7 +137,7 @@ pub async fn prepare(
     let needs_venv = project.requirements.is_some() || project.python.is_some();
     let mut environment = Environment { is_isolated: site.is_isolated, ..Environment::default() };
     if !(needs_venv || is_confined || site.is_isolated) {
-        return Installed::new(project, host, site, environment);
+        return Ok(Installed::new(project, host, site, environment)?);
     }
 
     let python = Interpreter::find(project.python).await;

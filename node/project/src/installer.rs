@@ -18,7 +18,7 @@ use tokio::time::{Instant, interval_at};
 
 use crate::allow_list::{AllowList, create_home, with_home};
 use crate::disk::{blocking, copy_dir, remove_dir};
-use crate::install::{BUILD, FILES, Site, VENV};
+use crate::install::{BUILD, FILES, InstallError, Site, VENV};
 use crate::interpreter::Interpreter;
 use crate::programs::{Environment, path_entries};
 use crate::progress::Progress;
@@ -116,7 +116,7 @@ impl<'a> Installer<'a> {
         &self,
         project: &Project,
         progress: &mut dyn Progress,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Option<String>, InstallError> {
         let began = Instant::now();
         let mut tick = interval_at(began + 2 * PROGRESS_EVERY, PROGRESS_EVERY);
         let mut work = Box::pin(self.complete(project));
@@ -132,7 +132,7 @@ impl<'a> Installer<'a> {
         }
     }
 
-    async fn complete(&self, project: &Project) -> Result<Option<String>, String> {
+    async fn complete(&self, project: &Project) -> Result<Option<String>, InstallError> {
         let built = built_sources(&self.site.environment);
         // An update of the system's Python can break a virtual environment. Linking then fails, and
         // the environment is recreated.
@@ -164,7 +164,7 @@ impl<'a> Installer<'a> {
 
     /// Tries uv, and then pip. uv rejects some of pip's syntax, and cannot run confined through a
     /// version manager's shim or under Landlock ABI 1.
-    async fn create_with_either(&self, project: &Project) -> Result<Option<String>, String> {
+    async fn create_with_either(&self, project: &Project) -> Result<Option<String>, InstallError> {
         let uv = if project.requirements.is_some() { self.uv.as_deref() } else { None };
         let Some(uv) = uv else {
             return self.create(project, None).await.map(|()| None);
@@ -174,7 +174,7 @@ impl<'a> Installer<'a> {
         let mut pip_error =
             if self.site.tries_both { self.create(project, None).await.err() } else { None };
         let Err(uv_error) = self.create(project, Some(uv)).await else {
-            return Ok(pip_error.map(|why| format!("nodes that have only pip {why}")));
+            return Ok(pip_error.map(|why| format!("nodes that have only pip {}", why.text)));
         };
 
         // pip would look for a private index's names in the public one.
@@ -187,8 +187,11 @@ impl<'a> Installer<'a> {
             pip_error = self.create(project, None).await.err();
         }
         match pip_error {
-            Some(pip_error) => Err(format!("{uv_error}\nwithout uv, {pip_error}")),
-            None => Ok(Some(format!("nodes need pip, because uv {uv_error}"))),
+            Some(pip_error) => {
+                let text = format!("{}\nwithout uv, {}", uv_error.text, pip_error.text);
+                Err(InstallError { text, ..uv_error })
+            }
+            None => Ok(Some(format!("nodes need pip, because uv {}", uv_error.text))),
         }
     }
 
@@ -198,7 +201,7 @@ impl<'a> Installer<'a> {
 
     /// Creates a fresh virtual environment and installs the requirements, using `uv` if given and
     /// pip otherwise.
-    async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<(), String> {
+    async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<(), InstallError> {
         let venv = self.site.environment.join(VENV);
         blocking(move || remove_dir(&venv)).await.map_err(|error| self.unwritable(&error))?;
 
@@ -213,7 +216,7 @@ impl<'a> Installer<'a> {
     }
 
     /// Installs the requirements that the environment lacks, and builds the local ones again.
-    async fn add(&self, project: &Project, uv: Option<&Path>) -> Result<(), String> {
+    async fn add(&self, project: &Project, uv: Option<&Path>) -> Result<(), InstallError> {
         let site = self.site.clone();
         let needs_copy = self.needs_copy();
         let is_update = built_sources(&site.environment).is_some();
@@ -234,7 +237,9 @@ impl<'a> Installer<'a> {
         let limit = if self.confinement.is_some() { kernel_limit() } else { None };
         let note = limit.map(|limit| format!(" ({limit})")).unwrap_or_default();
         let install = self.install_command(requirements, uv);
-        run(&format!("cannot install {requirements}{note}"), install, &self.last_line).await
+        let installed =
+            run(&format!("cannot install {requirements}{note}"), install, &self.last_line).await;
+        installed.map_err(|text| InstallError { text, is_kernel_limited: limit.is_some() })
     }
 
     fn install_command(&self, requirements: &str, uv: Option<&Path>) -> Command {

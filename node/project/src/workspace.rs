@@ -25,7 +25,7 @@ use ganglion_base::files::{FileError, create_private_dir};
 use ganglion_config::internal::local_paths;
 use ganglion_config::package::{Project, saved_archive};
 use ganglion_types::Digest;
-use ganglion_worker::internal::{kernel_limit, provide_sdk};
+use ganglion_worker::internal::provide_sdk;
 use tempfile::TempDir;
 
 use crate::disk::{hash_file, remove_dir};
@@ -197,8 +197,8 @@ impl Workspace {
         host.check_published(dir, &packed.selection.files)?;
 
         let installed = Box::pin(self.install(packed, host, progress)).await.map_err(|why| {
-            let first = note_quoted(&why, progress);
-            let hint = if kernel_limit().is_some_and(|limit| first.contains(limit)) {
+            let first = note_quoted(&why.text, progress);
+            let hint = if why.is_kernel_limited {
                 "Upgrade the kernel, or check that `requirements` names only packages with wheels."
             } else {
                 "Correct the file that `requirements` names, or `python` in ganglion.toml."

@@ -41,10 +41,10 @@ pub(super) fn check(target: &Target, report: &mut Report) {
                 "the executable was replaced, and the node still runs the old one",
             );
         }
-    } else if let Some(error) = crate::last_run::failure(dir) {
-        let text = format!("the service's last start failed: {error}");
+    } else if let Some(failure) = crate::last_run::failure(dir) {
+        let text = format!("the service's last start failed: {}", failure.line);
         if service.is_some_and(|service| service.supplies_password())
-            && error.contains(Code::WRONG_PASSWORD.name())
+            && failure.code == Some(Code::WRONG_PASSWORD)
         {
             let hint = format!(
                 "Give the service this key's password with `ganglion keys use NAME {flag}`, and start it."

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_api::internal::OutcomeKind;
 use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 use ganglion_base::internal::counted;
 
@@ -327,8 +328,11 @@ pub(crate) fn sentence_with(seen: &Observation, detail: &EpochDetail, earned: &s
     let operations = match detail.operations.len() {
         0 => String::new(),
         all => {
-            let done =
-                detail.operations.iter().filter(|operation| operation.outcome == "done").count();
+            let done = detail
+                .operations
+                .iter()
+                .filter(|operation| OutcomeKind::of(&operation.outcome) == OutcomeKind::Done)
+                .count();
             format!(" Of {}, {done} succeeded.", counted(all, "operation"))
         }
     };

@@ -9,7 +9,8 @@ use std::time::Duration;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
-use ganglion_api::types::{OUTCOME_GAP, OpStatus};
+use ganglion_api::internal::OutcomeKind;
+use ganglion_api::types::OpStatus;
 use ganglion_consensus::ledger::{VALID_AHEAD_MAX, admissible};
 use ganglion_services::audit::{self, AuditError};
 use ganglion_services::codes::{self, FINAL_REFUSALS};
@@ -109,7 +110,7 @@ pub(crate) async fn get(
                 Some(outcome) => outcome,
                 None => replayed_outcome(&app, access, epoch, id).await?,
             };
-            if outcome.starts_with(OUTCOME_GAP) && matches!(open, Some(Ok(()))) {
+            if OutcomeKind::of(&outcome) == OutcomeKind::Gap && matches!(open, Some(Ok(()))) {
                 return status("pending", None, Some(outcome));
             }
             status("decided", Some(epoch), Some(outcome))
@@ -229,16 +230,20 @@ pub(crate) fn outcome_of(now: &Snapshot, epoch: Epoch, item: &Item) -> String {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_api::types::OUTCOME_SUPERSEDED;
     use ganglion_consensus::ledger::Outcome;
 
     use super::*;
 
     #[test]
-    fn outcome_texts_start_with_the_published_prefixes() {
-        assert!(Outcome::Gap { next: 3 }.to_string().starts_with(OUTCOME_GAP));
-        let superseded = Outcome::Superseded { by: ItemId::new([1; 32]) };
-        assert!(superseded.to_string().starts_with(OUTCOME_SUPERSEDED));
-        assert_eq!(Outcome::Applied.to_string(), "done");
+    fn the_text_of_an_outcome_converts_to_its_kind() {
+        for (outcome, kind) in [
+            (Outcome::Applied, OutcomeKind::Done),
+            (Outcome::Gap { next: 3 }, OutcomeKind::Gap),
+            (Outcome::Superseded { by: ItemId::new([1; 32]) }, OutcomeKind::Superseded),
+            (Outcome::Equivocated, OutcomeKind::Failed),
+        ] {
+            assert_eq!(OutcomeKind::of(&outcome.to_string()), kind, "{outcome}");
+        }
+        assert_eq!(OutcomeKind::of(UNKNOWN), OutcomeKind::Unknown);
     }
 }

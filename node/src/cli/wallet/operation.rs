@@ -1,6 +1,7 @@
 //! `ganglion operation`: looks up the outcome of a signed operation.
 
 use clap::Args;
+use ganglion_api::internal::OutcomeKind;
 use ganglion_base::text;
 use ganglion_types::ItemId;
 use serde_json::json;
@@ -9,7 +10,7 @@ use super::describe::operation_text;
 use super::journal::{Entry, Journal};
 use super::sending::unless_busy;
 use super::signed::Signed;
-use super::tracker::{Decision, Resolution, Tracker, executed, is_unexecuted};
+use super::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use crate::api::types::{OpStatus, Status};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
@@ -115,8 +116,10 @@ fn report(
         |code, cause: &str| Failure::check(code, format!("operation {id} had no effect: {cause}"));
     let expired = signed.is_some_and(|signed| signed.op.valid_until.get() < status.closing);
     let verdict = match (executed(op), op.outcome.as_deref()) {
-        (Some(Resolution::Decided(Decision { outcome, .. })), _) if outcome == "done" => Ok(()),
-        (Some(_), Some(outcome)) if outcome != "unknown" => Err(no_effect(Code::NOT_DONE, outcome)),
+        (Some(Resolution::Decided(decision)), _) if decision.is_done() => Ok(()),
+        (Some(_), Some(outcome)) if OutcomeKind::of(outcome) != OutcomeKind::Unknown => {
+            Err(no_effect(Code::NOT_DONE, outcome))
+        }
         (None, _) if expired && is_unexecuted(op) => {
             Err(no_effect(Code::OPERATION_EXPIRED, "it expired"))
         }

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use ganglion_api::internal::OutcomeKind;
 use ganglion_base::text::line;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
@@ -172,7 +173,9 @@ fn work(
     let hotkey = draft.hotkey.to_string();
     let (text, epoch, uid) = match &resolution {
         Resolution::Accepted => (id.clone(), None, None),
-        Resolution::Decided(Decision { epoch, outcome }) if outcome == "done" => {
+        Resolution::Decided(Decision { epoch, outcome })
+            if OutcomeKind::of(outcome) == OutcomeKind::Done =>
+        {
             let uid = after_success(uid_of(client, &hotkey)).flatten();
             let held = uid.map_or_else(|| "a uid".into(), |uid| format!("uid {uid}"));
             let live = epoch + 1;

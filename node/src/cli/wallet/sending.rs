@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use ganglion_api::internal::OutcomeKind;
 use ganglion_base::internal::pause;
 use ganglion_base::text;
 use ganglion_types::ids::hex;
@@ -348,7 +349,9 @@ impl<'a> Sender<'a> {
         let (text, record) = match resolution {
             _ if self.is_silent => return tracker.close(resolution, ""),
             Resolution::Accepted => (signed.id(), record(signed, None, None, Map::new())),
-            Resolution::Decided(Decision { epoch, outcome }) if outcome == "done" => {
+            Resolution::Decided(Decision { epoch, outcome })
+                if OutcomeKind::of(outcome) == OutcomeKind::Done =>
+            {
                 let Summary { text, json } = after_success(summarise(self)).unwrap_or_default();
                 let text = format!(
                     "{}: done in epoch {epoch}. {text}",

@@ -6,13 +6,14 @@
 
 use std::time::{Duration, Instant};
 
+use ganglion_api::internal::OutcomeKind;
 use ganglion_base::diagnostics::{Diagnose as _, Fault};
 use ganglion_base::internal::pause;
 use ganglion_services::codes::FINAL_REFUSALS;
 
 use super::journal::{Entry, Journal};
 use super::signed::Signed;
-use crate::api::types::{OUTCOME_GAP, OUTCOME_SUPERSEDED, OpStatus, Status};
+use crate::api::types::{OpStatus, Status};
 use crate::api::{ApiError, Client};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
@@ -35,6 +36,12 @@ pub(crate) struct Decision {
     pub(crate) epoch: u64,
     /// `done`, or the reason for the failure.
     pub(crate) outcome: String,
+}
+
+impl Decision {
+    pub(crate) fn is_done(&self) -> bool {
+        OutcomeKind::of(&self.outcome) == OutcomeKind::Done
+    }
 }
 
 /// The known final status of an operation.
@@ -199,9 +206,13 @@ impl Tracker<'_> {
         let op = self.signed.status(self.client)?;
         if let Some(resolution) = executed(&op) {
             return Ok(Some(match resolution {
-                Resolution::Decided(Decision { epoch, outcome }) if outcome == "unknown" => Err(self.unknown(
-                    &format!("the cut of epoch {epoch} includes it, but this node cannot replay that epoch"),
-                )),
+                Resolution::Decided(Decision { epoch, outcome })
+                    if OutcomeKind::of(&outcome) == OutcomeKind::Unknown =>
+                {
+                    Err(self.unknown(&format!(
+                        "the cut of epoch {epoch} includes it, but this node cannot replay that epoch"
+                    )))
+                }
                 resolution => Ok(resolution),
             }));
         }
@@ -300,7 +311,7 @@ impl Tracker<'_> {
             |cause: &str| format!("{cause} (operation {} had no effect)", self.signed.id());
         match resolution {
             Resolution::Accepted => None,
-            Resolution::Decided(Decision { outcome, .. }) if outcome == "done" => None,
+            Resolution::Decided(decision) if decision.is_done() => None,
             Resolution::Decided(decision) => {
                 Some(Failure::check(Code::NOT_DONE, no_effect(&decision.outcome)))
             }
@@ -358,14 +369,14 @@ pub(crate) fn executed(op: &OpStatus) -> Option<Resolution> {
     }
     let epoch = op.epoch?;
     let outcome = op.outcome.clone().unwrap_or_else(|| "unknown".into());
-    if outcome.starts_with(OUTCOME_SUPERSEDED) {
+    if OutcomeKind::of(&outcome) == OutcomeKind::Superseded {
         return Some(Resolution::NonceTaken);
     }
     Some(Resolution::Decided(Decision { epoch, outcome }))
 }
 
 fn is_gap(op: &OpStatus) -> bool {
-    op.outcome.as_ref().is_some_and(|outcome| outcome.starts_with(OUTCOME_GAP))
+    op.outcome.as_deref().map(OutcomeKind::of) == Some(OutcomeKind::Gap)
 }
 
 /// Returns whether the node confirms that no cut has executed the operation so far.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_api::internal::OutcomeKind;
 use serde::{Deserialize, Serialize};
 
 use crate::table;
@@ -86,7 +87,7 @@ impl Report {
 
     /// Records a decided operation. `outcome` is `done` or the reason for the failure.
     pub(super) fn decided(&mut self, kind: &str, outcome: &str) {
-        if outcome == "done" {
+        if OutcomeKind::of(outcome) == OutcomeKind::Done {
             self.kind(kind).done += 1;
         } else {
             self.kind(kind).failed += 1;

@@ -106,8 +106,12 @@ fn query_node(config: &Config) -> TableStatus {
     }
 }
 
+fn is_retired(contents: &Contents) -> bool {
+    contents.standing.as_ref().is_some_and(SigningStatus::is_retired)
+}
+
 fn signing_state(contents: &Contents) -> (&'static str, String) {
-    if contents.standing.as_ref().is_some_and(SigningStatus::is_retired) {
+    if is_retired(contents) {
         return ("retired", "does not sign: its slashing-protection data was exported".into());
     }
     if let Ok(Some(mark)) = &contents.watermark
@@ -252,9 +256,9 @@ fn text(
         Ok(None) => line("signed", "unknown: the watermark is missing".into()),
         Err(error) => line("signed", format!("unknown: {error}")),
     }
-    let (standing, stored) = signing_state(contents);
+    let (_, stored) = signing_state(contents);
     let signing =
-        if standing == "retired" { stored } else { applied.signing.clone().unwrap_or(stored) };
+        if is_retired(contents) { stored } else { applied.signing.clone().unwrap_or(stored) };
     line("signing", signing);
 
     let snapshots: Vec<String> = contents.snapshots.iter().map(u64::to_string).collect();
