@@ -1,6 +1,8 @@
-//! Checks the crate layering in `docs/ARCHITECTURE.md` against `cargo metadata`.
+//! Checks the crate layering in `docs/ARCHITECTURE.md` against `cargo metadata`, and a ban of
+//! CONTRIBUTING.md against the sources.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::process::Command;
 
 /// Each crate, from the bottom up, with those of ours that it imports. Names omit `ganglion-`.
@@ -219,4 +221,29 @@ fn workers_packs_api_and_gateway_need_neither_network_nor_store_nor_bft_core() {
     for heavy in ["libp2p ", "sled ", "arc-malachitebft-core-consensus "] {
         assert!(node.contains(heavy) && !light.contains(heavy), "{heavy}");
     }
+}
+
+/// A filter whose closure ignores its argument hides an `if`. Whitespace is removed before the
+/// search, because rustfmt may put the closure on the next line.
+#[test]
+fn no_filter_ignores_its_argument() {
+    let banned = ["filter", "take_if"].map(|method| format!(".{method}(|_|"));
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let mut paths = vec![root.to_owned()];
+    let mut offenders = Vec::new();
+    while let Some(path) = paths.pop() {
+        let is_generated = path.ends_with("target") || path.ends_with("node_modules");
+        if path.is_dir() && !is_generated {
+            let entries = path.read_dir().unwrap().map(Result::unwrap);
+            let visible =
+                entries.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));
+            paths.extend(visible.map(|entry| entry.path()));
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            let code: String = std::fs::read_to_string(&path).unwrap().split_whitespace().collect();
+            if banned.iter().any(|call| code.contains(call)) {
+                offenders.push(path);
+            }
+        }
+    }
+    assert!(offenders.is_empty(), "write the condition with `if` in {offenders:#?}");
 }
