@@ -24,9 +24,11 @@ pub const VALIDATORS_MAX: usize = 64;
 /// A weight is assumed to reflect zero scores if it decays by at least this fraction of the rate
 /// that zero scores would cause.
 const DECAY_MIN: f64 = 0.8;
-const REMEDY: &str = "Check that the worker is the subnet's current version, and try it with \
-                      `ganglion dev`. If all miners score 0, the scorer may \
-                      be at fault; a round in which it scores nobody costs no pay";
+/// Validators give their reasons as free text, so the remedy has to cover each kind of cause.
+const REMEDY: &str = "If answers were late, check this node's connection and load. If they were \
+                      scored, check the worker's version, and try it with `ganglion dev`. If all \
+                      miners score 0, the scorer may be at fault; a round in which it scores \
+                      nobody costs no pay";
 
 /// A validator's reported score for one round, with that validator's stake.
 #[derive(Clone, Debug)]
