@@ -21,6 +21,8 @@ mod compat;
 mod coverage;
 mod delivery;
 mod describe;
+#[cfg(test)]
+mod distant_miner;
 mod entrants;
 mod event_queue;
 mod extras;

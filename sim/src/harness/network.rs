@@ -69,6 +69,8 @@ pub(crate) struct Network {
     pub(crate) nodes: Vec<Node>,
     /// If wanted, the mean scores of each round that counted, by validator and epoch.
     pub(crate) counted: Option<BTreeMap<(usize, u64), BTreeMap<Key, i64>>>,
+    /// The delay that a node adds to each message that it sends or receives.
+    pub(crate) distances_ms: BTreeMap<usize, u64>,
     manifest: Arc<Manifest>,
     link: Link,
     peers: Vec<BTreeSet<usize>>,
@@ -103,6 +105,7 @@ impl Network {
             now,
             nodes,
             counted: None,
+            distances_ms: BTreeMap::new(),
             manifest,
             link,
             peers,
@@ -223,9 +226,12 @@ impl Network {
     }
 
     fn hop_between(&mut self, from: usize, to: usize) -> Option<u64> {
-        // The delay is drawn first, so that a node that is cut off does not shift later draws.
         let delay = self.hop()?;
-        if self.is_cut_off(from) || self.is_cut_off(to) { None } else { Some(delay) }
+        if self.is_cut_off(from) || self.is_cut_off(to) {
+            return None;
+        }
+        let distance = |at| self.distances_ms.get(&at).copied().unwrap_or(0);
+        Some(delay + distance(from) + distance(to))
     }
 
     fn hop(&mut self) -> Option<u64> {

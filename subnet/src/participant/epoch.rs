@@ -105,6 +105,7 @@ impl Participant {
         self.as_miner(miner::Miner::resume);
         self.as_validator(Validator::on_window_opened);
         self.as_validator(Validator::start_round);
+        self.miner.schedule_short_wait(&mut self.ctx);
         self.replay_early();
     }
 
@@ -187,7 +188,7 @@ impl Participant {
         let settled = cut.items.clone();
         let third_received_at = self.close.third_received_at();
         let opened_at = self.next_window_start(fetched);
-        let absent = self.close.absent_members(&self.ctx);
+        self.miner.end_round(&self.ctx, &self.close.absent_members(&self.ctx));
         let time = cut.time;
         // Lists from more than 1/3 of stake show that this node saw a fetched epoch close.
         let witnessed = !fetched || third_received_at.is_some();
@@ -243,12 +244,7 @@ impl Participant {
             }
             let deadline =
                 self.ctx.schedule().next_deadline(third_received_at, self.ctx.now().mono);
-            let closing = self.ctx.closing();
             self.open_window(opened_at, deadline);
-            // Buffered messages may have decided that epoch too.
-            if self.ctx.closing() == closing {
-                self.as_miner(|_, env| miner::wait_less_for(env, absent));
-            }
         }
     }
 

@@ -262,7 +262,7 @@ impl Participant {
                 self.as_validator(|role, env| role.on_tasks_made(env, job, inputs))
             }
             Input::Forwarded { job, outputs } => {
-                self.as_miner(|_, env| miner::on_forwarded(env, job, outputs))
+                self.as_miner(|role, env| role.on_forwarded(env, job, outputs))
             }
             Input::Fetched { job, outputs } => {
                 self.as_validator(|role, env| role.on_fetched(env, job, outputs))
@@ -291,7 +291,7 @@ impl Participant {
     fn on_timer(&mut self, timer: Timer) {
         match timer {
             Timer::Genesis => self.on_genesis_timer(),
-            Timer::Commit => self.as_miner(|_, env| miner::on_commit_timer(env)),
+            Timer::Commit => self.as_miner(|role, env| role.on_commit_timer(env)),
             Timer::Batches => {
                 self.as_miner(|_, env| miner::send_answers(env));
                 self.as_validator(|role, env| role.marking().publish_task_seed(env));

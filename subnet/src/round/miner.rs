@@ -1,12 +1,14 @@
 //! A miner's steps in a round: it answers tasks, commits to the answers and reveals them.
 
 pub(crate) mod stored;
+mod waiting;
 
 use std::collections::BTreeSet;
 
 use ganglion_types::{Body, Hotkey, ItemId, OutputBatch, Payload, Role, TaskBatch, task};
 
 use self::stored::{Committed, LOCAL_ANSWERS};
+use self::waiting::{Waiting, answers_due, short_wait_end};
 use super::RoundEnv;
 use super::event::RoundEvent;
 use super::tasks::ROUND;
@@ -24,6 +26,7 @@ pub(crate) struct Miner {
     copied_answers: Vec<Payload>,
     /// The last commit of an earlier process, until the window of its epoch opens.
     restored: Option<Committed>,
+    waiting: Waiting,
 }
 
 impl Miner {
@@ -55,18 +58,36 @@ impl Miner {
         env.round.reveal = Some(stored.answers);
     }
 
-    pub(crate) fn on_task_batch(&self, env: &mut RoundEnv<'_>, id: ItemId, batch: &TaskBatch) {
-        let miner = env.ctx.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
-        let due = env.ctx.window_time(env.ctx.schedule().commit);
-        if !miner || !env.ctx.state().hyperparameters().extensions.has_live_rounds() {
+    /// Ends the round of the epoch being closed, in which the members `absent` have fallen silent.
+    pub(crate) fn end_round(&mut self, ctx: &Context, absent: &BTreeSet<Hotkey>) {
+        self.waiting.end_round(ctx, absent);
+    }
+
+    /// Moves the commit timer of a window that has just opened to the end of the short wait, if any
+    /// validator gets that.
+    pub(crate) fn schedule_short_wait(&self, ctx: &mut Context) {
+        if answers_tasks(ctx) && self.waiting.has_short_wait() {
+            ctx.set_timer(Timer::Commit, short_wait_end(ctx));
+        }
+    }
+
+    pub(crate) fn on_task_batch(&mut self, env: &mut RoundEnv<'_>, id: ItemId, batch: &TaskBatch) {
+        if !answers_tasks(env.ctx) {
             return;
         }
-        let is_given_up = env.round.down.contains(&batch.signer) && env.round.committed().is_some();
-        if env.ctx.now().mono >= due || is_given_up {
-            return env.ctx.report_round(RoundEvent::TasksLate { validator: batch.signer });
+        let Some(uid) = env.ctx.state().uid_of(&batch.signer) else { return };
+        let late = RoundEvent::TasksLate { validator: batch.signer };
+        let due = answers_due(env.ctx);
+        if env.ctx.now().mono >= due {
+            return env.ctx.report_round(late);
         }
 
-        let Some(uid) = env.ctx.state().uid_of(&batch.signer) else { return };
+        let is_given_up = self.waiting.is_short(uid) && env.round.committed().is_some();
+        self.waiting.on_tasks(env.ctx, uid);
+        if is_given_up {
+            return env.ctx.report_round(late);
+        }
+
         let Some(member) = env.ctx.state().participant(uid) else { return };
         let caller =
             Caller { hotkey: batch.signer, uid, stake: member.stake.get(), permit: member.permit };
@@ -77,11 +98,42 @@ impl Miner {
 
         if is_lazy(env.ctx) {
             let tasks = env.round.count(&batch.inputs);
-            on_forwarded(env, job, self.lazy_answers(tasks));
+            self.on_forwarded(env, job, self.lazy_answers(tasks));
         } else {
             let deadline_ms = due.saturating_sub(env.ctx.now().mono);
             let inputs = batch.inputs.clone();
             env.ctx.send(Effect::Work(Job::Forward { job, caller, inputs, deadline_ms }));
+        }
+    }
+
+    pub(crate) fn on_forwarded(&self, env: &mut RoundEnv<'_>, job: JobId, outputs: Vec<Payload>) {
+        env.round.answered(job, outputs);
+        self.commit_if_complete(env);
+    }
+
+    fn commit_if_complete(&self, env: &mut RoundEnv<'_>) {
+        if env.round.is_complete(self.waiting.needed_batches(env.ctx)) {
+            commit_answers(env);
+        }
+    }
+
+    /// Commits the answers, after waiting up to half of the margin for unfinished jobs. A job that
+    /// is cut off at the deadline returns its finished answers a moment later; without the wait,
+    /// one late answer would cost the entire batch.
+    pub(crate) fn on_commit_timer(&self, env: &mut RoundEnv<'_>) {
+        let due = answers_due(env.ctx);
+        if env.ctx.now().mono < due {
+            // Only the short wait has ended.
+            env.ctx.set_timer(Timer::Commit, due);
+            return self.commit_if_complete(env);
+        }
+
+        let last = env.ctx.schedule().commit.midpoint(env.ctx.schedule().commit_deadline);
+        let last = env.ctx.window_time(last);
+        if env.round.unanswered() > 0 && env.ctx.now().mono < last {
+            env.ctx.set_timer(Timer::Commit, last);
+        } else {
+            commit_answers(env);
         }
     }
 
@@ -104,62 +156,10 @@ impl Miner {
     }
 }
 
-/// Returns when a miner stops waiting for absent members: after two thirds of its time.
-fn absent_wait_end(ctx: &Context) -> u64 {
-    ctx.window_time((ctx.schedule().commit / 3).saturating_mul(2))
-}
-
-/// Shortens the wait for the tasks of members that seem to be down. A lean miner's window may have
-/// opened late, and a commit at its last moment would then count nowhere.
-pub(crate) fn wait_less_for(env: &mut RoundEnv<'_>, mut absent: BTreeSet<Hotkey>) {
-    for (_, signer, _) in env.round.signed_ids() {
-        absent.remove(signer);
-    }
-    let is_miner = env.ctx.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
-    if is_miner
-        && !absent.is_empty()
-        && env.ctx.state().hyperparameters().extensions.has_live_rounds()
-    {
-        env.round.down = absent;
-        env.ctx.set_timer(Timer::Commit, absent_wait_end(env.ctx));
-    }
-}
-
-pub(crate) fn on_forwarded(env: &mut RoundEnv<'_>, job: JobId, outputs: Vec<Payload>) {
-    env.round.answered(job, outputs);
-    commit_if_complete(env);
-}
-
-fn commit_if_complete(env: &mut RoundEnv<'_>) {
-    let now = env.ctx.now().mono;
-    let waits_for_all = now < absent_wait_end(env.ctx);
-    let awaited = env.ctx.state().participants().filter(|(_, member)| {
-        let is_validator = member.permit && member.role == Role::Validator;
-        is_validator && (waits_for_all || !env.round.down.contains(&member.hotkey))
-    });
-    let awaited = awaited.count();
-    let due = now >= env.ctx.window_time(env.ctx.schedule().commit);
-    if env.round.is_complete(if due { 0 } else { awaited }) {
-        commit_answers(env);
-    }
-}
-
-/// Commits the answers, after waiting up to half of the margin for unfinished jobs. A job that
-/// is cut off at the deadline returns its finished answers a moment later; without the wait,
-/// one late answer would cost the entire batch.
-pub(crate) fn on_commit_timer(env: &mut RoundEnv<'_>) {
-    let due = env.ctx.window_time(env.ctx.schedule().commit);
-    if env.ctx.now().mono < due {
-        env.ctx.set_timer(Timer::Commit, due);
-        return commit_if_complete(env);
-    }
-    let last = env.ctx.schedule().commit.midpoint(env.ctx.schedule().commit_deadline);
-    let last = env.ctx.window_time(last);
-    if env.round.unanswered() > 0 && env.ctx.now().mono < last {
-        env.ctx.set_timer(Timer::Commit, last);
-    } else {
-        commit_answers(env);
-    }
+/// Whether this node is a miner in a subnet whose miners answer tasks themselves.
+fn answers_tasks(ctx: &Context) -> bool {
+    let is_miner = ctx.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
+    is_miner && ctx.state().hyperparameters().extensions.has_live_rounds()
 }
 
 fn commit_answers(env: &mut RoundEnv<'_>) {
@@ -207,7 +207,7 @@ mod tests {
     #[test]
     fn copied_answers_fill_any_number_of_tasks() {
         let inline = |byte: u8| Payload::Inline(vec![byte]);
-        let miner = Miner { copied_answers: vec![inline(1), inline(2)], restored: None };
+        let miner = Miner { copied_answers: vec![inline(1), inline(2)], ..Miner::default() };
         assert_eq!(miner.lazy_answers(3), [inline(1), inline(2), inline(1)]);
         assert!(Miner::default().lazy_answers(3).is_empty());
     }

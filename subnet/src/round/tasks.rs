@@ -36,8 +36,6 @@ pub struct Round {
     kept_bytes: usize,
     /// The signers of the task batches that have the flag [`DEFERRING`].
     pub(crate) deferring: BTreeSet<Hotkey>,
-    /// Miner: the members that signed no list in the last epoch, and have sent no tasks since.
-    pub(super) down: BTreeSet<Hotkey>,
     /// Validator: own tasks.
     pub made: Option<Made>,
     /// Validator: the root and latency in milliseconds of each miner's commit that arrived in time.
@@ -103,7 +101,6 @@ impl Round {
             kept: BTreeMap::new(),
             kept_bytes: 0,
             deferring: BTreeSet::new(),
-            down: BTreeSet::new(),
             made: None,
             commits: BTreeMap::new(),
             opened: BTreeSet::new(),
@@ -245,7 +242,6 @@ impl Round {
         if self.committed.is_some() || self.asked.len() >= Self::ASKED {
             return false;
         }
-        self.down.remove(&tasks.signer);
         let count = self.count(&tasks.inputs);
         self.asked.insert(batch, ReceivedBatch { job, count, outputs: None });
         true

@@ -1,5 +1,6 @@
-//! A miner's moving average follows its registration, not its hotkey.
+//! A miner's moving average, and its wait for a validator, follow the registration, not the hotkey.
 
+use ganglion_subnet::RoundEvent;
 use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::scores::Scores;
 use ganglion_types::{
@@ -111,4 +112,32 @@ fn a_new_registration_at_the_same_uid_inherits_nothing() {
     run(&mut cluster, &[0], 5);
     assert_eq!(cluster.state(0).uid_of(&next_hotkey()), Some(Uid::new(4)));
     assert_eq!(average(&cluster, 0), 0);
+}
+
+#[test]
+fn an_idle_validator_does_not_regain_the_full_wait_with_a_new_hotkey() {
+    const IDLE: usize = 3;
+    /// The key number of that validator's coldkey.
+    const ITS_OWNER: u8 = 104;
+    let mut cluster = scored();
+    cluster.workers.without_tasks.insert(IDLE);
+    run(&mut cluster, &[MINER], 6);
+
+    let subnet = *cluster.state(0).subnet();
+    let consent = op::consent_hash(&subnet, &coldkey(ITS_OWNER), &next_hotkey());
+    let operation = Operation::RotateHotkey {
+        from: cluster.nodes[IDLE].hotkey,
+        to: next_hotkey(),
+        consent: sign::sign(&key(NEXT), consent.as_bytes()),
+    };
+    let signer = *coldkey(ITS_OWNER).as_bytes();
+    let op = RegistryOp { signer, nonce: 0, valid_until: Epoch::new(9), operation };
+    cluster.submit(0, Item::sign(subnet, Body::RegistryOp(op), &key(ITS_OWNER)).to_bytes());
+    run(&mut cluster, &[MINER], 7);
+    assert_eq!(cluster.state(MINER).uid_of(&next_hotkey()), Some(Uid::new(3)));
+
+    // The short wait ends after 20 % of the epoch, and the full one after 30 %.
+    cluster.run_until(EPOCH_MS / 4, |_| false);
+    let last_event = cluster.host(MINER).round_events.last();
+    assert_eq!(last_event, Some(&RoundEvent::Committed { dropped: 0 }));
 }

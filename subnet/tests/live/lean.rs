@@ -227,8 +227,8 @@ fn a_validator_without_a_seat_takes_everything() {
 }
 
 #[test]
-fn a_miner_waits_less_for_a_stopped_member_than_for_one_that_sends_no_tasks() {
-    for (is_stopped, tenths) in [(true, 2), (false, 3)] {
+fn a_miner_waits_less_for_a_stopped_member_and_for_one_that_sent_no_tasks() {
+    for is_stopped in [true, false] {
         let mut cluster = cluster(&[]);
         cluster.workers.without_tasks.insert(3);
         if is_stopped {
@@ -242,7 +242,7 @@ fn a_miner_waits_less_for_a_stopped_member_than_for_one_that_sends_no_tasks() {
             events.any(|event| matches!(event, RoundEvent::Committed { .. }))
         };
         assert!(cluster.run_until(EPOCH_MS, has_committed));
-        assert!((cluster.now - opened).abs_diff(tenths * EPOCH_MS / 10) < HALF_MARGIN);
+        assert!((cluster.now - opened).abs_diff(EPOCH_MS / 5) < HALF_MARGIN);
     }
 }
 
