@@ -3,7 +3,6 @@
 import contextlib
 import hashlib
 import json
-import math
 import random
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, fields, is_dataclass, replace
@@ -24,8 +23,8 @@ from .scoring import METRICS_MAX, Metric, Score
 _SCORE_TOLERANCE = 1e-4
 # Bytes of a reason that the node keeps.
 _REASON_BYTES = 256
-# The largest value of a metric that the node keeps.
-_METRIC_MAX = 1e30
+# From this magnitude on, the value of a metric counts as infinite.
+_METRIC_INFINITE = 1e30
 # With error codes, this replaces the description of a mismatch, which can quote the answer.
 _MISMATCH = "invalid answer: it does not have the expected type"
 # Only a worker's first tasks are searched for dict keys, because that is slow for large ones.
@@ -84,17 +83,18 @@ def _raised(error: BaseException) -> str:
     return f"the scorer raised {type(error).__name__} on the answer"
 
 
-def _finite_metrics(score: Score) -> dict[Metric, float]:
-    """Returns the metrics as JSON numbers: NaN is left out, and infinity is limited."""
+def _finite_metrics(score: Score) -> dict[Metric, float | None]:
+    """Returns the metrics as JSON numbers, with None for a value that is NaN or infinite.
+
+    Such a metric keeps its name in the result, so that `ganglion dev` can warn of it.
+    """
     values = {metric: float(value) for metric, value in score.metrics.items()}
     return {
-        metric: min(_METRIC_MAX, max(-_METRIC_MAX, value))
-        for metric, value in values.items()
-        if not math.isnan(value)
+        metric: value if abs(value) < _METRIC_INFINITE else None for metric, value in values.items()
     }
 
 
-def _columns(answers: list[dict[Metric, float]]) -> list[dict[str, Any]]:
+def _columns(answers: list[dict[Metric, float | None]]) -> list[dict[str, Any]]:
     """Returns the `metrics` of a result, from those of each answer."""
     metrics = list(dict.fromkeys(metric for answer in answers for metric in answer))
     return [
@@ -105,10 +105,10 @@ def _columns(answers: list[dict[Metric, float]]) -> list[dict[str, Any]]:
 
 def read_outcome(
     result: Any, name: str, *, may_defer: bool = False
-) -> tuple[float | None, str | None, dict[Metric, float]]:
+) -> tuple[float | None, str | None, dict[Metric, float | None]]:
     """Returns the score, the reason and the metrics in a result of the function `name`."""
     reason = None
-    metrics: dict[Metric, float] = {}
+    metrics: dict[Metric, float | None] = {}
     if isinstance(result, Score):
         reason, metrics, result = result.reason, _finite_metrics(result), result.value
     elif isinstance(result, tuple) and len(result) == 2:
@@ -128,7 +128,7 @@ def read_outcome(
 
 
 def score_result(
-    scores: list[float | None], reasons: list[str | None], metrics: list[dict[Metric, float]]
+    scores: list[float | None], reasons: list[str | None], metrics: list[dict[Metric, float | None]]
 ) -> dict[str, Any]:
     """Returns the result of a `score` call."""
     result: dict[str, Any] = {"scores": scores}
@@ -265,7 +265,7 @@ class Scorer:
             raise InvalidInput(f"invalid {mismatch}") from None
         scores: list[float | None] = [0.0] * len(answers.responses)
         reasons: list[str | None] = [None] * len(answers.responses)
-        metrics: list[dict[Metric, float]] = [{} for _ in answers.responses]
+        metrics: list[dict[Metric, float | None]] = [{} for _ in answers.responses]
         notes: list[str] = []
         first_failure, scored = None, 0
         for position, response in enumerate(answers.responses):
@@ -301,7 +301,7 @@ class Scorer:
 
     def _score_one(
         self, answer: Any, task: tuple[Any, Any], response: _Response, context: Context
-    ) -> tuple[float | None, str | None, dict[Metric, float]]:
+    ) -> tuple[float | None, str | None, dict[Metric, float | None]]:
         context = replace(
             context,
             miner_uid=response.uid,

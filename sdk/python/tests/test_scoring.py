@@ -43,11 +43,14 @@ LOSS = g.Metric("loss", better="lower", unit="nats")
 def score(answer: str, secret):
     return g.Score(0.5, reason="why", metrics={LOSS: float(answer)})
 """
-    result = start(TASK + source, role="validator").score(["2", None, "nan", "inf"], 0)["result"]
+    worker = start(TASK + source, role="validator")
+    result = worker.score(["2", None, "nan", "inf"], 0)["result"]
     assert (result["scores"], result["reasons"][0]) == ([0.5, 0, 0.5, 0.5], "why")
     assert result["metrics"] == [
-        {"name": "loss", "better": "lower", "unit": "nats", "values": [2, None, None, 1e30]}
+        {"name": "loss", "better": "lower", "unit": "nats", "values": [2, None, None, None]}
     ]
+    [column] = worker.score(["nan", "-inf", "1e300"], 0)["result"]["metrics"]
+    assert column["values"] == [None] * 3
 
 
 @pytest.mark.parametrize("codes", [False, True])
