@@ -44,6 +44,23 @@ fn dev_shows_the_scorers_metrics() {
 }
 
 #[test]
+fn dev_omits_an_infinite_metric_with_a_warning_that_does_not_fail_strict() {
+    let home = project();
+    let package = "validator = '/bin/sh multiply.sh overflowing'\nminer = '/bin/sh multiply.sh'\n";
+    home.file("ganglion.toml", &format!("include = ['multiply.sh']\n{package}"), 0o644);
+    let testnet = TESTNET.replace("measuring", "overflowing");
+    let testnet = testnet.replace("'weak'", "'useless'").replace("'half'", "'wrong'");
+    home.file("testnet.toml", &format!("package = '.'{testnet}"), 0o644);
+
+    let play = home.json(&["dev", "--once", "--strict"]);
+    let track = &play["tracks"][0];
+    assert_eq!(track["miners"][0]["metrics"], serde_json::json!([]), "{track}");
+    assert_eq!(track["miners"][1]["metrics"][0]["value"], 1.0);
+    assert!(track["metric_warnings"][0].as_str().unwrap().contains("omits the metric"), "{track}");
+    assert!(home.ok(&["dev", "--once"]).contains("Warning: the metric ratio is infinite"));
+}
+
+#[test]
 fn every_view_of_a_testnet_has_the_scorers_figures_and_files_return_intact() {
     let home = project();
     let mut testnet = Testnet::up(&home, &["testnet.toml", "--epoch-length", "3s"]);

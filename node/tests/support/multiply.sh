@@ -23,11 +23,15 @@ while read -r line; do
         [ "$fault" = other ] && result='{"name":"divider","tasks":["divide"]}'
         ;;
     *'"method":"make_task"'*)
+        number round "$line"
+        round=$value
         number n "$line"
         tasks=
         while [ "$value" -gt 0 ]; do
             input=$value
             [ "$fault" = unseeded ] && input=$$
+            # Inputs that repeat would fail `dev --strict`.
+            [ "$fault" = overflowing ] && input=$((round * 100 + value))
             tasks="$tasks,{\"input\":$input,\"secret\":$((input * factor))}"
             value=$((value - 1))
         done
@@ -68,6 +72,11 @@ while read -r line; do
         metrics=
         if [ "$fault" = measuring ]; then
             metrics=",\"metrics\":[{\"name\":\"errors\",\"better\":\"lower\",\"values\":[${errors#,}]}]"
+        fi
+        # As in SDKs up to 0.6.0, a right answer has an infinite ratio of 1e30.
+        if [ "$fault" = overflowing ]; then
+            ratios=$(echo "${errors#,}" | sed 's/0/1e30/g')
+            metrics=",\"metrics\":[{\"name\":\"ratio\",\"better\":\"higher\",\"values\":[$ratios]}]"
         fi
         result="{\"scores\":[${scores#,}]$metrics}"
         ;;

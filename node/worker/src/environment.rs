@@ -5,7 +5,7 @@ use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use crate::internal::INPUT_LABEL;
-use crate::measures::{self, Measure};
+use crate::measures::{self, AnswerMetrics};
 use crate::protocol::{Request, present};
 use crate::queue::{CallResult, Class};
 use crate::values::{bytes, millionths, payload, read, unknown_method};
@@ -26,7 +26,7 @@ pub enum Transition {
         /// An explanation of the score for the submission's author.
         reason: Option<String>,
         /// Metrics for the leaderboard.
-        metrics: Vec<Measure>,
+        metrics: AnswerMetrics,
     },
 }
 
@@ -48,10 +48,11 @@ pub(crate) fn read_transition(
         let observation = observation.ok_or_else(|| malformed("no observation and no scores"))?;
         return bytes("the observation", observation, bytes_max).map(Transition::Observation);
     };
+    let score = millionths(score.get()).ok_or_else(|| malformed("the score is not from 0 to 1"))?;
     Ok(Transition::Outcome {
-        score: millionths(score.get()).ok_or_else(|| malformed("the score is not from 0 to 1"))?,
+        score,
         reason: reasons::of_reply(result, 1).pop().flatten(),
-        metrics: measures::of_reply(result, 1).pop().unwrap_or_default(),
+        metrics: measures::of_reply(result, &[Some(score)], false).pop().unwrap_or_default(),
     })
 }
 
@@ -132,7 +133,10 @@ mod tests {
             Some(Transition::Outcome {
                 score: 500_000,
                 reason: Some("fell".into()),
-                metrics: vec![]
+                metrics: AnswerMetrics {
+                    coverage: measures::Coverage::Expected,
+                    ..AnswerMetrics::default()
+                }
             })
         );
         for bad in [

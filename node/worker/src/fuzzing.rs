@@ -25,8 +25,9 @@ pub fn worker_line(line: &[u8]) {
     if let Ok(reply) = serde_json::from_str::<ScoreReply>(text) {
         let reasons = crate::reasons::of_reply(result, reply.scores.len());
         assert!(reasons.iter().flatten().all(|text| text.len() <= crate::reasons::REASON_BYTES));
-        let metrics = crate::measures::of_reply(result, reply.scores.len());
-        assert!(metrics.iter().flatten().all(crate::measures::Measure::is_valid));
+        let metrics = crate::measures::of_reply(result, &vec![None; reply.scores.len()], false);
+        let mut metrics = metrics.iter().flat_map(|answer| &answer.values);
+        assert!(metrics.all(crate::measures::Measure::is_valid));
         let mut scores = reply.scores.iter().filter_map(|score| values::millionths(score.get()));
         assert!(scores.all(|score| (0..=crate::SCORE_ONE).contains(&score)));
     }

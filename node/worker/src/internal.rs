@@ -6,7 +6,8 @@ pub use crate::confinement::{
 pub use crate::data::TestData;
 pub use crate::environment::{EPISODES, Environment, Transition};
 pub use crate::handle::tracks::{TrackHello, TrackSetup, track_input};
-pub use crate::measures::{Better, METRICS_MAX, Means, Measure};
+pub use crate::means::{Means, MissingValues};
+pub use crate::measures::{AnswerMetrics, Better, METRICS_MAX, Measure};
 pub use crate::python::{
     bundled_sdk, provide_sdk, recall_interpreter, remember_interpreter, sdk_dir, sync_installation,
 };
@@ -21,4 +22,4 @@ pub const INPUT_LABEL: &str = "the input";
 pub const NO_ANSWER: &str = "did not answer";
 
 /// The scores of some answers, with each answer's reason and metrics.
-pub type Assessed = (crate::Scored, Vec<Option<String>>, Vec<Vec<Measure>>);
+pub type Assessed = (crate::Scored, Vec<Option<String>>, Vec<AnswerMetrics>);

@@ -34,6 +34,7 @@ mod isolation;
 mod launch;
 mod lines;
 mod logs;
+mod means;
 mod measures;
 mod probes;
 mod process;

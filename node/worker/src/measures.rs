@@ -9,8 +9,11 @@ use crate::lines::printable;
 pub const METRICS_MAX: usize = 8;
 /// Maximum length of a name or a unit, in characters.
 const LABEL_CHARS: usize = 32;
-/// Values are clamped to this magnitude, so that means stay finite.
-const VALUE_MAX: f64 = 1e30;
+/// A value of this magnitude counts as infinite, because SDKs up to 0.6.0 send infinity as ±1e30.
+const INFINITE: f64 = 1e30;
+/// A mean is ruined only if it has this magnitude, and is [`RUINED_RATIO`] times another value.
+const RUINED_MIN: f64 = 1e20;
+const RUINED_RATIO: f64 = 1e9;
 
 /// Which values of a metric are better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,14 +56,53 @@ impl Measure {
         (&self.name, &self.unit, self.better) == (&other.name, &other.unit, other.better)
     }
 
-    /// Returns whether the labels are short and printable, and the value is within its bounds.
+    /// Returns whether the labels are short and printable, and the value is finite.
     #[must_use]
     pub fn is_valid(&self) -> bool {
         let is_label = |text: &str| {
             text.chars().count() <= LABEL_CHARS && printable(text.as_bytes(), LABEL_CHARS) == text
         };
         let has_labels = !self.name.is_empty() && is_label(&self.name) && is_label(&self.unit);
-        has_labels && self.value.abs() <= VALUE_MAX
+        has_labels && self.value.abs() < INFINITE
+    }
+
+    /// Returns whether this mean is so far beyond `other`, a value of the same metric, that release
+    /// 0.6.0 must have averaged an infinite value into it. For example, 1e28 dB is ruined beside
+    /// 48 dB, but 1e25 operations are not beside 1e23. A value of 0 says nothing about the scale.
+    #[must_use]
+    pub fn is_ruined_beside(&self, other: &Self) -> bool {
+        let limit = RUINED_MIN.max(other.value.abs() * RUINED_RATIO);
+        self.is_same_metric(other) && other.value != 0.0 && self.value.abs() >= limit
+    }
+}
+
+/// Whether an answer should have a value for every metric.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Coverage {
+    /// It should, because it has a finite value or a score above 0.
+    Expected,
+    /// It scored 0 and has no finite value.
+    Failed,
+    /// It has no value, and the scorer either gave it no score or checks only a sample of answers.
+    #[default]
+    NotJudged,
+}
+
+/// The metrics of one answer.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct AnswerMetrics {
+    /// The finite values.
+    pub(crate) values: Vec<Measure>,
+    /// The other metrics in the scorer's reply. Only their labels have a meaning.
+    pub(crate) missing: Vec<Measure>,
+    pub(crate) coverage: Coverage,
+}
+
+impl AnswerMetrics {
+    /// Returns whether the answer has no finite value.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.values.is_empty()
     }
 }
 
@@ -71,110 +113,48 @@ struct MetricsReply<'a> {
 }
 
 #[derive(Deserialize)]
-struct Column {
+struct Column<'a> {
     name: String,
     unit: Option<String>,
     better: Better,
-    values: Vec<Option<f64>>,
+    /// Each is parsed alone, so that a number such as `1e999` costs no other answer its value.
+    #[serde(borrow)]
+    values: Vec<&'a RawValue>,
 }
 
-/// Returns the metrics of each of `count` answers in a worker's result. An invalid metric is left
-/// out.
-pub(crate) fn of_reply(result: &RawValue, count: usize) -> Vec<Vec<Measure>> {
-    let mut answers = vec![Vec::new(); count];
+/// Returns the metrics of each answer in a worker's result, given the answers' `scores`. An invalid
+/// metric is left out. `is_sampling` says that the scorer checks only some of the answers.
+pub(crate) fn of_reply(
+    result: &RawValue,
+    scores: &[Option<i64>],
+    is_sampling: bool,
+) -> Vec<AnswerMetrics> {
+    let mut answers = vec![AnswerMetrics::default(); scores.len()];
     let reply = serde_json::from_str::<MetricsReply<'_>>(result.get());
     let columns = reply.iter().flat_map(|reply| &reply.metrics).take(METRICS_MAX);
-    let columns = columns.filter_map(|column| serde_json::from_str::<Column>(column.get()).ok());
+    let columns = columns.filter_map(|raw| serde_json::from_str::<Column<'_>>(raw.get()).ok());
     for Column { name, unit, better, values } in columns {
         let metric = Measure { name, unit: unit.unwrap_or_default(), better, value: 0.0 };
-        if values.len() == count && metric.is_valid() {
-            for (answer, value) in answers.iter_mut().zip(values) {
-                let value = value.map(|value| value.clamp(-VALUE_MAX, VALUE_MAX));
-                answer.extend(value.map(|value| Measure { value, ..metric.clone() }));
+        if values.len() != scores.len() || !metric.is_valid() {
+            continue;
+        }
+        for (answer, value) in answers.iter_mut().zip(values) {
+            match value.get().parse::<f64>() {
+                Ok(value) if value.abs() < INFINITE => {
+                    answer.values.push(Measure { value, ..metric.clone() });
+                }
+                _ => answer.missing.push(metric.clone()),
             }
         }
+    }
+
+    for (answer, score) in answers.iter_mut().zip(scores) {
+        answer.coverage = match score {
+            _ if !answer.is_empty() => Coverage::Expected,
+            Some(0) => Coverage::Failed,
+            Some(_) if !is_sampling => Coverage::Expected,
+            _ => Coverage::NotJudged,
+        };
     }
     answers
-}
-
-/// The running mean of each of at most [`METRICS_MAX`] metrics, with its number of samples.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Means(Vec<(Measure, u32)>);
-
-impl Means {
-    /// Adds the metrics of one sample.
-    pub fn add(&mut self, sample: &[Measure]) {
-        self.add_recent(sample, u32::MAX);
-    }
-
-    /// Like [`Self::add`], but the sample has a weight of at least `1 / window`.
-    pub fn add_recent(&mut self, sample: &[Measure], window: u32) {
-        for metric in sample.iter().take(METRICS_MAX) {
-            match self.0.iter_mut().find(|(mean, _)| mean.name == metric.name) {
-                Some((mean, count)) if mean.is_same_metric(metric) => {
-                    *count = count.saturating_add(1).min(window);
-                    mean.value += (metric.value - mean.value) / f64::from(*count);
-                }
-                Some(redefined) => *redefined = (metric.clone(), 1),
-                None => self.0.push((metric.clone(), 1)),
-            }
-        }
-        if self.0.len() > METRICS_MAX {
-            self.0.retain(|(mean, _)| sample.iter().any(|metric| metric.name == mean.name));
-            self.0.truncate(METRICS_MAX);
-        }
-    }
-
-    /// Returns the means, rounded to six significant digits so that a submission cannot leak test
-    /// inputs in further digits.
-    #[must_use]
-    pub fn get(&self) -> Vec<Measure> {
-        let rounded = |(mean, _): &(Measure, u32)| Measure {
-            value: format!("{:.5e}", mean.value).parse().unwrap_or_default(),
-            ..mean.clone()
-        };
-        self.0.iter().map(rounded).collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::value::to_raw_value;
-    use serde_json::{Value, json};
-
-    use super::*;
-
-    fn means(columns: &[Value]) -> Vec<(String, f64)> {
-        let mut means = Means::default();
-        let answers = of_reply(&to_raw_value(&json!({"metrics": columns})).unwrap(), 3);
-        answers.iter().for_each(|answer| means.add(answer));
-        means.get().into_iter().map(|metric| (metric.name, metric.value)).collect()
-    }
-
-    fn column(name: &str, values: &Value) -> Value {
-        json!({"name": name, "better": "lower", "values": values})
-    }
-
-    #[test]
-    fn an_invalid_metric_does_not_affect_the_others() {
-        let values = json!([0, 0, 1]);
-        let columns = [
-            column("short", &json!([1])),
-            column("\u{1b}[2J", &values),
-            column(&"x".repeat(33), &values),
-            json!({"name": "vague", "better": "less", "values": values}),
-            column("loss", &values),
-            column("huge", &json!([1e308, null, 1e308])),
-        ];
-        assert_eq!(means(&columns), [("loss".into(), 0.333_333), ("huge".into(), VALUE_MAX)]);
-    }
-
-    #[test]
-    fn the_number_of_metrics_is_bounded() {
-        let mut means = Means::default();
-        for name in (0..100).map(|number| number.to_string()) {
-            means.add(&[Measure { name, unit: String::new(), better: Better::Lower, value: 1.0 }]);
-            assert!((1..=METRICS_MAX).contains(&means.get().len()));
-        }
-    }
 }

@@ -141,8 +141,8 @@ impl WorkerHandle {
             *text = printable(text.as_bytes(), ERROR_CHARS_MAX);
         }
 
-        let scores = reply.scores.iter().map(|score| millionths(score.get())).collect();
-        let metrics = measures::of_reply(&result, expected);
+        let scores: Vec<_> = reply.scores.iter().map(|score| millionths(score.get())).collect();
+        let metrics = measures::of_reply(&result, &scores, self.has_feature(SAMPLING));
         let mut reasons = reasons::of_reply(&result, expected);
         self.withhold(reasons.iter_mut().flatten());
         self.withhold(findings.rejected.iter_mut().map(|rejection| &mut rejection.reason));

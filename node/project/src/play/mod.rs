@@ -7,6 +7,7 @@ pub(crate) mod advice;
 mod episodes;
 mod exposure;
 pub(crate) mod lineup;
+mod metric_advice;
 pub(crate) mod plan;
 mod reasons;
 pub(crate) mod report;

@@ -14,10 +14,10 @@ use ganglion_types::average;
 use ganglion_worker::internal::Means;
 use serde_json::{Value, json};
 
-use super::advice;
 use super::plan::Plan;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
+use super::{advice, metric_advice};
 
 /// The name, or its beginning, of a miner that answers without a model.
 pub(super) const USELESS: &str = "useless";
@@ -31,7 +31,7 @@ pub(super) struct Standing {
     /// Whether strangers get this miner, or the user asked about it. Its problems are then errors.
     pub(super) is_main: bool,
     pub(super) score: f64,
-    pub(super) metrics: Vec<MetricValue>,
+    pub(super) metrics: Means,
     /// The share that the validator's own `weigh` gave it.
     pub(super) weighed: Option<f64>,
     /// The share of one copy in the pay of its track.
@@ -47,7 +47,7 @@ pub(super) struct Standing {
     pub(super) sample: Option<Sample>,
 }
 
-pub(super) fn metric_values(means: &Means) -> Vec<MetricValue> {
+fn metric_values(means: &Means) -> Vec<MetricValue> {
     let all = means.get().into_iter();
     all.filter_map(|it| MetricValue::new(it.name, it.unit, it.better.name().into(), it.value))
         .collect()
@@ -60,7 +60,6 @@ impl Standing {
         Self {
             score: outcome.mean_score(plan).unwrap_or(0.0),
             weighed: outcome.weighing.as_ref().map(|weighing| weighing.share.unwrap_or(0.0)),
-            metrics: metric_values(&outcome.metrics),
             time: outcome.needed,
             times: vec![
                 ("answer_time", answering, Duration::from_millis(plan.times.answer_ms)),
@@ -69,6 +68,7 @@ impl Standing {
             problems: outcome.problems(plan),
             breaks_scorer: outcome.scorer_errors.count > 0,
             reason: outcome.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
+            metrics: outcome.metrics,
             sample: outcome.sample,
             ..Self::default()
         }
@@ -155,18 +155,19 @@ impl Standings {
 
     /// Formats the report. `render` draws a table, whose headers begin with `>` to align right.
     pub fn text(&self, render: impl Fn(&[&str], Vec<Vec<String>>) -> String) -> String {
-        let metrics = MetricColumns::of(self.rows.iter().flat_map(|row| &row.metrics));
+        let values: Vec<_> = self.rows.iter().map(|row| metric_values(&row.metrics)).collect();
+        let metrics = MetricColumns::of(values.iter().flatten());
         let names: Vec<_> = metrics.names().map(|name| format!(">{name}")).collect();
         let mut headers = vec!["MINER", ">SCORE"];
         headers.extend(names.iter().map(String::as_str).chain([">TIME"]));
         headers.extend(self.pay.map(|_| ">SHARE OF PAY"));
 
         let mut lines = Vec::new();
-        for row in &self.rows {
+        for (row, values) in self.rows.iter().zip(&values) {
             let each = if row.copies > 1 { " each" } else { "" };
             let score = advice::show_score(row.score);
             let mut cells = vec![row.name.clone(), score];
-            cells.extend(metrics.cells(&row.metrics).chain([row.time.map_or("-".into(), time)]));
+            cells.extend(metrics.cells(values).chain([row.time.map_or("-".into(), time)]));
             cells.extend(self.pay.map(|pay| format!("{:.0} %{each}", row.share * pay * 100.0)));
             lines.push(cells);
         }
@@ -186,7 +187,7 @@ impl Standings {
             text += &format!("\nThe worst task of {name}:\n{}", sample.text());
             text.extend(self.saved.iter().map(|dir| format!("  saved   {}\n", dir.display())));
         }
-        for warning in &self.warnings {
+        for warning in self.warnings.iter().chain(&self.metric_warnings()) {
             text += &format!("Warning: {}\n", ganglion_base::text::line(warning));
         }
         text
@@ -201,7 +202,7 @@ impl Standings {
                 "name": row.name,
                 "copies": row.copies,
                 "score": row.score,
-                "metrics": row.metrics,
+                "metrics": metric_values(&row.metrics),
                 "time_ms": row.time.map(ms),
                 "share": self.pay.map(|pay| row.share * pay),
                 "problems": Vec::from_iter(row.problems.iter().map(problem)),
@@ -210,7 +211,14 @@ impl Standings {
         };
         let miners = Vec::from_iter(self.rows.iter().map(row));
         let saved = self.saved.as_deref().map(Path::to_string_lossy);
-        json!({"track": self.track, "miners": miners, "warnings": self.warnings, "saved": saved})
+        json!({"track": self.track, "miners": miners, "warnings": self.warnings, "metric_warnings": self.metric_warnings(), "saved": saved})
+    }
+
+    /// Returns the warnings about metrics that lack values. They are not among `warnings`, which
+    /// fail `--strict`, because metrics never affect pay.
+    fn metric_warnings(&self) -> Vec<String> {
+        // Only the author, whose play has all the miners, can change the scorer.
+        if self.pay.is_some() { metric_advice::warnings(&self.rows) } else { Vec::new() }
     }
 }
 

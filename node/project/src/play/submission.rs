@@ -26,7 +26,7 @@ use super::report::Problem;
 use super::rounds::make_batch;
 use super::sample::Sample;
 use super::scoring::{Attempt, response};
-use super::standings::{Standing, metric_values};
+use super::standings::Standing;
 use super::starting::{failed, hotkey, spawn, start};
 use super::{reasons, weighing};
 use crate::conditions::{limits_of, subnet_of};
@@ -304,7 +304,7 @@ impl Contestant {
             times: times.collect(),
             problems: Vec::from_iter(self.problem().map(|message| Problem { code, message })),
             reason: self.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
-            metrics: metric_values(&self.metrics),
+            metrics: self.metrics,
             sample: self.sample,
             ..Standing::default()
         }
@@ -315,7 +315,7 @@ impl Contestant {
         let scores = (0..tasks).map(|task| played.scores.get(task).copied().flatten());
         self.means.push(submission_mean(scores));
         self.points += played.scores.iter().flatten().sum::<i64>();
-        self.metrics.add(&played.metrics.get());
+        self.metrics.merge(&played.metrics);
         for (text, count) in played.reasons.most_frequent() {
             self.reasons.add_important(&text, count as usize);
         }

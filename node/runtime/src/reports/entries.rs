@@ -121,7 +121,11 @@ impl Report {
 
     fn count(&mut self, round: &Round, window: u32) {
         self.score.add(round.score);
-        self.metrics.add_recent(&round.metrics, window);
+        // A failed round shows as a gap. Omitting the metrics would hide why they are withheld.
+        let has_failed = round.has_gaps && round.metrics.is_empty();
+        if !has_failed {
+            self.metrics.add_round(&round.metrics, window);
+        }
         // After four windows, a round has under 2 % of its weight in the moving average.
         let older = self.since_gap.map(|rounds| rounds + 1).filter(|rounds| rounds / 4 < window);
         self.since_gap = if round.has_gaps { Some(0) } else { older };

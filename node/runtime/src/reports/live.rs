@@ -38,11 +38,14 @@ impl Averages {
         self.last_epoch = epoch;
         self.rounds = self.rounds.saturating_add(1);
         let window = self.rounds.min(RECENT_ROUNDS);
-        self.score += (round.score - self.score) / i64::from(window);
+        let difference = round.score - self.score;
+        let step = difference / i64::from(window);
+        // Rounding would stop the average short, and equal miners would never share a rank.
+        self.score += if step == 0 { difference.signum() } else { step };
         self.gaps += (f64::from(!round.is_complete) - self.gaps) / f64::from(window);
         // The mean of only the easy tasks must not count, unless there is no other.
-        if round.is_complete || self.metrics.get().is_empty() {
-            self.metrics.add_recent(&round.metrics, RECENT_ROUNDS);
+        if round.is_complete || (self.metrics.is_empty() && !round.metrics.is_empty()) {
+            self.metrics.add_round(&round.metrics, RECENT_ROUNDS);
         }
         self.service = round.service.map(|factor| (factor * 1e6).round() as u32);
     }

@@ -78,13 +78,7 @@ pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians
     let mut metrics: Vec<Measure> = Vec::new();
     for metric in reports.iter().flat_map(|(report, _)| &report.metrics) {
         if metrics.len() < METRICS_MAX && metrics.iter().all(|known| known.name != metric.name) {
-            // Failed tasks could have had any value, so a report without them counts as the worst.
-            let worst =
-                if metric.better == Better::Lower { f64::INFINITY } else { f64::NEG_INFINITY };
-            let value = median_of(reports, total, |report| {
-                let value = report.metrics.iter().find(|other| other.is_same_metric(metric))?.value;
-                Some(if report.has_gaps { worst } else { value })
-            });
+            let value = metric_median(reports, total, metric);
             metrics.extend(value.map(|value| Measure { value, ..metric.clone() }));
         }
     }
@@ -102,6 +96,19 @@ pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians
         metrics: metrics.into_iter().filter_map(metric_value).collect(),
         stake_ppm: stake_ppm(reports, total),
     })
+}
+
+/// Returns the best value of `metric` that over half of the reporting stake meets or betters. It is
+/// infinite if at least half of that stake has gaps.
+fn metric_median(reports: &[(&Figures, u64)], total: u64, metric: &Measure) -> Option<f64> {
+    // `median` takes higher values to be better.
+    let sign = if metric.better == Better::Lower { -1.0 } else { 1.0 };
+    let found = median_of(reports, total, |report| {
+        let value = report.metrics.iter().find(|other| other.is_same_metric(metric))?.value;
+        // Failed tasks could have had any value, so a report without them counts as the worst.
+        Some(if report.has_gaps { f64::NEG_INFINITY } else { sign * value })
+    });
+    found.map(|value| sign * value)
 }
 
 /// Returns the share of the `total` stake behind `reports`.
@@ -176,6 +183,22 @@ mod tests {
         assert!(found.metrics.is_empty() && found.metrics_withheld);
         let found = medians(&[(&easy, 30), (&whole, 70)], 100).unwrap();
         assert_eq!(found.metrics[0].value.as_f64(), Some(2.0));
+    }
+
+    #[test]
+    fn an_even_split_gives_the_worse_value_in_either_direction() {
+        let report = |value: f64, has_gaps: bool| {
+            let metrics =
+                [("error", Better::Lower), ("accuracy", Better::Higher)].map(|(name, better)| {
+                    Measure { name: name.into(), unit: String::new(), better, value }
+                });
+            Figures { has_gaps, ..Figures::recent(0, metrics.into()) }
+        };
+        let found = medians(&[(&report(1.0, false), 50), (&report(2.0, false), 50)], 100).unwrap();
+        assert!(found.metrics.iter().map(|it| it.value.as_f64()).eq([Some(2.0), Some(1.0)]));
+
+        let found = medians(&[(&report(1.0, true), 50), (&report(2.0, false), 50)], 100).unwrap();
+        assert!(found.metrics.is_empty() && found.metrics_withheld);
     }
 
     #[test]

@@ -13,6 +13,7 @@ mod history;
 mod live;
 mod medians;
 mod own_scores;
+mod ruined;
 mod survey;
 #[cfg(test)]
 mod tests;

@@ -24,6 +24,7 @@ use super::card::Card;
 use super::cards::{Cards, Validators};
 use super::history::Curve;
 use super::medians::{Figures, medians, stake_ppm};
+use super::ruined::hide_ruined_means;
 use super::{Reports, blocking, lock};
 use crate::scores::ask_if_supported;
 use crate::submissions::peers::{REPORT_TIME, REPORTS_TIME, request};
@@ -196,6 +197,7 @@ impl Survey {
                 own.history = history.get(&track.id.0).cloned().unwrap_or_default().0;
                 all.tracks.insert(track.id, own);
             }
+            hide_ruined_means(&mut all);
             Arc::new(all)
         });
         Arc::clone(cached)

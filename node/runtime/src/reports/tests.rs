@@ -1,8 +1,9 @@
 //! Tests of cards and the history, with nodes on a loopback network. Each test closes the ledger's
 //! epochs itself.
 
-use ganglion_api::internal::ranking;
+use ganglion_api::internal::{EntryId, Medians, ranking};
 use ganglion_api::ranking::{ProgressPoint, Ranking};
+use ganglion_api::scoreboard::MetricValue;
 use ganglion_consensus::ledger::{EpochResult, ResultHeader};
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_services::fixture::{self, hotkey, key};
@@ -11,8 +12,8 @@ use ganglion_services::rounds::{Round, events};
 use ganglion_subnet::MinerScore;
 use ganglion_types::proto::{request::Request, response::Response};
 use ganglion_types::{
-    Body, Digest, Epoch, GenesisParticipant, Item, Manifest, Rao, Role, WeightCommit, WeightReveal,
-    Weights,
+    Body, Digest, Epoch, GenesisParticipant, Item, Manifest, Rao, Role, Uid, WeightCommit,
+    WeightReveal, Weights,
 };
 use ganglion_watchdog::WATCHDOG;
 use ganglion_worker::internal::{Better, Measure};
@@ -282,6 +283,54 @@ async fn a_validator_that_has_stopped_scoring_stops_reporting() {
         subnet.rounds_in_card()
     });
     assert_eq!(rounds, [1, 0]);
+}
+
+#[tokio::test]
+async fn an_average_reaches_a_steady_score_exactly() {
+    let mut subnet = Subnet::new(|_| {}).await;
+    subnet.round([499_990; 3], true);
+    (0..12).for_each(|_| subnet.round([500_000; 3], true));
+    let ranking = subnet.ranking(&subnet.nodes[0].reports, 0).await;
+    assert_eq!(ranking.miners[0].score_ppm, Some(500_000));
+}
+
+#[tokio::test]
+async fn an_infinite_value_in_the_history_of_0_6_0_is_not_shown() {
+    let mut subnet = Subnet::new(|_| {}).await;
+    (0..48).for_each(|_| subnet.round([500_000; 3], true));
+
+    let stored = [(8, 1e30), (24, -1.06e28), (40, 48.0)].map(|(epoch, value)| {
+        let loss = Measure { name: "loss".into(), unit: "".into(), better: Better::Lower, value };
+        let mut point = point(epoch, 400_000);
+        point.reporting_stake_ppm = 1_000_000;
+        point.metrics.extend(details::metric_value(loss));
+        point
+    });
+    for node in &subnet.nodes {
+        lock(&node.reports.0.history).insert(0, Curve(stored.to_vec()));
+    }
+
+    let observer = subnet.start(9).await;
+    for node in [&subnet.nodes[0].reports, &observer] {
+        let history = subnet.ranking(node, 3).await.history;
+        assert_eq!(Vec::from_iter(history.iter().map(|point| point.metrics.len())), [0, 0, 1, 1]);
+    }
+}
+
+#[test]
+fn a_ruined_mean_on_a_card_is_hidden_but_a_large_metric_is_not() {
+    let mut reported = Reported::default();
+    for (uid, values) in [(1, [1.06e28, 1e25]), (2, [48.0, 1e23]), (3, [0.0, 0.0])] {
+        let metrics = ["psnr", "operations"].into_iter().zip(values).filter_map(|(name, value)| {
+            MetricValue::new(name.into(), String::new(), "higher".into(), value)
+        });
+        let medians = Medians { metrics: metrics.collect(), ..Medians::default() };
+        reported.entries.insert(EntryId::Live(Uid::new(uid), Epoch::new(0)), medians);
+    }
+
+    ruined::hide_ruined_means(&mut reported);
+    let names = reported.entries.values().flat_map(|entry| &entry.metrics).map(|it| &it.name);
+    assert_eq!(Vec::from_iter(names), ["operations", "psnr", "operations", "psnr", "operations"]);
 }
 
 fn point(epoch: u64, score_ppm: u32) -> ProgressPoint {
