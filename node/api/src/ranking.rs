@@ -26,7 +26,8 @@ pub struct Ranking {
     /// The first-ranked miner over the subnet's life, oldest first. The last point is the present,
     /// if a miner has a rank.
     pub history: Vec<ProgressPoint>,
-    /// The point of `history` with the highest score.
+    /// The point of `history` with the highest score, among those that rest on at least 4 rounds;
+    /// null until there is one.
     pub best: Option<ProgressPoint>,
     /// The validators that have private test data, with its id.
     pub test_data: Vec<ValidatorData>,
@@ -36,8 +37,8 @@ pub struct Ranking {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct RankedMiner {
-    /// The rank by score, from 1; null without a score, or while it rests on too few rounds. In a
-    /// competition the leader is first.
+    /// The rank by score, from 1; null without a score, or while it rests on too few rounds. Miners
+    /// with equal scores share a rank. In a competition the leader is first.
     pub rank: Option<u16>,
     /// The miner's uid.
     pub uid: u16,

@@ -42,6 +42,16 @@ impl<'a> MetricColumns<'a> {
         self.names().map(move |name| find(name).map_or_else(|| "-".into(), value))
     }
 
+    /// Explains the empty cells of a row that lacks some metric, if there is one.
+    pub fn omissions<'b>(
+        &self,
+        mut rows: impl Iterator<Item = &'b [MetricValue]>,
+    ) -> Option<String> {
+        let note =
+            "A metric is omitted for a miner while many of its values are missing or not finite.";
+        rows.any(|metrics| metrics.len() < self.0.len()).then(|| note.into())
+    }
+
     /// Says which values are better, unless there are no metrics.
     #[must_use]
     pub fn directions(&self) -> Option<String> {
@@ -96,6 +106,9 @@ impl RankingTable {
         if shown.iter().any(|miner| miner.metrics_withheld) {
             notes.push(METRICS_WITHHELD.into());
         }
+        let measured =
+            shown.iter().filter(|miner| miner.reporting_stake_ppm > 0 && !miner.metrics_withheld);
+        notes.extend(metrics.omissions(measured.map(|miner| &miner.metrics[..])));
         notes.push(source_of_figures(ranking));
         Self { headers, rows: shown.iter().map(cells).collect(), notes }
     }

@@ -15,6 +15,9 @@ use crate::types::Amount;
 
 /// The rounds after which a live miner has a rank, so that no lucky newcomer leads.
 const ROUNDS_TO_RANK: u32 = 16;
+/// The rounds on which a score must rest to be stored in the history, or to be the record. One lucky
+/// round would otherwise stay the record for good.
+const ROUNDS_TO_RECORD: u32 = 4;
 
 fn is_competition(state: &State) -> bool {
     state.hyperparameters().extensions.competition.is_some()
@@ -66,9 +69,16 @@ fn ranked(state: &State, track: TrackState<'_>, reported: &Reported) -> Vec<Rank
 
     // Submissions were scored in different rounds, and only a trial compares one with the leader.
     let champion = if is_competition(state) { track.leader_uid().map(Uid::get) } else { None };
-    rows.sort_by_key(|row| Reverse((Some(row.uid) == champion, has_rank(row), row.score_ppm)));
-    for (rank, row) in (1..).zip(&mut rows) {
-        row.rank = has_rank(row).then_some(rank);
+    let merit = |row: &RankedMiner| (Some(row.uid) == champion, has_rank(row), row.score_ppm);
+    rows.sort_by_key(|row| Reverse(merit(row)));
+
+    // Equal miners share a rank, and the next ranks are skipped: 1, 2, 2, 4.
+    let mut rank: u16 = 1;
+    for equal in rows.chunk_by_mut(|one, other| merit(one) == merit(other)) {
+        for row in &mut *equal {
+            row.rank = has_rank(row).then_some(rank);
+        }
+        rank = rank.saturating_add(u16::try_from(equal.len()).unwrap_or(u16::MAX));
     }
     rows
 }
@@ -97,14 +107,28 @@ fn present(
     })
 }
 
-/// Returns the track's first-ranked miner as a point of its history.
+/// Like [`present`], but returns `None` while the score rests on too few rounds for a record.
+fn settled_present(
+    state: &State,
+    track: TrackState<'_>,
+    rows: &[RankedMiner],
+    reported: &Reported,
+) -> Option<ProgressPoint> {
+    if rows.first()?.rounds < ROUNDS_TO_RECORD {
+        return None;
+    }
+    present(state, track, rows, reported)
+}
+
+/// Returns the track's first-ranked miner as a point to store in its history, once its score rests
+/// on enough rounds.
 #[must_use]
 pub fn present_best(
     state: &State,
     track: TrackState<'_>,
     reported: &Reported,
 ) -> Option<ProgressPoint> {
-    present(state, track, &ranked(state, track, reported), reported)
+    settled_present(state, track, &ranked(state, track, reported), reported)
 }
 
 /// Returns the scores with which the leaders that the ledger remembers have won.
@@ -143,6 +167,35 @@ fn history(state: &State, mut points: Vec<ProgressPoint>) -> Vec<ProgressPoint> 
         point.name = uid.and_then(|uid| DisplayName::of(state, uid)).map(|shown| shown.name);
     }
     points
+}
+
+/// Returns the highest of the scores that rest on enough rounds. `now` is the settled present.
+fn record(
+    state: &State,
+    now: Option<ProgressPoint>,
+    wins: &[ProgressPoint],
+    stored: &[ProgressPoint],
+) -> Option<ProgressPoint> {
+    // Release 0.6.0 stored a subnet's first point after a single round.
+    let stored = stored.iter().filter(|point| point.epoch > ROUNDS_TO_RECORD.into());
+    let mut points = history(state, now.into_iter().chain(stored.cloned()).collect());
+
+    if is_competition(state) {
+        // A revision restarts the leader's recent score from one round, and the ledger does not say
+        // when. So the first point on a new task is left out.
+        let mut version = None;
+        points.retain(|point| {
+            let before = version.replace(point.task_version.clone());
+            before.is_none_or(|before| before == point.task_version)
+        });
+    }
+
+    // A trial can be won after `hold` rounds.
+    let rule = state.hyperparameters().extensions.leader_rule();
+    if rule.is_some_and(|rule| u32::from(rule.hold) >= ROUNDS_TO_RECORD) {
+        points.extend_from_slice(wins);
+    }
+    history(state, points).into_iter().max_by_key(|point| point.score_ppm)
 }
 
 fn add_pay(rows: &mut [RankedMiner], state: &State, result: &EpochResult) {
@@ -190,9 +243,13 @@ pub fn ranking(
     let mut miners = ranked(state, track, reported);
     let score_to_beat_ppm = to_beat(state, track, &miners, reported);
 
+    let wins = wins(track, &reports, reported);
+    let settled = settled_present(state, track, &miners, reported);
+    let best = record(state, settled, &wins, &reports.history);
+
     // Of points with one epoch, the first is kept.
     let now = present(state, track, &miners, reported);
-    let points = now.into_iter().chain(wins(track, &reports, reported)).chain(reports.history);
+    let points = now.into_iter().chain(wins).chain(reports.history);
     let history = history(state, points.collect());
 
     add_pay(&mut miners, state, result);
@@ -205,7 +262,7 @@ pub fn ranking(
         reporting_stake_ppm: stakes.fold(reports.stake_ppm, u32::max),
         miners,
         score_to_beat_ppm,
-        best: history.iter().max_by_key(|point| point.score_ppm).cloned(),
+        best,
         history,
         test_data: reports.test_data,
     }

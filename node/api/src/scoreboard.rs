@@ -46,7 +46,7 @@ pub struct EntryScores {
     pub reporting_stake_ppm: u32,
 }
 
-/// The mean of one of the subnet's own metrics, over the answers that have it.
+/// The mean of one of the subnet's own metrics, over the answers that have a finite value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct MetricValue {

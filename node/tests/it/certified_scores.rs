@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use ganglion_api::internal::{EntryId, Medians, Reported};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports};
 use ganglion_consensus::internal::RoundScores;
 use ganglion_types::internal::Rules;
@@ -15,6 +16,7 @@ use tokio::task::block_in_place;
 use crate::leaderboard::{board, sealed, send};
 use crate::marking::{assert_shows, screen};
 use crate::model_server::listen;
+use crate::ranking::ranked;
 use crate::support::run::{CommandOutput, Ganglion};
 use crate::support::world::{World, coldkey, hot, hotkey, secret};
 
@@ -119,8 +121,47 @@ fn scores_are_certified_without_any_report() {
     assert_eq!(best, [(400_000, true), (800_000, true)]);
     assert_shows(
         &screen(&world, &["leaderboard"]),
-        &["Score to beat: 0.8080,", "Margin: 1.00 % in score", "leading 0.8000 0.4000 ", "KiB won"],
+        &["Score to beat: 0.8080,", "Margin: 1.00 % in score", "leading 0.8000 - ", "KiB won"],
     );
+}
+
+#[test]
+fn the_leaders_row_has_its_recent_score() {
+    let world = queued();
+    decide(&world, 3, &[800_000]);
+
+    // The leader scores 0.1 in two further rounds.
+    let scores = RoundScores { leaves: Digest::ZERO, means: [(Uid::new(3), 100_000)].into() };
+    let mut reveals = Vec::new();
+    for _ in 0..3 {
+        reveals.drain(..).for_each(|reveal| world.submit(reveal));
+        for number in 0..2 {
+            let [commit, reveal] = sealed(&world, number, scores.weights(2), scores.to_bytes());
+            world.submit(commit);
+            reveals.push(reveal);
+        }
+        world.close();
+    }
+
+    let recent = board(&world).score_to_beat.unwrap().leader_score_ppm;
+    assert!(recent < 750_000, "{recent}");
+    let row = format!("leading {:.4} - ", f64::from(recent) / 1e6);
+    assert_shows(&screen(&world, &["leaderboard"]), &[&row]);
+}
+
+#[test]
+fn neither_a_short_trial_nor_the_first_point_after_a_revision_is_the_record() {
+    let world = queued();
+    decide(&world, 3, &[800_000]);
+    let state = world.view.state();
+    assert_eq!(ranked(&state, Reported::default(), &[]).best, None, "trials have three rounds");
+
+    let reign = state.leader().unwrap();
+    let id = EntryId::Won(reign.since, reign.submission.unwrap());
+    let entries = [(id, Medians { rounds: 20, ..Medians::default() })].into();
+    let stored = [(5, 500_000, "old"), (6, 990_000, "new")];
+    let found = ranked(&state, Reported { entries, ..Reported::default() }, &stored);
+    assert_eq!(found.best.unwrap().score_ppm, 800_000);
 }
 
 #[test]

@@ -35,6 +35,7 @@ mod openapi;
 mod payout_manifest;
 mod periods;
 mod proof;
+mod ranking;
 mod reference;
 mod release;
 mod repository;

@@ -36,8 +36,9 @@ pub fn leaderboard_metrics(state: &State, reported: &Reported) -> String {
 
     let mut top: Vec<(String, &RankedMiner)> = Vec::new();
     for (labels, all) in &tracks {
-        let first = all.miners.iter().take(RANKS);
-        top.extend(first.filter_map(|row| Some((format!("{labels},rank=\"{}\"", row.rank?), row))));
+        // The label is the position, because miners that share a rank need different series.
+        let first = (1..=RANKS).zip(&all.miners).filter(|(_, row)| row.rank.is_some());
+        top.extend(first.map(|(position, row)| (format!("{labels},rank=\"{position}\""), row)));
     }
     write_top(&mut text, &top);
     text.into_string()

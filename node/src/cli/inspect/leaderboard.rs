@@ -30,6 +30,7 @@ const ROWS_SHOWN: usize = 10;
 A live miner's SCORE is its mean over about 16 rounds; it is `new` until it has enough for a rank.
 A submission's SCORE is its mean in its trial, and AGAINST is the leader's in the same rounds.
 LEAD is how far the first exceeds the second. Without scores, and BY VALIDATOR, it compares weights.
+The leader's own SCORE is its recent one, which challengers must beat.
 EPOCHS are the counted epochs of its streak or trial. A NAME is the miner's own record `name`;
 anyone can choose any. LONGEST WAIT is in epochs, if every epoch counts and the leader stays.
 

@@ -19,6 +19,8 @@ use crate::cli::common::api::{Rows, short};
 const BAR_COLUMNS: u64 = 40;
 /// Characters of the task params that are shown.
 const PARAMS_CHARS: usize = 160;
+/// The status of the leader's row.
+const LEADING: &str = "leading";
 
 /// Returns `*` for a figure that validators reported but did not certify.
 const fn mark(is_certified: bool) -> &'static str {
@@ -88,8 +90,7 @@ pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String 
 
 /// Returns the uid, name, status and scores of every scored submission.
 fn entries(board: &Leaderboard) -> Vec<(Option<u16>, &str, &str, &EntryScores)> {
-    let leader =
-        board.leader.iter().map(|entry| (entry.uid, &entry.name, "leading", &entry.scores));
+    let leader = board.leader.iter().map(|entry| (entry.uid, &entry.name, LEADING, &entry.scores));
     let trials = board.challengers.iter();
     let trials = trials.map(|entry| (Some(entry.uid), &entry.name, "on trial", &entry.scores));
     let former = board
@@ -145,6 +146,23 @@ fn miners(ranking: &Ranking, limit: usize) -> String {
     text
 }
 
+/// Formats an entry's SCORE and AGAINST. The leader has its recent score, which challengers must beat.
+fn score_cells(
+    board: &Leaderboard,
+    status: &str,
+    scores: &EntryScores,
+) -> (String, Option<String>) {
+    match board.score_to_beat {
+        Some(target) if status == LEADING => {
+            (show_marked_score(target.leader_score_ppm, target.certified), None)
+        }
+        _ => {
+            let score = |score| show_marked_score(score, scores.certified);
+            (score(scores.score_ppm), scores.leader_score_ppm.map(score))
+        }
+    }
+}
+
 fn submissions(board: &Leaderboard, limit: usize) -> String {
     let all = entries(board);
     if all.is_empty() {
@@ -161,13 +179,13 @@ fn submissions(board: &Leaderboard, limit: usize) -> String {
     // A miner can have several entries, and its pay stands beside the first.
     let mut unlisted: Vec<_> = board.ranking.iter().flat_map(|all| &all.miners).collect();
     for (uid, name, status, scores) in shown {
-        let score = |score| show_marked_score(score, scores.certified);
+        let (score, against) = score_cells(board, status, scores);
         let cells = [
             uid.map(|uid| uid.to_string()),
             Some((*name).into()),
             Some((*status).into()),
-            Some(score(scores.score_ppm)),
-            scores.leader_score_ppm.map(score),
+            Some(score),
+            against,
         ];
         let miner = unlisted.extract_if(.., |miner| Some(miner.uid) == *uid).next();
         let pay = miner.map(|miner| show_percent(miner.pay_share_ppm));
@@ -181,6 +199,11 @@ fn submissions(board: &Leaderboard, limit: usize) -> String {
     if shown.iter().any(|(.., scores)| scores.metrics_withheld) {
         text += &wrapped(METRICS_WITHHELD);
     }
+    let measured = shown.iter().map(|(.., scores)| scores);
+    let measured =
+        measured.filter(|scores| scores.reporting_stake_ppm > 0 && !scores.metrics_withheld);
+    let omissions = metrics.omissions(measured.map(|scores| &scores.metrics[..]));
+    text.extend(omissions.map(|note| wrapped(&note)));
     text + &match &board.ranking {
         Some(ranking) => wrapped(&source_of_figures(ranking)),
         None => {
@@ -196,7 +219,9 @@ fn thinned(points: &[ProgressPoint], limit: usize) -> impl Iterator<Item = &Prog
 }
 
 fn history(ranking: &Ranking, limit: usize) -> String {
-    let Some(best) = &ranking.best else { return String::new() };
+    let Some(highest) = ranking.history.iter().map(|point| point.score_ppm).max() else {
+        return String::new();
+    };
     let holder = |point: &ProgressPoint| {
         point.name.clone().or_else(|| point.hotkey.as_deref().map(short)).unwrap_or_default()
     };
@@ -204,7 +229,7 @@ fn history(ranking: &Ranking, limit: usize) -> String {
     let mut rows = Rows::new(&[">EPOCH", "MINER", ">SCORE", ""]);
     let mut version = ranking.history.first().map(|point| &point.task_version);
     for point in thinned(&ranking.history, limit) {
-        let columns = u64::from(point.score_ppm) * BAR_COLUMNS / u64::from(best.score_ppm.max(1));
+        let columns = u64::from(point.score_ppm) * BAR_COLUMNS / u64::from(highest.max(1));
         let mut bar = "#".repeat(columns.min(BAR_COLUMNS) as usize);
         if version.replace(&point.task_version) != Some(&point.task_version) {
             bar += " (the task has changed)";
@@ -213,13 +238,17 @@ fn history(ranking: &Ranking, limit: usize) -> String {
         rows.add([point.epoch.to_string(), holder(point), score, bar].map(Cell::new));
     }
 
+    let chart = format!("\nBest score over time:\n{}", rows.render());
+    let Some(best) = &ranking.best else {
+        return chart + "Record: none yet, because no score rests on enough rounds\n";
+    };
     let score = show_marked_score(best.score_ppm, best.certified);
     let task = if version == Some(&best.task_version) { "" } else { ", on an earlier task" };
     let mut record = format!("Record: {score} in epoch {}{task}", best.epoch);
     if !best.metrics.is_empty() {
         let _ = write!(record, "; {}", metrics_text(&best.metrics));
     }
-    format!("\nBest score over time:\n{}{}", rows.render(), wrapped(&record))
+    chart + &wrapped(&record)
 }
 
 /// Formats the score that a new miner needs, with the best miner's metrics.

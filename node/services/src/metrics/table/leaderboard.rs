@@ -9,7 +9,7 @@ use super::{Label, Metric, Section, Since, Unit, at_most, gauge, words};
 pub(crate) const RANKS: usize = 5;
 
 const TRACK: Label = at_most("track", TRACKS_MAX, "the tracks that are not retired, or empty");
-const RANK: Label = at_most("rank", RANKS, "1 to 5");
+const RANK: Label = at_most("rank", RANKS, "1 to 5, with equal miners in the order of their uids");
 const NAME: Label = at_most("name", TRACKS_MAX * METRICS_MAX, "the scorer's, 8 per miner at most");
 const UNIT: Label = at_most("unit", TRACKS_MAX * METRICS_MAX, "that metric's");
 const BETTER: Label = words("better", &["higher", "lower"]);
@@ -27,7 +27,7 @@ const METRICS: &[Metric] = &[
         .since(RANKED),
     gauge("ganglion_leaderboard_record_score", Unit::Ratio, "Best score in the subnet's life")
         .by(&[TRACK])
-        .since(Since::Where("first rank")),
+        .since(Since::Where("first record")),
     gauge(
         "ganglion_leaderboard_reporting_stake_ratio",
         Unit::Ratio,
