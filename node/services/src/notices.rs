@@ -51,6 +51,7 @@ pub const CODES: &[&str] = &[
     "history_gaps",
     "disk_low",
     "lagging",
+    "ignored",
     "prize_mismatch",
     "prize_late",
     "prize_gas_low",

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::assignment::assign_worker;
 use super::cause::is_competition;
-use super::{Cause, Round, current_problem, update_notice, zero_problem};
+use super::{Cause, Round, current_problem, ignored, update_notice, zero_problem};
 use crate::clock::Clock;
 use crate::own_track::Unpaid;
 use crate::view::View;
@@ -67,6 +67,7 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
         RoundEvent::Absent(miners) => update(view, |round| {
             for (miner, absence) in miners {
                 round.miner_absent(&miner, absence_text(absence));
+                round.unanswered.insert(miner, Some(absence));
             }
         }),
         // A competition without submissions has nothing to evaluate, which is not a problem.
@@ -240,6 +241,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     let current = current_problem(view, peers());
     let unpaid = view.read(|now| Some(now.result.as_ref()?.row(now.uid()?)?.incentive == 0));
     let reason = Unpaid::of(view);
+    let ledger = ignored::Ledger::of(view);
     let closed_ms = view.state().chain().time;
     let mut rounds = view.rounds().rounds();
     let faultless = |round: &&Round| round.mined.answered > 0 && round.has_only(Cause::NoIncentive);
@@ -267,6 +269,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
         }
     }
     round.note_lag(view);
+    ignored::update_notice(view, ledger.as_ref(), round);
     let summary = round.summary();
     let mut problems = round.problems();
     // Warn only if the node lost its uid, since a new node may still be registering.

@@ -8,6 +8,7 @@ pub(crate) mod assignment;
 mod cause;
 pub(crate) mod dropped;
 pub mod events;
+pub(crate) mod ignored;
 pub(crate) mod lagged;
 pub(crate) mod measured;
 pub(crate) mod own_scores;

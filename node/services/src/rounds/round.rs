@@ -9,6 +9,7 @@ use ganglion_api::rounds::{
 };
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
+use ganglion_subnet::Absence;
 use ganglion_types::{Epoch, Hotkey, Role};
 use ganglion_worker::reasons::Reasons;
 
@@ -62,6 +63,9 @@ pub struct Round {
     /// Whether the validator's worker sets the weights, so that no moving average is involved.
     pub(super) is_weighed: bool,
     pub(super) miners: BTreeMap<Hotkey, MinerOutcome>,
+    /// The miners from which this validator got no answer, each with the reason. There is no reason
+    /// if the miner's answers arrived, but all were empty or could not be read.
+    pub(super) unanswered: BTreeMap<Hotkey, Option<Absence>>,
     /// The scorer's results, until the leaderboard takes them.
     pub(super) measured: BTreeMap<Hotkey, Measured>,
     /// The score reasons sent to each miner. Unlike `MinerOutcome::problem`, they never quote
@@ -110,6 +114,7 @@ impl Round {
             void_tracks: Vec::new(),
             is_weighed: false,
             miners: if role == Some(Role::Validator) { miners.collect() } else { BTreeMap::new() },
+            unanswered: BTreeMap::new(),
             measured: BTreeMap::new(),
             reasons: BTreeMap::new(),
             unscorable: BTreeSet::new(),
@@ -198,6 +203,9 @@ impl Round {
     /// Records how many answers this validator received from a miner.
     pub fn miner_answered(&mut self, miner: &Hotkey, tasks: usize) {
         self.miners.entry(*miner).and_modify(|miner| miner.answered = saturating_u32(tasks));
+        if tasks == 0 {
+            self.unanswered.entry(*miner).or_default();
+        }
     }
 
     /// Records why a miner's answers or scores are missing. Only the first reason is kept.
