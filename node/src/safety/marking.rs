@@ -22,7 +22,8 @@ pub(crate) const UNBONDING_PER_WARM_UP: u64 = 3;
 pub(crate) struct Members {
     /// Uid and stake in rao of each active committee member.
     pub(crate) validators: Vec<(usize, u64)>,
-    pub(crate) miners: usize,
+    /// `None` while nobody has had the chance to register.
+    pub(crate) miners: Option<usize>,
 }
 
 impl Members {
@@ -31,9 +32,33 @@ impl Members {
         let committee = Committee::of(all, manifest.hyperparameters.max_validators);
         Self {
             validators: committee.members.iter().map(|(uid, stake)| (*uid, stake.get())).collect(),
-            miners: all.iter().filter(|participant| participant.role == Role::Miner).count(),
+            miners: Some(all.iter().filter(|it| it.role == Role::Miner).count()),
         }
     }
+
+    /// Returns the uids of the validators that cross-marking does not bind.
+    fn exempt(&self) -> impl Iterator<Item = usize> {
+        let total: u128 = self.validators.iter().map(|(_, stake)| u128::from(*stake)).sum();
+        let large =
+            self.validators.iter().filter(move |(_, stake)| 3 * u128::from(*stake) >= total);
+        large.map(|(uid, _)| *uid)
+    }
+
+    pub(super) fn are_all_exempt(&self) -> bool {
+        !self.validators.is_empty() && self.exempt().count() == self.validators.len()
+    }
+}
+
+/// Returns whether the scorer verifies a random sample of the answers, so that its scores cannot
+/// be repeated.
+pub(super) fn verifies_a_sample(manifest: &Manifest) -> bool {
+    let task = &manifest.task;
+    models::pack_of(&task.task_type, Some(&task.scorer)).is_some_and(models::Pack::needs_reference)
+}
+
+/// Returns whether more miners can register.
+pub(crate) const fn can_grow(manifest: &Manifest) -> bool {
+    manifest.registry.is_some() || manifest.hyperparameters.registration_allowed
 }
 
 /// Returns a warning for each problem found. Empty if cross-marking is off.
@@ -41,7 +66,7 @@ pub(crate) fn warnings(manifest: &Manifest, members: &Members) -> Vec<String> {
     let Some(marking) = manifest.hyperparameters.active_marking() else { return Vec::new() };
     let task = &manifest.task;
     let pack = models::pack_of(&task.task_type, Some(&task.scorer));
-    if pack.is_some_and(models::Pack::needs_reference) {
+    if verifies_a_sample(manifest) {
         return vec![format!(
             "cross-marking cannot work: {} verifies a random sample of the answers, so its scores \
              cannot be repeated. Set marking.marks to 0.",
@@ -51,8 +76,11 @@ pub(crate) fn warnings(manifest: &Manifest, members: &Members) -> Vec<String> {
 
     let mut warnings = Vec::from_iter(stake(members));
     let is_noisy = marking.tolerance > EXACT_TOLERANCE;
-    if is_noisy && members.miners < MINERS_MIN {
-        warnings.push(few_miners(manifest, members));
+    if let Some(miners) = members.miners
+        && is_noisy
+        && miners < MINERS_MIN
+    {
+        warnings.push(few_miners(manifest, miners));
     }
     if pack.is_some_and(models::Pack::has_probes) && !marking.service_factors {
         let warning = "probes do not affect weights, so miners can refuse users at no cost. Set \
@@ -78,9 +106,7 @@ fn stake(members: &Members) -> Option<String> {
             if count == 1 { "is" } else { "are" }
         ));
     }
-    let total: u128 = members.validators.iter().map(|(_, stake)| u128::from(*stake)).sum();
-    let exempt = members.validators.iter().filter(|(_, stake)| 3 * u128::from(*stake) >= total);
-    let exempt: Vec<String> = exempt.map(|(uid, _)| format!("uid {uid}")).collect();
+    let exempt: Vec<String> = members.exempt().map(|uid| format!("uid {uid}")).collect();
     (!exempt.is_empty()).then(|| {
         format!(
             "cross-marking exempts {}, with at least a third of the stake. Spread the stake over \
@@ -90,17 +116,15 @@ fn stake(members: &Members) -> Option<String> {
     })
 }
 
-fn few_miners(manifest: &Manifest, members: &Members) -> String {
-    let can_grow = manifest.registry.is_some() || manifest.hyperparameters.registration_allowed;
-    let advice = if can_grow {
+fn few_miners(manifest: &Manifest, miners: usize) -> String {
+    let advice = if can_grow(manifest) {
         "Keep marking.enforce false until more have registered"
     } else {
         "Add miners"
     };
     format!(
         "cross-marking with a noisy scorer needs at least {MINERS_MIN} miners, and the subnet has \
-         {}. {advice}, or set marking.tolerance to 0.01 if the scorer is exact.",
-        members.miners
+         {miners}. {advice}, or set marking.tolerance to 0.01 if the scorer is exact."
     )
 }
 

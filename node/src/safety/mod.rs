@@ -1,5 +1,6 @@
 //! Judges whether a manifest is fit for strangers (`docs/spec/manifest.md`, "The safety verdict").
 
+pub(crate) mod cheating;
 pub(crate) mod marking;
 pub(crate) mod periods;
 
@@ -15,6 +16,8 @@ use crate::models::DEFAULT_PACK;
 
 const PUBLIC: &str = "--public";
 const RULES: &str = "--rules 5";
+/// Keeps a good verdict from being read as a promise that pay is fair.
+const SCOPE: &str = "This is about control of the ledger, not about cheating for pay.";
 
 /// What makes a subnet unsafe, and the flags of `subnet new` that prevent it, if there are any.
 type Flaw = (&'static str, &'static str);
@@ -80,7 +83,7 @@ pub(crate) fn verdict(flaws: &[Flaw], rules: Rules, when: &str) -> String {
         } else {
             ""
         };
-        return format!("{label}: fit for strangers{rest}.");
+        return format!("{label}: fit for strangers{rest}. {SCOPE}");
     }
 
     let (harms, mut flags): (Vec<&str>, Vec<&str>) = flaws.iter().copied().unzip();
@@ -139,7 +142,7 @@ mod tests {
     use super::*;
     use crate::keys::KeyPair;
 
-    fn founded(founders: u8, stake: u64, reserve: u64) -> Manifest {
+    pub(super) fn founded(founders: u8, stake: u64, reserve: u64) -> Manifest {
         let mut manifest = Manifest::clone(ganglion_services::fixture::genesis(true).manifest());
         let founder = |number| {
             let pair = KeyPair::from_seed(&[number; 32]);

@@ -124,6 +124,42 @@ fn dev_shows_shares_and_warns_when_pay_does_not_follow_quality() {
 }
 
 #[test]
+fn with_marking_dev_warns_of_scores_that_do_not_repeat_and_still_passes() {
+    let home = project();
+    edit(&home, "wine/multiply.sh", "input=$value", "input=$((input + 1))");
+    edit(&home, "wine/testnet.toml", "[testnet]", "[marking]\n[testnet]");
+    let warning = || {
+        let play = json_of(&home, "dev wine --once --strict");
+        assert_eq!(play["tracks"][0]["warnings"], json!([]));
+        play["tracks"][0]["notes"][0].as_str().map(String::from)
+    };
+    assert_eq!(warning(), None);
+
+    // Each process counts its calls, as one with a generator that is seeded at the start would.
+    edit(&home, "wine/multiply.sh", "secret=$value", "secret=$value; calls=$((calls + 1))");
+    edit(&home, "wine/multiply.sh", "$scores,1", "$scores,0.9000$((calls % 10))");
+    assert_eq!(warning(), None, "a sheet would round these scores to the same value");
+
+    edit(&home, "wine/multiply.sh", "0.9000$", "0.9$");
+    assert!(warning().unwrap().contains("one answer got 0.940, and 0.910 from a second"));
+    assert!(run(&home, "dev wine --once").out.contains("Warning: scores do not repeat"));
+
+    edit(&home, "wine/testnet.toml", "[marking]", "");
+    assert_eq!(warning(), None);
+}
+
+#[test]
+fn the_templates_lines_for_marking_work_when_uncommented() {
+    let home = Ganglion::new();
+    json_of(&home, "create wine");
+    for line in ["[marking]", "enforce = ", "excuse_unanswered = "] {
+        edit(&home, "wine/testnet.toml", &format!("\n# {line}"), &format!("\n{line}"));
+    }
+    let new = run(&home, "subnet new --name wine --public --testnet wine/testnet.toml --out -");
+    assert!(new.out.contains("\nenforce = true"), "{new:?}");
+}
+
+#[test]
 fn dev_plays_again_after_each_edit_and_survives_a_bad_one() {
     let home = project();
     let mut dev = home.command(&["dev", "--json"]);
@@ -144,6 +180,31 @@ fn dev_plays_again_after_each_edit_and_survives_a_bad_one() {
 
 fn founder_line() -> String {
     json_of(&Ganglion::new(), "founder --no-password")["line"].as_str().unwrap().into()
+}
+
+#[test]
+fn launch_says_what_cheating_pays_and_leaves_the_warnings_in_json_as_they_were() {
+    let founders = [founder_line(), founder_line(), founder_line()].join(" ");
+    let launch = |tables: &str| {
+        let home = project();
+        edit(&home, "wine/testnet.toml", "[testnet]", &format!("{tables}\n[testnet]"));
+        let output = run(&home, &format!("{LAUNCH} --address wine.example.org --yes {founders}"));
+        assert!(output.code == 0 && output.err.contains("fit for strangers"), "{output:?}");
+        (output.err, json_of(&home, "subnet show wine/subnet.toml")["warnings"].to_string())
+    };
+    let takeover = "a single dishonest validator";
+
+    let (summary, _) = launch("");
+    for part in ["several times pays", "--competition", "weights pays", "enforce = true"] {
+        assert!(summary.contains(part) && !summary.contains(takeover), "{summary}\nlacks {part}");
+    }
+
+    let (summary, warnings) = launch("[payout]\nleader = true");
+    assert!(summary.contains(takeover) && !warnings.contains(takeover), "{summary}{warnings}");
+
+    let (summary, warnings) = launch("[marking]\nenforce = true");
+    assert!(summary.contains("weights mostly does not pay"), "{summary}");
+    assert!(!summary.contains("has 0.") && warnings.contains("has 0."), "{summary}{warnings}");
 }
 
 #[test]

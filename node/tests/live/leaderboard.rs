@@ -56,7 +56,7 @@ fn dev_omits_an_infinite_metric_with_a_warning_that_does_not_fail_strict() {
     let track = &play["tracks"][0];
     assert_eq!(track["miners"][0]["metrics"], serde_json::json!([]), "{track}");
     assert_eq!(track["miners"][1]["metrics"][0]["value"], 1.0);
-    assert!(track["metric_warnings"][0].as_str().unwrap().contains("omits the metric"), "{track}");
+    assert!(track["notes"][0].as_str().unwrap().contains("omits the metric"), "{track}");
     assert!(home.ok(&["dev", "--once"]).contains("Warning: the metric ratio is infinite"));
 }
 

@@ -136,7 +136,9 @@ fn many_hotkeys(rows: &[Standing], best: &Standing) -> Option<String> {
     }
     let cure = match power_for(weakest.score / best.score, 1.0 / HOTKEYS) {
         Some(power) => format!("Set score_power = {power} under [manifest.task]"),
-        None => "Make score() tell them further apart, or set leader = true in [payout]".into(),
+        None => {
+            "Make score() tell them further apart, or use `ganglion create --competition`".into()
+        }
     };
     Some(format!(
         "three hotkeys of {} would earn {:.1} times as much as {}. {cure}.",

@@ -12,6 +12,7 @@ use ganglion_worker::{Program, Role};
 
 use super::exposure::Exposure;
 use super::plan::{PLAY_TIME, Plan};
+use super::repeating::RepeatCheck;
 use super::report::Outcome;
 use super::rounds::{make_batch, play, play_all};
 use super::standings::{Standing, Standings};
@@ -145,6 +146,7 @@ impl<'a> Lineup<'a> {
     /// If a round cannot be played at all.
     pub async fn play(&self, progress: &mut dyn Progress) -> Result<Vec<Standings>, Failure> {
         check_marking(&self.installed.project, &self.manifest.hyperparameters)?;
+        let is_marked = self.manifest.hyperparameters.active_marking().is_some();
         let mut tables = Vec::new();
         for (track, scorer) in &self.scorers {
             if scorer.command.is_empty() {
@@ -167,6 +169,7 @@ impl<'a> Lineup<'a> {
                 } else {
                     Exposure::default()
                 },
+                repeat_check: RepeatCheck::new(is_marked && self.is_whole),
                 ..Plan::of(&self.manifest, track.as_deref())
             };
             let table = Box::pin(self.play_track(plan, progress)).await;
@@ -198,6 +201,7 @@ impl<'a> Lineup<'a> {
         if self.is_whole {
             table.warnings.extend(plan.exposure.warnings(&plan, self.installed));
         }
+        table.notes.extend(plan.repeat_check.warning());
         Ok(Some(table))
     }
 

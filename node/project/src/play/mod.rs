@@ -10,6 +10,7 @@ pub(crate) mod lineup;
 mod metric_advice;
 pub(crate) mod plan;
 mod reasons;
+mod repeating;
 pub(crate) mod report;
 pub(crate) mod rounds;
 mod sample;

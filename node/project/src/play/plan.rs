@@ -11,6 +11,7 @@ use ganglion_worker::Program;
 use ganglion_worker::internal::TestData;
 
 use super::exposure::Exposure;
+use super::repeating::RepeatCheck;
 use crate::programs::Installed;
 
 /// Number of validators assumed without a manifest or testnet file. Matches the default testnet.
@@ -64,6 +65,8 @@ pub struct Plan {
     pub dir: Option<PathBuf>,
     /// Records what miners could look up.
     pub exposure: Exposure,
+    /// Finds out whether scores repeat.
+    pub repeat_check: RepeatCheck,
 }
 
 impl Plan {
@@ -92,6 +95,7 @@ impl Plan {
             runner: Vec::new(),
             dir: None,
             exposure: Exposure::default(),
+            repeat_check: RepeatCheck::default(),
         }
     }
 

@@ -71,6 +71,8 @@ pub struct Outcome {
     /// The miner's mean in each batch that counted for it.
     pub(super) means: Vec<MeanScore>,
     pub(super) reasons: Reasons,
+    /// The first reason why a whole batch did not count for the miner.
+    pub(super) lost_round: Option<String>,
     pub(super) metrics: Means,
     pub(super) sample: Option<Sample>,
     /// The last line of the validator's standard error, where the SDK warns of likely mistakes.
@@ -130,6 +132,7 @@ impl Outcome {
             scores: Vec::new(),
             means: Vec::new(),
             reasons: Reasons::default(),
+            lost_round: None,
             metrics: Means::default(),
             sample: None,
             last_line: None,
@@ -165,6 +168,12 @@ impl Outcome {
             (None, Some(weighing)) => weighing.pending += 1,
             (None, None) => self.scorer_errors.add("the score is not a number from 0 to 1".into()),
         }
+    }
+
+    /// Records why the scores of a batch of `tasks` tasks do not count for the miner.
+    pub(super) fn lose_round(&mut self, reason: String, tasks: usize) {
+        self.reasons.add_important(&reason, tasks);
+        self.lost_round.get_or_insert(reason);
     }
 
     /// Returns the score that validators would give the miner, or `None` if no batch counted.

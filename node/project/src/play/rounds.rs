@@ -68,7 +68,9 @@ pub(super) async fn play_all(
     let second = spawn(plan, Role::Validator, &plan.validator)?;
     let again = async {
         start(&[("second validator", &second)], progress).await?;
-        make_batch(&second, plan, 1, 0).await
+        let batch = make_batch(&second, plan, 1, 0).await?;
+        plan.repeat_check.compare(&second, plan, &batch).await;
+        Ok::<_, Failure>(batch)
     };
     let again = again.await;
     second.stop().await;

@@ -113,9 +113,7 @@ impl Batch<'_> {
         for outcome in &mut *outcomes {
             outcome.scoring = outcome.scoring.max(began.elapsed());
             if let Some(reason) = tally.void_reason() {
-                outcome
-                    .reasons
-                    .add_important(&format!("the round is void: {reason}"), self.tasks.len());
+                outcome.lose_round(format!("the round is void: {reason}"), self.tasks.len());
             }
         }
         let has_weigh = outcomes[0].weighing.is_some();
@@ -156,7 +154,8 @@ impl Batch<'_> {
         // Real rounds have miners without an answer, and a scorer must survive them.
         answers.push(answer(self.attempts.len(), &Attempt::Failed));
 
-        let result = self.validator.assess(self.tasks[task].clone(), answers, deadline).await;
+        let task = &self.tasks[task];
+        let result = self.plan.repeat_check.assess(&self.validator, task, answers, deadline).await;
         Call { miners, result }
     }
 
@@ -186,7 +185,7 @@ impl Batch<'_> {
         let Ok((scored, reasons, _)) = &call.result else { return };
         let position = call.miners.iter().position(|other| *other == miner).unwrap_or(0);
         let reason = reason_of(scored, reasons, position, miner).unwrap_or_default();
-        outcome.reasons.add_important(&disqualification_text(&reason), self.tasks.len());
+        outcome.lose_round(disqualification_text(&reason), self.tasks.len());
     }
 
     fn means(

@@ -44,6 +44,8 @@ pub(super) struct Standing {
     pub(super) breaks_scorer: bool,
     /// The scorer's most frequent reason.
     pub(super) reason: Option<String>,
+    /// Why the scorer's scores did not count in the first round in which they did not.
+    pub(super) lost_round: Option<String>,
     pub(super) sample: Option<Sample>,
 }
 
@@ -69,9 +71,15 @@ impl Standing {
             breaks_scorer: outcome.scorer_errors.count > 0,
             reason: outcome.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
             metrics: outcome.metrics,
+            lost_round: outcome.lost_round,
             sample: outcome.sample,
             ..Self::default()
         }
+    }
+
+    fn lost_round_note(&self) -> Option<String> {
+        let reason = self.lost_round.as_ref()?;
+        Some(format!("{} got no score in at least one round: {reason}", self.name))
     }
 
     pub(super) fn is_useless(&self) -> bool {
@@ -90,6 +98,9 @@ pub struct Standings {
     saved: Option<PathBuf>,
     /// What the author should change.
     pub warnings: Vec<String>,
+    /// Further warnings, which do not fail `--strict`. They may be harmless: metrics never affect
+    /// pay, cross-marking tolerates some noise, and a cheat should be disqualified.
+    pub(super) notes: Vec<String>,
 }
 
 impl Standings {
@@ -102,11 +113,14 @@ impl Standings {
         rows.sort_by(|one, other| other.share.total_cmp(&one.share));
 
         let mut warnings = advice::of_each(&rows, is_whole);
+        let mut notes: Vec<_> = rows.iter().filter_map(Standing::lost_round_note).collect();
         if is_whole {
             warnings.extend(advice::of_pay(plan, &rows));
+            // Only the author, whose play has all the miners, can change the scorer's metrics.
+            notes.extend(metric_advice::warnings(&rows));
         }
         let pay = is_whole.then(|| track.map_or(1.0, |track| f64::from(track.share) / 1e6));
-        Self { track: plan.track.clone(), pay, rows, saved: None, warnings }
+        Self { track: plan.track.clone(), pay, rows, saved: None, warnings, notes }
     }
 
     /// Returns the first problem that would keep the subnet from working. A deliberately weak miner
@@ -187,7 +201,7 @@ impl Standings {
             text += &format!("\nThe worst task of {name}:\n{}", sample.text());
             text.extend(self.saved.iter().map(|dir| format!("  saved   {}\n", dir.display())));
         }
-        for warning in self.warnings.iter().chain(&self.metric_warnings()) {
+        for warning in self.warnings.iter().chain(&self.notes) {
             text += &format!("Warning: {}\n", ganglion_base::text::line(warning));
         }
         text
@@ -211,14 +225,13 @@ impl Standings {
         };
         let miners = Vec::from_iter(self.rows.iter().map(row));
         let saved = self.saved.as_deref().map(Path::to_string_lossy);
-        json!({"track": self.track, "miners": miners, "warnings": self.warnings, "metric_warnings": self.metric_warnings(), "saved": saved})
-    }
-
-    /// Returns the warnings about metrics that lack values. They are not among `warnings`, which
-    /// fail `--strict`, because metrics never affect pay.
-    fn metric_warnings(&self) -> Vec<String> {
-        // Only the author, whose play has all the miners, can change the scorer.
-        if self.pay.is_some() { metric_advice::warnings(&self.rows) } else { Vec::new() }
+        json!({
+            "track": self.track,
+            "miners": miners,
+            "warnings": self.warnings,
+            "notes": self.notes,
+            "saved": saved,
+        })
     }
 }
 

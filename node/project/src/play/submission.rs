@@ -52,6 +52,8 @@ pub struct Contestant {
     /// Its score in each round that counted, in millionths.
     means: Vec<i64>,
     reasons: Reasons,
+    /// The first reason why a whole round did not count for it.
+    lost_round: Option<String>,
     sample: Option<Sample>,
     metrics: Means,
     /// The episodes of each round, if the subnet has them.
@@ -160,7 +162,7 @@ impl Round<'_> {
             let reason = reasons::reason_of(&scored, &given, 0, 0);
             if is_caught {
                 let text = disqualification_text(reason.as_deref().unwrap_or_default());
-                outcome.reasons.add_important(&text, tasks.len());
+                outcome.lose_round(text, tasks.len());
             }
             let Some(output) = attempt.output() else { continue };
             if let Some(reason) = &reason {
@@ -173,7 +175,7 @@ impl Round<'_> {
         }
 
         if let Some(reason) = tally.void_reason() {
-            outcome.reasons.add_important(&format!("the round is void: {reason}"), tasks.len());
+            outcome.lose_round(format!("the round is void: {reason}"), tasks.len());
         }
         for (_, scores) in tally.result(&BatchResult::for_all(1)).scores() {
             outcome.means.push(submission_mean(scores.into_iter()));
@@ -277,6 +279,12 @@ impl Contestant {
         self.failure.is_some()
     }
 
+    /// Records why the scores of a round of `tasks` tasks do not count.
+    fn lose_round(&mut self, reason: String, tasks: usize) {
+        self.reasons.add_important(&reason, tasks);
+        self.lost_round.get_or_insert(reason);
+    }
+
     fn add_round(&mut self, evaluation: Evaluation) {
         if let Some(failure) = evaluation.failure.clone() {
             self.failure = Some((failure.reason.code(), failure.message));
@@ -305,6 +313,7 @@ impl Contestant {
             problems: Vec::from_iter(self.problem().map(|message| Problem { code, message })),
             reason: self.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
             metrics: self.metrics,
+            lost_round: self.lost_round,
             sample: self.sample,
             ..Standing::default()
         }

@@ -47,6 +47,9 @@ miner with yours: the one in DIR/ganglion.toml, a command, or a submission.
 With --once, the exit code is 1 if the validator, the package's miner or the best miner fails, is
 too slow or scores 0, or if make_task is not deterministic. With --json, each play is one line.
 
+With [marking], a second validator process scores some answers again, and a warning says if its
+scores differ. Cross-marking tolerates some noise, so that warning does not fail --strict.
+
 Examples:
   ganglion dev
   ganglion dev --once --strict --json

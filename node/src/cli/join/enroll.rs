@@ -155,7 +155,7 @@ impl Enrollment {
         let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
         let mut rows = package.as_ref().map(package::description).unwrap_or_default();
         rows.extend(summary::ledger_rows(client, &self.manifest, &registration)?);
-        output::note(&summary::columns(&rows));
+        summary::note_ledger(client, &self.manifest, &rows);
         self.check_payee(client)?;
         package::obtain_consent(self, package.as_ref())?;
         self.test_sandbox()?;

@@ -18,6 +18,7 @@ use crate::cli::common::api::{short, short_units, units};
 use crate::cli::exit::Failure;
 use crate::cli::inspect::scoreboard::target_text;
 use crate::cli::model::Model;
+use crate::cli::subnet::current::Current;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -56,6 +57,16 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
     }
     output::note(&columns(&rows));
     crate::cli::subnet::safety::note(manifest, "at genesis");
+}
+
+/// Prints the rows about the synced ledger. If that has other values than the manifest, this also
+/// corrects what [`note_subnet`] said about cheating.
+pub(super) fn note_ledger(client: &Client, manifest: &Manifest, rows: &[(&str, String)]) {
+    output::note(&columns(rows));
+    match Current::in_force(client, manifest) {
+        Ok(Some(current)) => crate::cli::subnet::safety::note_changes(manifest, &current),
+        _ => output::note("Note: `ganglion subnet show` says what cheating pays after revisions."),
+    }
 }
 
 /// Summarises the synced ledger: schedule, participants and registration cost.

@@ -57,7 +57,7 @@ impl Current {
         let validators = rows.iter().filter(|row| row.permit && row.active);
         let members = Members {
             validators: validators.map(|row| (row.uid.into(), row.stake_rao.0)).collect(),
-            miners: rows.iter().filter(|row| row.role == Role::Miner.name()).count(),
+            miners: Some(rows.iter().filter(|row| row.role == Role::Miner.name()).count()),
         };
         let mut task = manifest.task.clone();
         task.params = now.task_params.as_ref().map(super::task_params::from_json).transpose()?;

@@ -63,7 +63,7 @@ Examples:
   ganglion subnet new --name demo --public --rules 5 --unbonding 7d
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --task sums --track add=0.7 --track mul=0.3
-  ganglion subnet new --name demo --leader --burn 0.25
+  ganglion subnet new --name demo --burn 0.25
   ganglion subnet new --name demo --external-weights --links --burn-uid 0
   ganglion subnet new --name demo --task routes --competition --time-limit 30s
   ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
@@ -125,6 +125,7 @@ marking.marks above 0 switches cross-marking on. In a subnet without [marking], 
 before you propose any marking parameter.
 
 payout.leader=true switches the leader rule on; from then on the owner decides nothing alone.
+With live miners, one dishonest validator can then choose the leader, so keep it off in public.
 Upgrade every node before you propose the first payout or records parameter. [competition] can be
 changed, but not added.
 
@@ -132,7 +133,7 @@ Examples:
   ganglion subnet revise kappa=40000 immunity_period=30 --coldkey owner
   ganglion subnet revise epoch_length=30s --effective 5000 --coldkey treasury
   ganglion subnet revise marking.marks=16 marking.tolerance=0.01 --coldkey treasury
-  ganglion subnet revise payout.leader=true payout.shares=0.8,0.2 --coldkey treasury
+  ganglion subnet revise payout.burn=0.25 --coldkey treasury
   ganglion subnet revise --param model=org/name --unset-param prompt --coldkey owner
   ganglion subnet revise --track big=0.7 --track small=0.3 --track-param small:size=8
   ganglion subnet revise --package demo --param noise=20 --coldkey owner

@@ -17,6 +17,7 @@ use crate::api::types::{InForce, ParameterRow};
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
+use crate::safety::cheating;
 use crate::{manifest, parameters, units};
 
 /// `records.per_uid` of a new subnet, so that participants may publish a name or an address.
@@ -34,7 +35,8 @@ const UPLOAD_BYTES_PER_MS: u64 = 2_500;
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PayoutFlags {
-    /// Pay only the best miner, until a challenger beats it by a margin for long enough
+    /// Pay only the best miner, until a challenger beats it by a margin for long enough. Unsafe
+    /// in a public subnet without --competition: one dishonest validator can choose the leader
     #[arg(long)]
     leader: bool,
     /// How far a challenger's weight must exceed the leader's; implies --leader [default: 0.02]
@@ -273,7 +275,7 @@ fn long_hold(rules: &PayoutRules) -> Option<String> {
 }
 
 fn remainder(rules: &PayoutRules) -> Option<String> {
-    let rest = rules.shares.into_iter().fold(MILLION, u32::saturating_sub);
+    let rest = cheating::shared_part(rules);
     (rest > 0).then(|| {
         format!(
             "payout.shares leaves {} to be split by incentive, and copies on more hotkeys can take \
@@ -328,10 +330,14 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
         (false, None) if is_tuned => {
             output::note("Note: the leader rule stays off until payout.leader is true.");
         }
-        (false, Some(true)) => output::note(
-            "Note: the miners' pay is burned until there is a first leader, for at least \
-             payout.hold epochs. The owner will decide no revision alone.",
-        ),
+        // A competition always has the rule, so these miners are live.
+        (false, Some(true)) => {
+            output::note(
+                "Note: the miners' pay is burned until there is a first leader, for at least \
+                 payout.hold epochs. The owner will decide no revision alone.",
+            );
+            output::note(&format!("Warning: {}", cheating::LIVE_LEADER));
+        }
         _ => {}
     }
     Ok(())

@@ -10,23 +10,55 @@ use super::{genesis_keys, lifecycle, marking, payout, periods, registry, serving
 use crate::cli::model::Model;
 use crate::cli::output;
 use crate::manifest::Committee;
-use crate::safety::{flaws, old_rules, takeovers, tolerance, verdict};
+use crate::safety::marking::{Members, can_grow};
+use crate::safety::{cheating, flaws, old_rules, takeovers, tolerance, verdict};
 
 /// Prints all findings and the verdict to standard error. `when` says which values they are about,
 /// if those may have been revised.
 pub(crate) fn note(manifest: &Manifest, when: &str) {
     let committee = Committee::at_genesis(manifest);
-    for warning in warnings(manifest, &Current::at_genesis(manifest)) {
+    let mut current = Current::at_genesis(manifest);
+    // A subnet is usually launched without miners, which says nothing about how many will come.
+    if current.members.miners == Some(0) && can_grow(manifest) {
+        current.members.miners = None;
+    }
+
+    for warning in warnings(manifest, &current) {
         output::note(&format!("Warning: {warning}"));
     }
     output::note(&format!("Founders: {}.", tolerance(&committee)));
     output::note(&format!("Pay: {}", division(manifest)));
-    note_verdict(manifest, when);
+    note_verdict(&current, when);
 }
 
-/// Prints only the verdict, for a page that shows each finding in its place.
-pub(super) fn note_verdict(manifest: &Manifest, when: &str) {
-    output::note(&verdict(&flaws(manifest), manifest.hyperparameters.extensions.rules, when));
+/// Prints what cheating pays and the verdict, for a page that shows each other finding in its place.
+pub(super) fn note_verdict(current: &Current, when: &str) {
+    let manifest = &current.manifest;
+    let tables = &manifest.hyperparameters.extensions;
+    let label = format!("Cheating {when}");
+    let statements = cheating::statements(manifest, &current.members);
+    output::note(&format!("{}:\n  {}", label.trim_end(), statements.join("\n  ")));
+
+    if let Some(warning) = cheating::live_leader(tables) {
+        output::note(&format!("Warning: {warning}"));
+    }
+    output::note(&verdict(&flaws(manifest), tables.rules, when));
+}
+
+/// Prints the statements about cheating that are no longer those of `genesis`.
+pub(crate) fn note_changes(genesis: &Manifest, current: &Current) {
+    let before = cheating::statements(genesis, &Members::at_genesis(genesis));
+    let mut changed = Vec::from(cheating::statements(&current.manifest, &current.members));
+    changed.retain(|statement| !before.contains(statement));
+    if !changed.is_empty() {
+        let when = current.when();
+        output::note(&format!("Cheating {when}, unlike at genesis:\n  {}", changed.join("\n  ")));
+    }
+
+    let warning = |manifest: &Manifest| cheating::live_leader(&manifest.hyperparameters.extensions);
+    if let (None, Some(warning)) = (warning(genesis), warning(&current.manifest)) {
+        output::note(&format!("Warning: {warning}"));
+    }
 }
 
 /// Prints the verdict on a project's rules, before it has a manifest.
@@ -58,6 +90,6 @@ fn division(manifest: &Manifest) -> String {
     let tables = &manifest.hyperparameters.extensions;
     match tables.payout {
         Some(_) => describe_payout(tables).join("\n     "),
-        None => "all miners share it by their scores, so a model earns once per hotkey.".into(),
+        None => "all miners share it by their scores.".into(),
     }
 }

@@ -99,9 +99,18 @@ impl Case {
 
         let mut results = Results::new();
         for table in tables {
+            let notes = table.json()["notes"].to_string();
             for row in table.json()["miners"].as_array().unwrap() {
                 let miner = row["name"].as_str().unwrap().parse().unwrap();
                 let score = (row["score"].as_f64().unwrap() * 1e6).round() as i64;
+                let is_void = self.answers.values().flatten().any(|it| it.starts_with("void"));
+                let has_cheated = self.answers[&miner].iter().any(|it| it.starts_with("cheat"));
+                let has_findings =
+                    ["sampling", "probes"].iter().any(|it| self.scorer.features.contains(it));
+                if has_cheated && has_findings && !is_void {
+                    let note = format!("{miner} got no score in at least one round: disqualified");
+                    assert!(notes.contains(&note), "{notes}");
+                }
                 results.insert(miner, (score, row["share"].as_f64().unwrap()));
             }
         }
