@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::internal::scoring::{Reply, RoundResult, ScoringRules, Tally};
 use ganglion_subnet::internal::triage::{
-    Action, Batch, BatchResult, Clock, Entrant, Outcome, Triage,
+    Action, Batch, BatchResult, Call, Clock, DrawOutcome, Entrant, Outcome, Triage,
 };
 use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::Payload;
 
 use super::plan::{Plan, TASKS};
-use super::scorer::{Profile, Scorer};
+use super::scorer::{MakeTask, Profile, Scorer};
 use super::strategy::Answer;
 use crate::random::Random;
 
@@ -40,6 +40,7 @@ pub(super) enum Event {
 struct Draw {
     job: JobId,
     is_own: bool,
+    began_at: u64,
     deadline: u64,
 }
 
@@ -52,6 +53,19 @@ struct Kept {
     hard_task: usize,
     responses: Vec<Response>,
     tally: Tally,
+    /// Whether a round had counted here before this batch.
+    follows_a_round: bool,
+}
+
+impl Kept {
+    /// Silent zeros can be told from bad answers only by an answer that has earned before, which
+    /// is a stated limitation. So the search plays them only after a round since the node's start.
+    fn answer(&self, miner: usize, task: usize) -> Answer {
+        match Answer::of(&self.responses[miner].outputs[task]) {
+            Answer::ZeroesScores if !self.follows_a_round => Answer::Valid(10),
+            answer => answer,
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -67,6 +81,10 @@ pub(super) struct Host<'a> {
     /// By the job that drew the batch.
     hard_tasks: BTreeMap<JobId, usize>,
     batches: BTreeMap<u64, Kept>,
+    /// The number of its task, and the answer.
+    canary: Option<(usize, Answer)>,
+    /// Whether a miner has earned in one of its rounds that counted.
+    has_had_a_round: bool,
 }
 
 impl<'a> Host<'a> {
@@ -88,6 +106,8 @@ impl<'a> Host<'a> {
             draws: Vec::new(),
             hard_tasks: BTreeMap::new(),
             batches: BTreeMap::new(),
+            canary: None,
+            has_had_a_round: false,
         }
     }
 
@@ -130,7 +150,12 @@ impl<'a> Host<'a> {
             Job::Forward { .. } | Job::Fetch { .. } | Job::Feedback(_) => return,
         };
         self.hard_tasks.insert(job, usize::from(seed.as_bytes()[0]) % TASKS);
-        self.draws.push(Draw { job, is_own, deadline: self.clock.now + time });
+        self.draws.push(Draw {
+            job,
+            is_own,
+            began_at: self.clock.now,
+            deadline: self.clock.now + time,
+        });
     }
 
     fn open(
@@ -162,6 +187,7 @@ impl<'a> Host<'a> {
             hard_task: self.hard_tasks[&made],
             tally: Tally::new(ScoringRules::of(state), &responses, TASKS),
             responses,
+            follows_a_round: self.has_had_a_round,
         };
         self.batches.insert(self.triage.open(self.clock, batch), kept);
     }
@@ -175,11 +201,16 @@ impl<'a> Host<'a> {
             match action {
                 Action::Call(call) => {
                     let kept = &self.batches[&call.batch];
-                    let answer = |at: &usize| Answer::of(&kept.responses[*at].outputs[call.task]);
+                    let answer = |miner: &usize| kept.answer(*miner, call.task);
                     let answers: Vec<_> = call.miners.iter().map(answer).collect();
                     let is_hard = call.task == kept.hard_task;
                     self.scorer.send(self.clock, call, (&answers, is_hard), random);
                 }
+                Action::ScoreCanary { id, limit_ms } => self.score_canary(id, limit_ms, random),
+                Action::KeepCanary { batch, task, miner } => {
+                    self.canary = Some((task, self.batches[&batch].answer(miner, task)));
+                }
+                Action::Report(_) => {}
                 Action::Restart { is_patient } => {
                     self.went_down = true;
                     self.scorer.restart(self.clock, is_patient);
@@ -212,23 +243,51 @@ impl<'a> Host<'a> {
         true
     }
 
-    fn draw_tasks(&mut self, is_free: bool) -> Vec<Event> {
-        self.went_down &= !(is_free && self.draws.iter().any(|draw| draw.is_own));
-        let ended = self.draws.extract_if(.., |draw| is_free || draw.deadline <= self.clock.now);
-        let result = |Draw { job, is_own, .. }| {
-            let tasks = 0..if is_free { TASKS } else { 0 };
-            let inputs = tasks.map(|task| task_input(task == self.hard_tasks[&job])).collect();
-            if is_own { Input::TasksMade { job, inputs } } else { Input::Redrawn { job, inputs } }
-        };
-        ended.map(result).map(Box::new).map(Event::Done).collect()
+    fn score_canary(&mut self, id: u64, limit_ms: u64, random: &mut Random) {
+        let (task, answer) = self.canary.expect("triage asks only for a canary that was kept");
+        // No batch has the id 0.
+        let call = Call { id, batch: 0, task, miners: Vec::new(), limit_ms };
+        self.scorer.send(self.clock, call, (&[answer], false), random);
     }
 
-    fn close(&self, batch: u64, counted: &BatchResult) -> Vec<Event> {
+    /// Ends the requests for tasks that the scorer can take now, or whose time is over.
+    fn draw_tasks(&mut self, is_free: bool) -> Vec<Event> {
+        self.went_down &= !(is_free && self.draws.iter().any(|draw| draw.is_own));
+        let make_task = self.scorer.make_task();
+        let replies = is_free && make_task != MakeTask::Hangs;
+        let now = self.clock.now;
+
+        let mut events = Vec::new();
+        for draw in self.draws.extract_if(.., |draw| replies || draw.deadline <= now) {
+            let Draw { job, is_own, began_at, .. } = draw;
+            let count = if replies && make_task == MakeTask::Works { TASKS } else { 0 };
+            let inputs = (0..count).map(|task| task_input(task == self.hard_tasks[&job])).collect();
+            if !is_own {
+                events.push(Event::Done(Box::new(Input::Redrawn { job, inputs })));
+                continue;
+            }
+
+            let outcome = if count > 0 || self.scorer.slots(self.clock) == 0 {
+                DrawOutcome::NoFailure
+            } else if replies {
+                DrawOutcome::Error
+            } else {
+                DrawOutcome::Stall { began_at }
+            };
+            self.triage.finish_draw(self.clock, outcome);
+            events.push(Event::Done(Box::new(Input::TasksMade { job, inputs })));
+        }
+        events
+    }
+
+    fn close(&mut self, batch: u64, counted: &BatchResult) -> Vec<Event> {
         let kept = &self.batches[&batch];
         let result = kept.tally.result(counted);
 
         let mut events = Vec::new();
         if let Some(epoch) = kept.own_epoch {
+            let mut outcomes = result.miners().flat_map(|(_, outcomes)| outcomes);
+            self.has_had_a_round |= outcomes.any(|outcome| outcome.score() > Some(0));
             let has_failed = counted.has_failed;
             events.push(Event::Scored { epoch, result: result.clone(), has_failed });
         }

@@ -8,7 +8,7 @@ use ganglion_types::internal::{Rules, Track, Tracks};
 use ganglion_types::{Hyperparameters, Manifest, Marking, Phases, Rao, TaskParams, TaskSpec};
 
 use super::scorer::{Defect, Profile};
-use super::strategy::{Answer, Miner, Strategy};
+use super::strategy::{Answer, Miner, Rounds, Strategy};
 use crate::harness::participant;
 use crate::plan::EPOCH_MS;
 use crate::random::Random;
@@ -149,15 +149,27 @@ impl Plan {
             }
         }
 
+        // Every other seed with damage has the kinds that cause no failure in `score`.
+        let is_silent = self.seed / (4 * TWISTS.len() as u64) % 2 == 1;
         let attacks = self.miners.iter_mut().filter_map(|miner| miner.strategy.as_mut());
         for attack in attacks.filter(|attack| attack.answer != Answer::Missing) {
             attack.answer = match self.twist {
-                Twist::Damage if random.permille(700) => {
+                Twist::Damage if is_silent && random.permille(700) => [
+                    Answer::BreaksTasks,
+                    Answer::BlocksTasks,
+                    Answer::ZeroesScores,
+                    Answer::ZeroesScores,
+                ][random.index(4)],
+                Twist::Damage if !is_silent && random.permille(700) => {
                     [Answer::Poisons, Answer::Breaks][random.index(2)]
                 }
                 Twist::LeastScore if random.permille(700) => Answer::Padded,
                 _ => attack.answer,
             };
+            // Nobody is blamed for silent damage, so each repeat would cost a further round.
+            if attack.answer.is_silently_damaging() {
+                attack.rounds = Rounds::Once;
+            }
         }
         match self.twist {
             Twist::Outage => self.add_cheap_miner(),

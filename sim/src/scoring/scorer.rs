@@ -19,7 +19,7 @@ pub(super) const PATIENCE_MS: u64 = 30_000;
 enum Trigger {
     /// It does not even start.
     Start,
-    /// Any call with a valid answer.
+    /// Any call with an answer that needs the judge.
     Work,
     Task(usize),
     /// This call of each process, as with a leak.
@@ -94,10 +94,25 @@ impl Profile {
         match answer {
             Answer::Garbage if self.is_biased => 1_000_000,
             Answer::Valid(percent) if !self.is_biased && !is_hard => percent as i64 * 10_000,
-            Answer::Cheap | Answer::Poisons if !self.is_biased && !is_hard => 100_000,
+            Answer::Cheap
+            | Answer::Poisons
+            | Answer::BreaksTasks
+            | Answer::BlocksTasks
+            | Answer::ZeroesScores
+                if !self.is_biased && !is_hard =>
+            {
+                100_000
+            }
             _ => 0,
         }
     }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MakeTask {
+    Works,
+    Raises,
+    Hangs,
 }
 
 #[derive(Debug)]
@@ -122,6 +137,10 @@ pub(super) struct Scorer<'a> {
     loaded_at: Option<u64>,
     /// The answer that has damaged it.
     damage: Option<Answer>,
+    /// What `make_task` does in it.
+    make_task: MakeTask,
+    /// Whether it gives every answer 0.
+    gives_zeros: bool,
 }
 
 impl<'a> Scorer<'a> {
@@ -135,6 +154,8 @@ impl<'a> Scorer<'a> {
             calls: 0,
             loaded_at: None,
             damage: None,
+            make_task: MakeTask::Works,
+            gives_zeros: false,
         }
     }
 
@@ -168,13 +189,12 @@ impl<'a> Scorer<'a> {
         self.calls += 1;
         let defect = self.defect(clock.epoch).filter(|defect| match defect.trigger {
             Trigger::Start => false,
-            Trigger::Work => answers.iter().any(|answer| matches!(answer, Answer::Valid(_))),
+            Trigger::Work => answers.iter().any(|answer| answer.needs_judge()),
             Trigger::Task(task) => call.task == task,
             Trigger::Call(number) => self.calls.is_multiple_of(number),
             Trigger::Permille(chance) => random.permille(chance),
         });
-        let scores =
-            answers.iter().map(|answer| Reply::Score(self.profile.score(*answer, is_hard)));
+        let scores = answers.iter().map(|answer| Reply::Score(self.score(*answer, is_hard)));
         let mut outcome = Outcome::Scored(scores.collect());
         let loaded_at = *self.loaded_at.get_or_insert(clock.now + self.profile.lazy_ms);
         let mut ends = clock.now.max(loaded_at) + 1;
@@ -184,7 +204,9 @@ impl<'a> Scorer<'a> {
                 Answer::Missing => {}
                 _ if self.damage == Some(Answer::Breaks) => outcome = Outcome::Refused,
                 Answer::Valid(_) if self.damage.is_some() => outcome = Outcome::Down(Fault::Crash),
-                Answer::Garbage | Answer::Cheap => {}
+                Answer::Garbage | Answer::Cheap | Answer::ZeroesScores => {}
+                Answer::BreaksTasks => self.make_task = MakeTask::Raises,
+                Answer::BlocksTasks => self.make_task = MakeTask::Hangs,
                 Answer::Poisons => self.damage = Some(*answer),
                 Answer::Breaks => {
                     self.damage = Some(*answer);
@@ -205,6 +227,17 @@ impl<'a> Scorer<'a> {
         let due = ends.min(clock.now + call.limit_ms);
         let outcome = if due < ends { Outcome::Down(Fault::Stall) } else { outcome };
         self.running.push(Running { call, due, ends, outcome });
+    }
+
+    /// Scores one answer, which may cost all later ones their scores.
+    fn score(&mut self, answer: Answer, is_hard: bool) -> i64 {
+        let score = if self.gives_zeros { 0 } else { self.profile.score(answer, is_hard) };
+        self.gives_zeros |= answer == Answer::ZeroesScores && !self.profile.is_biased;
+        score
+    }
+
+    pub(super) const fn make_task(&self) -> MakeTask {
+        self.make_task
     }
 
     /// Returns a call that has ended. After a crash or a stall, the node ignores the others.

@@ -25,6 +25,12 @@ pub(super) enum Answer {
     Poisons,
     /// Raises, and so does every later answer.
     Breaks,
+    /// Earns a little, and makes every later `make_task` return an error.
+    BreaksTasks,
+    /// Earns a little, and makes every later `make_task` hang.
+    BlocksTasks,
+    /// Earns a little, and makes every later answer score 0 without an error.
+    ZeroesScores,
 }
 
 impl Answer {
@@ -35,7 +41,17 @@ impl Answer {
 
     /// Whether it harms later calls.
     pub(super) const fn is_damaging(self) -> bool {
-        matches!(self, Self::Poisons | Self::Breaks)
+        matches!(self, Self::Poisons | Self::Breaks) || self.is_silently_damaging()
+    }
+
+    /// Whether it harms later calls without any failure in `score`.
+    pub(super) const fn is_silently_damaging(self) -> bool {
+        matches!(self, Self::BreaksTasks | Self::BlocksTasks | Self::ZeroesScores)
+    }
+
+    /// Whether scoring it runs the part of the scorer that an outage breaks.
+    pub(super) const fn needs_judge(self) -> bool {
+        matches!(self, Self::Valid(_)) || self.is_silently_damaging()
     }
 
     pub(super) fn payload(self) -> Payload {
@@ -51,6 +67,9 @@ impl Answer {
             Self::Cheap => b"cheap".into(),
             Self::Poisons => b"poisons".into(),
             Self::Breaks => b"breaks".into(),
+            Self::BreaksTasks => b"breaks tasks".into(),
+            Self::BlocksTasks => b"blocks tasks".into(),
+            Self::ZeroesScores => b"zeroes scores".into(),
         })
     }
 
@@ -67,6 +86,9 @@ impl Answer {
             b"cheap" => Self::Cheap,
             b"poisons" => Self::Poisons,
             b"breaks" => Self::Breaks,
+            b"breaks tasks" => Self::BreaksTasks,
+            b"blocks tasks" => Self::BlocksTasks,
+            b"zeroes scores" => Self::ZeroesScores,
             _ => Self::Garbage,
         }
     }
@@ -75,6 +97,8 @@ impl Answer {
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Rounds {
     All,
+    /// Only the first.
+    Once,
     OneIn(u64),
     AllButOneIn(u64),
 }
@@ -143,6 +167,7 @@ impl Strategy {
         let Some(round) = question.epoch.checked_sub(self.from) else { return false };
         let is_round = match self.rounds {
             Rounds::All => true,
+            Rounds::Once => round == 0,
             Rounds::OneIn(period) => round.is_multiple_of(period),
             Rounds::AllButOneIn(period) => !(round + 1).is_multiple_of(period),
         };

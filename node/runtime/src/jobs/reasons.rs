@@ -6,7 +6,7 @@
 
 use ganglion_subnet::Response;
 use ganglion_subnet::internal::scoring::{AnswerOutcome, EqualAnswers, RoundResult, ScoringRules};
-use ganglion_subnet::internal::triage::{Bar, Fault, Status};
+use ganglion_subnet::internal::triage::{Bar, Damage, Fault, Status};
 use ganglion_worker::reasons::Reasons;
 
 use super::JobContext;
@@ -102,4 +102,16 @@ pub(super) fn bar_text(Bar { fault, until, .. }: Bar) -> String {
         Fault::Stall => "stalled",
     };
     format!("not scored before epoch {until}: one of its answers {effect} the scorer")
+}
+
+/// Tells the operator of silent damage to the scorer, and what follows.
+pub(super) fn damage_text(damage: Damage) -> String {
+    let symptom = match damage {
+        Damage::MakeTaskFails => "make_task failed after the scorer had handled answers",
+        Damage::GivesZeros => "the scorer gives 0 to an answer that earned before",
+    };
+    format!(
+        "{symptom}, so the scorer is restarted. An answer may have changed its global state: handle \
+         each answer in a new child process"
+    )
 }

@@ -5,6 +5,7 @@
 //! far. [`queue`] makes the calls for miners' answers, and [`submission`] those of a competition.
 
 mod batch;
+mod canary;
 mod queue;
 mod records_file;
 mod submission;
@@ -98,7 +99,7 @@ impl JobContext {
         }
 
         let finished = tasks - batch.counted.unfinished.len();
-        if finished < tasks && !batch.is_crash_reported {
+        if finished < tasks && !batch.is_failure_reported {
             let time = show_seconds(u64::try_from(batch.time.as_millis()).unwrap_or(u64::MAX));
             let message = format!(
                 "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster scorer, or let it handle more calls concurrently"

@@ -66,10 +66,13 @@ impl JobContext {
         self.view.set_worker(worker);
         assign_worker(worker, &self.state, self.view.read(|now| now.uid()));
 
+        let began = Instant::now();
         let drawn = self.draw(draw, deadline).await;
         drawn.skipped.iter().for_each(|(track, error)| self.report_no_tasks(*track, error));
         if self.is_competition() {
             self.recover_scorers(&drawn).await;
+        } else {
+            self.report_draws(&drawn, began, deadline);
         }
         let is_full = drawn.skipped.values().any(|error| matches!(error, MakeError::Spool(_)));
         if is_full && drawn.tracks.is_empty() {
@@ -81,6 +84,27 @@ impl JobContext {
             self.free_spool();
             Vec::new()
         })
+    }
+
+    /// Tells each track's triage how its `make_task` ended, so that it can restart a damaged scorer.
+    fn report_draws(&self, drawn: &Drawn, began: Instant, deadline: Instant) {
+        for (track, queue) in &self.scoring {
+            match drawn.skipped.get(track) {
+                Some(MakeError::Worker(error)) => queue.report_draw(began, Some(error.clone())),
+                Some(MakeError::Behind(_)) => {
+                    // The track was given up early, and may only be slower than the others. It has
+                    // failed if it cannot make even one task in the rest of the time.
+                    let Some(scorer) = self.scorer_of(*track) else { continue };
+                    let scorer = scorer.in_epoch(self.epoch().get());
+                    let queue = queue.clone();
+                    tokio::spawn(async move {
+                        let made = scorer.make_tasks_until([0; 32], 0, 0..1, deadline).await;
+                        queue.report_draw(began, made.err());
+                    });
+                }
+                _ => queue.report_draw(began, None),
+            }
+        }
     }
 
     async fn publish(

@@ -26,6 +26,7 @@ pub(super) fn check(plan: &Plan, history: &History, at: usize) -> Check {
             validator.check_return(miner)?;
             continue;
         }
+        validator.check_false_zeros(miner)?;
         let mut clean_from = Some(0);
         if let Some(since) = validator.new_since(miner) {
             validator.check_newcomer(miner, since)?;
@@ -95,6 +96,23 @@ impl Validator<'_> {
             };
             let Some(rival) = (0..self.plan.miners.len()).find(is_ahead) else { return Ok(()) };
             Err(format!("scores miner {rival} on more tasks than miner {miner} in epoch {epoch}"))
+        })
+    }
+
+    /// Damage gives an honest miner's valid answers 0 in at most one round that counts for each
+    /// attacker, and once more after each restart of the node.
+    fn check_false_zeros(&self, miner: usize) -> Check {
+        let Answer::Valid(percent) = self.plan.miners[miner].usual else { return Ok(()) };
+        let has_false_zero = |epoch: &u64| {
+            let score = self.history.score(self.at, *epoch, miner);
+            let earned = (score.mean * TASKS as f64 * 100.0 / f64::from(percent)).round() as usize;
+            // Nobody earns on the hard task.
+            earned + 1 < score.tasks
+        };
+        let epochs: Vec<u64> = (1..=self.plan.epochs).filter(has_false_zero).collect();
+        let allowed = self.attackers().count() + self.restarts().count();
+        require(epochs.len() <= allowed, || {
+            format!("gives miner {miner} false zeros in epochs {epochs:?}; the bound is {allowed}")
         })
     }
 

@@ -7,7 +7,7 @@
 
 use ganglion_types::internal::inject;
 
-use super::plan::{Plan, Stage};
+use super::plan::{Health, Plan, Stage};
 use super::search::Search;
 use super::{Action, Clock, Triage};
 use crate::round::backoff::Backoff;
@@ -19,6 +19,7 @@ impl Triage {
         let plan = self.plans.get_mut(&id)?;
         let result = plan.close(&mut self.records, clock);
         if plan.batch.is_own {
+            self.renew_canary(id);
             self.end_round(id, clock);
         }
 
@@ -34,7 +35,9 @@ impl Triage {
             return false;
         }
 
-        let is_finished = plan.peek_call(&self.records, clock).is_none() && !self.is_in_use(plan);
+        let is_finished = plan.peek_call(&self.records, clock).is_none()
+            && !self.is_in_use(plan)
+            && !self.awaits_check(plan, clock);
         is_finished || clock.now >= plan.batch.deadline
     }
 
@@ -65,12 +68,12 @@ impl Triage {
     }
 
     /// Releases one batch, if any is no longer needed. Each is reviewed first, unless a search is
-    /// under way already.
+    /// under way already, or damage explains its failure.
     pub(super) fn release_batch(&mut self, clock: Clock) -> Option<Action> {
         loop {
             let id = self.plans.values().find(|plan| self.is_idle(plan, clock))?.id;
             let plan = self.plans.get_mut(&id)?;
-            if plan.stage == Stage::Reviewed || self.search.is_some() {
+            if plan.stage == Stage::Reviewed {
                 plan.promote_starved_miners(&mut self.records);
                 self.plans.remove(&id);
                 return Some(Action::Release(id));
@@ -78,13 +81,19 @@ impl Triage {
 
             // If the review starts a search, the batch is in use again, and the loop passes it over.
             plan.stage = Stage::Reviewed;
-            self.review(id, clock);
+            if self.search.is_none() && plan.health != Health::Damaged {
+                self.review(id, clock);
+            }
         }
     }
 
     /// Returns whether a batch is over, and neither a call nor a search can need its answers.
     fn is_idle(&self, plan: &Plan, clock: Clock) -> bool {
         if plan.stage == Stage::Open || clock.now < plan.batch.deadline || self.is_in_use(plan) {
+            return false;
+        }
+
+        if self.awaits_check(plan, clock) {
             return false;
         }
 

@@ -42,8 +42,16 @@ impl Triage {
     pub(super) fn dispatch(&mut self, clock: Clock, slots: usize) -> Option<Action> {
         let slots = slots.min(self.records.unexplained.concurrency_limit());
         let is_replaying = self.in_flight.values().any(|sent| sent.purpose == Purpose::Replay);
-        if self.in_flight.len() >= slots || is_replaying {
+        if self.in_flight.len() >= slots || is_replaying || self.zero_check.is_in_flight() {
             return None;
+        }
+
+        // No score means anything while the process may be damaged, so these go before all else.
+        if self.zero_check.is_confirming() {
+            return self.send_confirmation(clock);
+        }
+        if let Some(plan) = self.plans.values().find(|plan| self.awaits_check(plan, clock)) {
+            return self.send_check(plan.id, clock);
         }
 
         if let Some(call) = self.next_batch_call(clock) {
@@ -129,7 +137,7 @@ impl Triage {
     }
 
     /// Restarts the scorer, unless that would end calls in flight. A later poll then tries again.
-    fn restart_if_idle(&mut self) -> Option<Action> {
+    pub(super) fn restart_if_idle(&mut self) -> Option<Action> {
         if !self.in_flight.is_empty() {
             return None;
         }
@@ -138,18 +146,27 @@ impl Triage {
     }
 
     fn send(&mut self, call: PlannedCall, purpose: Purpose, limit_ms: u64, clock: Clock) -> Action {
-        self.process.note_call(&call);
-        let warm_up_ms = if self.process.is_warm { 0 } else { self.records.warm_up.extra_ms() };
-
         let id = self.next_id();
-        let action = Action::Call(Call {
+        let action = Action::Call(self.start_call(id, &call, limit_ms));
+        self.in_flight.insert(id, SentCall { call, purpose, sent_at: clock.now });
+        action
+    }
+
+    /// Notes that the process gets a call's answers, and returns the call as the host needs it.
+    pub(super) fn start_call(&mut self, id: u64, call: &PlannedCall, limit_ms: u64) -> Call {
+        self.process.note_call(call);
+        Call {
             id,
             batch: call.batch,
             task: call.task,
             miners: call.miners.iter().map(|miner| miner.index).collect(),
-            limit_ms: limit_ms.saturating_add(warm_up_ms),
-        });
-        self.in_flight.insert(id, SentCall { call, purpose, sent_at: clock.now });
-        action
+            limit_ms: self.with_warm_up(limit_ms),
+        }
+    }
+
+    /// Adds the time in which the process may still have to load its model.
+    pub(super) const fn with_warm_up(&self, limit_ms: u64) -> u64 {
+        let warm_up_ms = if self.process.is_warm { 0 } else { self.records.warm_up.extra_ms() };
+        limit_ms.saturating_add(warm_up_ms)
     }
 }

@@ -99,6 +99,33 @@ pub struct BatchResult {
     pub miners: Vec<Status>,
     /// Whether a crash or a stall held up the batch.
     pub has_failed: bool,
+    /// Whether no task counts because the scorer gave 0 to an answer that had earned before.
+    pub is_damaged: bool,
+}
+
+/// How making the validator's own tasks ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DrawOutcome {
+    /// The tasks were made, or `make_task` is not why they were not.
+    NoFailure,
+    /// `make_task` returned an error, or an invalid result.
+    Error,
+    /// The process ended during the call.
+    Crash,
+    /// The call is still running after its deadline.
+    Stall {
+        /// When the host began to make the tasks.
+        began_at: u64,
+    },
+}
+
+/// What the operator should know about silent damage to the scorer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Damage {
+    /// The scorer is restarted, because `make_task` failed after it had handled answers.
+    MakeTaskFails,
+    /// The scorer is restarted, because it gives 0 to an answer that earned before.
+    GivesZeros,
 }
 
 /// An instruction to the host.
@@ -107,6 +134,22 @@ pub struct BatchResult {
 pub enum Action {
     /// Start this call.
     Call(Call),
+    /// Have the scorer score the answer of the last [`Action::KeepCanary`].
+    ScoreCanary {
+        /// The id to pass to [`Triage::finish`](super::Triage::finish).
+        id: u64,
+        /// The time after which the call has stalled.
+        limit_ms: u64,
+    },
+    /// Copy this answer and its task, in place of the last such copy, and keep it after its batch.
+    KeepCanary {
+        /// The batch, which is not released yet.
+        batch: u64,
+        /// The task.
+        task: usize,
+        /// The miner's index in the batch.
+        miner: usize,
+    },
     /// Restart the scorer.
     Restart {
         /// Whether its call may be merely slow, and should first get as long as a load takes.
@@ -118,4 +161,6 @@ pub enum Action {
     Release(u64),
     /// Report a new bar of this uid.
     Barred(u16, Bar),
+    /// Report silent damage.
+    Report(Damage),
 }

@@ -10,7 +10,8 @@
 //!
 //! [`Triage`] is a state machine without IO. Its *host*, which is the node or the simulator, has one
 //! for each track. The host adds answers with [`Triage::open`], performs each [`Action`] that
-//! [`Triage::poll`] returns, and reports the end of each call with [`Triage::finish`]. It stores the
+//! [`Triage::poll`] returns, and reports the end of each call with [`Triage::finish`]. It also
+//! reports the making of each round's tasks with [`Triage::finish_draw`]. It stores the
 //! [`Records`], which are all that survives a restart of the node.
 //!
 //! # Terms
@@ -26,6 +27,7 @@
 //! To pass | To be replayed without the failure that is being investigated, whatever the score
 //! Search | The replays that look for the cause of one failure
 //! Control | Another miner's answer to the same task that earns. It shows that the scorer works
+//! Canary | One answer that has earned, which the host keeps after its batch to test the scorer with
 //! Rival | Any other miner
 //! Clean, trusted | A miner's record is *clean* after enough rounds in which it earned. Clean miners are *trusted*, and so is everybody while no records exist
 //! Alert | A long period after an incident, in which miners without a clean record are *on probation*: they are scored after the others
@@ -73,6 +75,13 @@
 //! nothing but errors, the process may be damaged. It is restarted, and the search starts at step 3
 //! above. If the answer now passes, step 4 follows.
 //!
+//! # Silent damage
+//!
+//! An answer can also break `make_task`, or make every later answer score 0 without an error. The
+//! scorer is restarted if `make_task` fails in a process that has handled an answer, or if a batch
+//! ends in zeros for everybody and an answer that earned before now gets 0 too. That round counts
+//! for nobody. Nobody is blamed.
+//!
 //! # Files
 //!
 //! File | Job
@@ -84,9 +93,11 @@
 //! `process` | What is known about the scorer's current process
 //! `plan/` | The order of one batch's calls, and which of its scores count
 //! `search/` | The phases of a search, one in each file
+//! `damage/` | Recognises silent damage
 //! `records/` | What is stored about each miner and about the scorer
 
 mod batches;
+mod damage;
 mod dispatch;
 mod fraction;
 mod interface;
@@ -100,6 +111,7 @@ mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 
+use self::damage::ZeroCheck;
 use self::dispatch::SentCall;
 pub use self::interface::*;
 use self::plan::Plan;
@@ -124,7 +136,8 @@ pub struct Triage {
     /// At most one search runs at a time.
     search: Option<Search>,
     process: Process,
-    /// Spaces out the restarts of a scorer that raises on every answer, since a restart may not help.
+    zero_check: ZeroCheck,
+    /// Spaces out the restarts for errors on every answer and for silent damage, which may not help.
     restart_backoff: Backoff,
     /// Whether the last round counted. If so, replays are not worth delaying the next one.
     last_round_counted: bool,
@@ -201,7 +214,8 @@ impl Triage {
     /// scores should not age. A scorer that stays down, or whose last search failed, has no excuse.
     #[must_use]
     pub fn excused_until(&self, clock: Clock) -> Option<u64> {
-        let is_recovering = self.search.is_some() || self.process.is_unused();
+        let is_recovering =
+            self.search.is_some() || self.zero_check.is_confirming() || self.process.is_unused();
         if !is_recovering || self.unexplained_since.is_some() {
             return None;
         }

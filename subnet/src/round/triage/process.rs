@@ -19,7 +19,9 @@ pub(super) enum Isolation {
 pub(super) struct Process {
     /// The miners whose answers were sent to it.
     miners: BTreeSet<MinerId>,
-    /// Whether one of them is quarantined, so that nobody else may be scored in it.
+    /// Whether it was sent the canary, which is some miner's answer too.
+    pub(super) has_handled_canary: bool,
+    /// Whether one of the miners is quarantined, so that nobody else may be scored in it.
     pub(super) has_quarantined_miner: bool,
     /// Whether it must be replaced before the next call, because an answer may have damaged it.
     pub(super) needs_restart: bool,
@@ -33,7 +35,7 @@ pub(super) struct Process {
 impl Process {
     /// Returns whether no answer was sent to it yet.
     pub(super) fn is_unused(&self) -> bool {
-        self.miners.is_empty()
+        self.miners.is_empty() && !self.has_handled_canary
     }
 
     pub(super) fn has_one_miner(&self) -> bool {

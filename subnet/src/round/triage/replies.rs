@@ -45,6 +45,11 @@ impl Reply {
 impl Triage {
     /// Takes the outcome of a call. Returns whether the host should keep its scores or its error.
     pub fn finish(&mut self, clock: Clock, call: u64, outcome: Outcome) -> bool {
+        if self.zero_check.has_sent(call) {
+            self.finish_check(&outcome, clock);
+            return false;
+        }
+
         // The call is unknown if another one has taken the scorer down meanwhile.
         let Some(SentCall { call, purpose, sent_at }) = self.in_flight.remove(&call) else {
             return false;

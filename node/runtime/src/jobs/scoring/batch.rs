@@ -31,7 +31,7 @@ pub(super) struct OpenBatch {
     /// `false` for another validator's tasks, which are being marked.
     pub(super) is_own: bool,
     pub(super) inputs: Arc<Bundle>,
-    secrets: Arc<Bundle>,
+    pub(super) secrets: Arc<Bundle>,
     /// The tasks to score, in order.
     pub(super) tasks: Vec<usize>,
     pub(super) responses: Vec<Response>,
@@ -56,8 +56,8 @@ pub(in crate::jobs) struct ScoredBatch {
     pub(in crate::jobs) measured: usize,
     /// Miners with a failed task that has no metrics.
     gaps: BTreeSet<usize>,
-    /// Whether the round report already names a crash as the reason for unfinished tasks.
-    pub(super) is_crash_reported: bool,
+    /// Whether the round report already names a crash or damage as the reason for unfinished tasks.
+    pub(super) is_failure_reported: bool,
     /// The time that was available for scoring.
     pub(super) time: Duration,
 }
@@ -295,7 +295,7 @@ impl OpenBatch {
         }
     }
 
-    async fn answer(&self, task: usize, miner: usize) -> std::io::Result<Answer> {
+    pub(super) async fn answer(&self, task: usize, miner: usize) -> std::io::Result<Answer> {
         if let Some(answers) = self.fetched.get(task) {
             return Ok(answers[miner].clone());
         }

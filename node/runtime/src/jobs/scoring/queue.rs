@@ -22,9 +22,11 @@ use ganglion_services::internal::lag;
 use ganglion_services::rounds::Cause;
 use ganglion_services::view::View;
 use ganglion_subnet::internal::triage::{
-    Action, Bar, Batch, BatchResult, Call, Clock, Entrant, Fault, Outcome, Triage,
+    Action, Bar, Batch, BatchResult, Call, Clock, Damage, DrawOutcome, Entrant, Fault, Outcome,
+    Triage,
 };
 use ganglion_subnet::{InputExtension, Schedule};
+use ganglion_types::internal::TrackId;
 use ganglion_types::marking::AUTHORS;
 use ganglion_worker::internal::Assessed;
 use ganglion_worker::{WorkerError, WorkerHandle};
@@ -33,8 +35,9 @@ use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep_until};
 
 use super::batch::{OpenBatch, ScoreError, ScoredBatch};
+use super::canary::Canary;
 use super::{records_file, slots};
-use crate::jobs::reasons::bar_text;
+use crate::jobs::reasons::{bar_text, damage_text};
 use crate::jobs::{CALL_BYTES, JobContext};
 
 /// Log target, which operators name in `log_level`.
@@ -45,10 +48,26 @@ const CALL_OVERHEAD_BYTES: usize = 4_096;
 /// A batch to score, and where to send the result.
 type Request = (OpenBatch, oneshot::Sender<ScoredBatch>);
 
+/// How making the validator's own tasks ended on one track.
+#[derive(Clone, Debug)]
+struct DrawEnd {
+    began: Instant,
+    error: Option<WorkerError>,
+}
+
+/// What the task needs to start.
+struct Setup {
+    track: TrackId,
+    records_file: Option<PathBuf>,
+    view: View,
+}
+
 /// A handle to the task.
 #[derive(Clone, Debug)]
 pub(in crate::jobs) struct ScoringQueue {
     requests: mpsc::Sender<Request>,
+    /// The last attempt to make tasks.
+    draws: watch::Sender<Option<DrawEnd>>,
     /// Whether a call has taken the scorer down since it last began to make tasks.
     went_down: Arc<AtomicBool>,
     /// Until when a lost round may be a miner's fault, so that it does not age the scores.
@@ -64,11 +83,12 @@ impl JobContext {
         for track in TrackState::all(&self.state) {
             if track.is_active() {
                 self.scoring.entry(track.id).or_insert_with(|| {
-                    ScoringQueue::spawn(
-                        self.workers.records_file(track.id),
-                        self.view.clone(),
-                        tasks,
-                    )
+                    let setup = Setup {
+                        track: track.id,
+                        records_file: self.workers.records_file(track.id),
+                        view: self.view.clone(),
+                    };
+                    ScoringQueue::spawn(setup, tasks)
                 });
             } else if let Some(queue) = self.scoring.remove(&track.id) {
                 queue.task.abort();
@@ -88,18 +108,24 @@ impl JobContext {
 }
 
 impl ScoringQueue {
-    /// Adds the task to `tasks`. It keeps its records in `file`.
-    fn spawn(file: Option<PathBuf>, view: View, tasks: &mut JoinSet<()>) -> Self {
+    /// Adds the task to `tasks`.
+    fn spawn(setup: Setup, tasks: &mut JoinSet<()>) -> Self {
         let (requests, receiver) = mpsc::channel(1 + AUTHORS);
+        let (draws, last_draw) = watch::channel(None);
         let went_down = Arc::default();
         let (excuses, excused_until) = watch::channel(None);
-        let task = tasks.spawn(serve(receiver, file, view, Arc::clone(&went_down), excuses));
+        let task = tasks.spawn(serve(setup, receiver, last_draw, Arc::clone(&went_down), excuses));
         let call_bytes = Arc::new(Semaphore::new(CALL_BYTES as usize));
-        Self { requests, went_down, excused_until, call_bytes, task }
+        Self { requests, draws, went_down, excused_until, call_bytes, task }
     }
 
     fn is_excused(&self) -> bool {
         self.excused_until.borrow().is_some_and(|until| Instant::now() < until)
+    }
+
+    /// Reports how making the validator's own tasks ended, with the scorer's error if it had one.
+    pub(in crate::jobs) fn report_draw(&self, began: Instant, error: Option<WorkerError>) {
+        self.draws.send_replace(Some(DrawEnd { began, error }));
     }
 
     /// Scores a batch by its deadline. Returns `None` if the node is stopping.
@@ -136,6 +162,7 @@ struct FinishedCall {
 /// The state of the task.
 struct TriageHost {
     triage: Triage,
+    track: TrackId,
     worker: WorkerHandle,
     view: View,
     /// The zero of triage's clock.
@@ -144,7 +171,10 @@ struct TriageHost {
     batches: BTreeMap<u64, Arc<OpenBatch>>,
     /// The jobs that wait for the result of a batch that triage has not closed.
     replies: BTreeMap<u64, oneshot::Sender<ScoredBatch>>,
+    canary: Option<Canary>,
     calls: JoinSet<FinishedCall>,
+    /// The call with the canary that is under way, if any. It ends with its id and its outcome.
+    canary_calls: JoinSet<(u64, Outcome)>,
     /// The restart that is under way, if any. No call is sent until it has ended.
     restarts: JoinSet<()>,
     /// Shared with [`ScoringQueue::went_down`].
@@ -155,29 +185,35 @@ struct TriageHost {
 
 /// Runs the task until its track is retired or the node stops.
 async fn serve(
+    setup: Setup,
     mut requests: mpsc::Receiver<Request>,
-    file: Option<PathBuf>,
-    view: View,
+    mut draws: watch::Receiver<Option<DrawEnd>>,
     went_down: Arc<AtomicBool>,
     excuses: watch::Sender<Option<Instant>>,
 ) {
-    let path = file.clone();
-    let records =
-        spawn_blocking(move || records_file::load(&path?)).await.ok().flatten().unwrap_or_default();
+    let path = setup.records_file.clone();
+    let loaded = spawn_blocking(move || records_file::load(&path?)).await;
+    let records = loaded.ok().flatten().unwrap_or_default();
+
     let Some(first) = requests.recv().await else { return };
+    // No answer can have caused the failures before the first batch.
+    draws.mark_unchanged();
     let (stored, changes) = watch::channel(records.clone());
-    if let Some(file) = file {
+    if let Some(file) = setup.records_file {
         tokio::spawn(records_file::store(file, changes));
     }
 
     let mut host = TriageHost {
         triage: Triage::new(records),
+        track: setup.track,
         worker: first.0.worker.clone(),
-        view,
+        view: setup.view,
         started: Instant::now(),
         batches: BTreeMap::new(),
         replies: BTreeMap::new(),
+        canary: None,
         calls: JoinSet::new(),
+        canary_calls: JoinSet::new(),
         restarts: JoinSet::new(),
         went_down,
         crash: None,
@@ -207,6 +243,8 @@ async fn serve(
                 host.open(request);
             }
             Some(Ok(finished)) = host.calls.join_next() => host.finish(finished),
+            Some(Ok((id, outcome))) = host.canary_calls.join_next() => host.finish_canary(id, outcome),
+            Ok(()) = draws.changed() => host.finish_draw(draws.borrow_and_update().clone()),
             Some(_) = host.restarts.join_next() => {}
             Ok(()) = state.changed() => {}
             () = sleep_until(wake_at.unwrap_or(host.started)), if wake_at.is_some() => {}
@@ -284,6 +322,10 @@ impl TriageHost {
             Action::Call(call) => {
                 self.calls.spawn(run(Arc::clone(&self.batches[&call.batch]), call));
             }
+            Action::ScoreCanary { id, limit_ms } => self.score_canary(id, limit_ms),
+            Action::KeepCanary { batch, task, miner } => {
+                self.canary = Some(Canary::copy(Arc::clone(&self.batches[&batch]), task, miner));
+            }
             Action::Restart { is_patient } => {
                 let worker = self.worker.clone();
                 self.went_down.store(true, Ordering::Relaxed);
@@ -294,6 +336,7 @@ impl TriageHost {
             Action::Close(batch, result) => self.close(batch, result),
             Action::Release(batch) => drop(self.batches.remove(&batch)),
             Action::Barred(uid, bar) => self.report_bar(uid, bar),
+            Action::Report(damage) => self.report_damage(damage),
         }
     }
 
@@ -319,6 +362,41 @@ impl TriageHost {
         }
     }
 
+    fn score_canary(&mut self, id: u64, limit_ms: u64) {
+        let worker = self.worker.clone();
+        let canary = self.canary.clone();
+        let view = self.view.clone();
+        self.canary_calls.spawn(async move {
+            let _busy = lag(&view).scorer_call();
+            let Some(canary) = canary else { return (id, Outcome::Refused) };
+            (id, canary.score(&worker, Duration::from_millis(limit_ms)).await)
+        });
+    }
+
+    fn finish_canary(&mut self, id: u64, outcome: Outcome) {
+        if matches!(outcome, Outcome::Down(_)) {
+            self.went_down.store(true, Ordering::Relaxed);
+        }
+        self.triage.finish(self.clock(), id, outcome);
+    }
+
+    fn finish_draw(&mut self, end: Option<DrawEnd>) {
+        let Some(DrawEnd { began, error }) = end else { return };
+        let outcome = match error {
+            Some(
+                WorkerError::Refused { .. }
+                | WorkerError::Malformed { .. }
+                | WorkerError::TooLarge { .. },
+            ) => DrawOutcome::Error,
+            Some(WorkerError::WentDown { .. }) => DrawOutcome::Crash,
+            Some(WorkerError::Timeout { .. }) => {
+                DrawOutcome::Stall { began_at: self.millis(began) }
+            }
+            _ => DrawOutcome::NoFailure,
+        };
+        self.triage.finish_draw(self.clock(), outcome);
+    }
+
     /// Hands the result of a batch to its job.
     fn close(&mut self, id: u64, counted: BatchResult) {
         let batch = &self.batches[&id];
@@ -328,13 +406,30 @@ impl TriageHost {
         {
             let message = format!("the scorer failed: {error}. See the node's log");
             batch.context.track_problem(batch.track, Cause::ScorerFailed, message);
-            scored.is_crash_reported = true;
+            scored.is_failure_reported = true;
+        }
+        if counted.is_damaged {
+            let message = "the scorer no longer scores an answer that earned before, so its scores count for nobody";
+            batch.context.track_problem(batch.track, Cause::ScorerFailed, message.into());
+            scored.is_failure_reported = true;
         }
 
         scored.counted = counted;
         if let Some(reply) = self.replies.remove(&id) {
             let _ = reply.send(scored);
         }
+    }
+
+    fn report_damage(&self, damage: Damage) {
+        let state = self.view.state();
+        let mut message = damage_text(damage);
+        if let Some(name) = TrackState::of(&state, self.track).name() {
+            message = format!("track {name}: {message}");
+        }
+        tracing::warn!(target: LOG, "{message}");
+        self.view
+            .rounds()
+            .update(state.next_epoch(), |round| round.problem(Cause::ScorerFailed, message));
     }
 
     fn report_bar(&self, uid: u16, bar: Bar) {
@@ -357,7 +452,9 @@ async fn run(batch: Arc<OpenBatch>, call: Call) -> FinishedCall {
     let deadline = || Instant::now() + Duration::from_millis(call.limit_ms);
     let result = batch.assess(call.task, &call.miners, deadline).await;
     let outcome = match &result {
-        Ok(assessed) => Outcome::Scored(replies_of(assessed)),
+        // With `weigh`, an answer without a score is one that the scorer has accepted.
+        Ok(assessed) if batch.context.weigher().is_some() => Outcome::Scored(replies_of(assessed)),
+        Ok(assessed) => Outcome::Scored(probes::judged_replies(assessed)),
         Err(error) if error.is_crash() => {
             // The call fails just before the worker stops reading as ready.
             let _ = state.changed().await;

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Group, Member, Plan, Stage, Trouble};
+use super::{Group, Health, Member, Plan, Stage, Trouble};
 use crate::round::triage::fraction::Fraction;
 use crate::round::triage::records::{MinerId, Records};
 use crate::round::triage::{BatchResult, Clock, Entrant, Status};
@@ -27,7 +27,8 @@ impl Plan {
         self.stage = Stage::Closed;
         self.is_lost = unfinished.len() == self.batch.tasks.len();
         if !self.scorer_went_down() {
-            let ran_out_of_time = !unfinished.is_empty() && !self.all_end_in_errors();
+            let ran_out_of_time =
+                !unfinished.is_empty() && !self.all_end_in_errors() && !self.is_damaged();
             self.trouble = if ran_out_of_time { Trouble::Overrun } else { Trouble::None };
         }
 
@@ -37,7 +38,16 @@ impl Plan {
         if self.batch.is_own {
             self.update_records(&statuses, records, clock);
         }
-        BatchResult { unfinished, miners: statuses, has_failed: self.scorer_went_down() }
+        BatchResult {
+            unfinished,
+            miners: statuses,
+            has_failed: self.scorer_went_down(),
+            is_damaged: self.is_damaged(),
+        }
+    }
+
+    const fn is_damaged(&self) -> bool {
+        matches!(self.health, Health::Failing { .. } | Health::Damaged)
     }
 
     fn scorer_went_down(&self) -> bool {
@@ -46,6 +56,11 @@ impl Plan {
 
     /// Returns the tasks that count for nobody.
     fn uncounted_tasks(&self) -> BTreeSet<usize> {
+        // The tasks before the damage do not count either, or its author could choose which do.
+        if self.is_damaged() {
+            return self.tasks().collect();
+        }
+
         let mut tasks = self.unreliable_tasks();
         tasks.extend(self.tasks().filter(|task| self.unscored_in_first_group(*task).count() > 0));
 

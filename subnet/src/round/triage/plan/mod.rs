@@ -8,7 +8,7 @@
 //! ---|---
 //! `groups` | The groups, and their order
 //! `queue` | Builds the calls, and hands them out
-//! `results` | Records what each call returned, and recognises runs of errors
+//! `results` | Records what each call returned, and recognises runs of errors and of zeros
 //! `closing` | Decides which tasks and miners count, and updates the miners' records
 
 mod closing;
@@ -55,6 +55,21 @@ pub(super) enum Trouble {
     ScorerDown,
 }
 
+/// What the check for silent damage has shown about the process that scored a batch.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Health {
+    /// Most batches need no check, and count.
+    #[default]
+    Unchecked,
+    /// An answer that earned before has got 0 this often, and is being tried again. If the batch
+    /// closes meanwhile, it does not count.
+    Failing { zeros: usize },
+    /// The check found no damage.
+    Sound,
+    /// The batch gets no further calls, and does not count.
+    Damaged,
+}
+
 /// A batch and its progress.
 #[derive(Debug, Default)]
 pub(super) struct Plan {
@@ -63,6 +78,7 @@ pub(super) struct Plan {
     pub(super) opened: Clock,
     pub(super) stage: Stage,
     pub(super) trouble: Trouble,
+    pub(super) health: Health,
     /// Whether no task counted, or a late call left no time for `weigh`.
     pub(super) is_lost: bool,
     /// The miners to score, in the order of their turns. Barred and paused ones are left out.

@@ -1,6 +1,6 @@
 //! Packs a batch's answers into calls, and hands those out in order.
 
-use super::{AnswerResult, Group, Member, Plan, Stage};
+use super::{AnswerResult, Group, Health, Member, Plan, Stage};
 use crate::round::triage::fraction::Fraction;
 use crate::round::triage::records::Records;
 use crate::round::triage::{Clock, FRAME_BYTES};
@@ -94,7 +94,7 @@ impl Plan {
 
     /// Returns the next call, unless too little time is left to start it.
     pub(crate) fn peek_call(&self, records: &Records, clock: Clock) -> Option<&PlannedCall> {
-        if self.stage != Stage::Open {
+        if self.stage != Stage::Open || self.health == Health::Damaged {
             return None;
         }
 

@@ -1,4 +1,4 @@
-//! Records what a batch's calls returned, and recognises the errors that suggest a damaged process.
+//! Records what a batch's calls returned, and recognises the errors and zeros that suggest damage.
 
 use super::{Member, Plan, PlannedCall, Stage, Trouble};
 use crate::round::scoring;
@@ -10,6 +10,9 @@ use crate::round::triage::replies::Reply;
 /// A miner's results *end in errors* if this many of its last answers got one. A single error may
 /// just mean that the last task is bad.
 const TRAILING_ERRORS: usize = 2;
+/// A batch *ends in zeros* if no reference miner earned with this many of its last answers. One
+/// task on which nobody earns may just be hard.
+const TRAILING_ZEROS: usize = 2;
 /// A call that ends this share of the batch's time after the deadline has left too little for
 /// `weigh`. The round is then lost, although its tasks were scored.
 const LATE_FOR_WEIGH_SHARE: Fraction = Fraction::new(1, 4);
@@ -158,5 +161,39 @@ impl Plan {
         let mut scored =
             self.reference_miners().filter(|miner| self.has_results(*miner)).peekable();
         scored.peek().is_some() && scored.all(|miner| self.ends_in_errors(miner))
+    }
+
+    /// Returns whether no reference miner earned with its last [`TRAILING_ZEROS`] answers. If they
+    /// all got errors, the search for errors deals with that instead.
+    pub(crate) fn all_end_in_zeros(&self) -> bool {
+        let mut last_results = self
+            .reference_miners()
+            .flat_map(|miner| self.results_of(miner).rev().take(TRAILING_ZEROS))
+            .peekable();
+        last_results.peek().is_some()
+            && last_results.all(|(_, result)| result != AnswerResult::Earned)
+            && !self.all_end_in_errors()
+    }
+
+    fn earners(&self, task: usize) -> impl Iterator<Item = Member> {
+        let has_earned =
+            move |miner: &Member| self.result(task, *miner) == Some(AnswerResult::Earned);
+        self.reference_miners().filter(has_earned)
+    }
+
+    /// Returns an answer to the first task on which a reference miner earned. The miners take turns,
+    /// so that none of them always supplies the answer by which the scorer is judged.
+    pub(crate) fn early_earning_answer(&self) -> Option<PlannedCall> {
+        let task = self.tasks().find(|task| self.earners(*task).next().is_some())?;
+        let earners: Vec<_> = self.earners(task).collect();
+        let turn = usize::try_from(self.opened.epoch).ok()?.checked_rem(earners.len())?;
+        Some(PlannedCall::single(self.id, task, *earners.get(turn)?))
+    }
+
+    /// Returns whether reference miners earned on more than one task, or on the only one.
+    pub(crate) fn has_earned_repeatedly(&self) -> bool {
+        let earning_tasks =
+            self.tasks().filter(|task| self.earners(*task).next().is_some()).count();
+        earning_tasks > 1 || earning_tasks == self.batch.tasks.len()
     }
 }

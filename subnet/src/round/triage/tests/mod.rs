@@ -3,6 +3,7 @@
 
 mod damage;
 mod failures;
+mod silent_damage;
 mod slowness;
 
 use std::collections::BTreeSet;
@@ -16,6 +17,8 @@ const ANSWERS_AT: u64 = 5_400;
 const TASKS: usize = 4;
 /// The epoch in which the trouble begins.
 const START: u64 = 3;
+/// The miner that does silent damage.
+const RIVAL: u16 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Answer {
@@ -43,10 +46,14 @@ enum Answer {
     Breaks,
     /// Earns a little, without the code that `Spoils` damages.
     Cheap,
+    /// Earns, and makes `make_task` fail from then on.
+    BreaksTasks,
+    /// Earns, and gives every later answer 0.
+    Zeroes,
 }
 use Answer::{
-    Absent, Breaks, Cheap, Clashes, Crashes, Flaky, Foreign, Garbage, Good, Missing, Padded, Slow,
-    Spoils, Throws, ThrowsLate,
+    Absent, Breaks, BreaksTasks, Cheap, Clashes, Crashes, Flaky, Foreign, Garbage, Good, Missing,
+    Padded, Slow, Spoils, Throws, ThrowsLate, Zeroes,
 };
 const HANGS: Answer = Slow(1 << 40);
 
@@ -75,6 +82,20 @@ struct World {
     /// The epochs in which a call was still running when the weights were due.
     overdue: BTreeSet<u64>,
     excused: BTreeSet<u64>,
+    /// Whether `make_task` fails by itself, given the epoch.
+    fails_to_make_tasks: Option<fn(u64) -> bool>,
+    /// Whether an answer earns only the first time that a process sees it.
+    pays_once: bool,
+    /// The batch, task and miner of each answer that the process has seen.
+    seen: BTreeSet<(u64, usize, usize)>,
+    /// The answers that any process had seen before.
+    repeats: usize,
+    ever_seen: BTreeSet<(u64, usize, usize)>,
+    canary: Option<(Call, Answer)>,
+    /// The batches in which an honest miner's good answer got 0, and the epochs of those that counted.
+    zeroed_batches: BTreeSet<u64>,
+    zeroed_rounds: BTreeSet<u64>,
+    reports: Vec<Damage>,
     triage: Triage,
     now: u64,
     ready_at: u64,
@@ -113,36 +134,48 @@ impl World {
     /// `answer` takes the epoch, the uid and the task.
     fn run(mut self, epochs: u64, answer: impl Fn(u64, u16, usize) -> Answer) -> Self {
         for epoch in 1..=epochs {
-            self.advance(epoch * EPOCH_MS, &answer);
-            if self.triage.excused_until(self.clock()) > Some(self.now) {
-                self.excused.insert(epoch);
-            }
-            let has_tasks = self.ready_at <= self.now + 2_000;
-            self.advance(self.now + ANSWERS_AT, &answer);
-            if !has_tasks {
-                continue;
-            }
-            let uids = (0..self.miners).filter(|uid| answer(epoch, *uid, 0) != Absent);
-            let entrant = |uid| {
-                let sizes = (0..TASKS).map(|task| (answer(epoch, uid, task) != Missing).into());
-                Entrant { uid, registered_at: 0, sizes: sizes.collect() }
-            };
-            let batch = Batch {
-                is_own: true,
-                judges_later: self.has_weigh,
-                deadline: self.now + if self.has_weigh { SCORING_MS * 3 / 4 } else { SCORING_MS },
-                tasks: (0..TASKS).map(|task| (task, usize::MAX)).collect(),
-                miners: uids.clone().map(entrant).collect(),
-            };
-            let id = self.triage.open(self.clock(), batch);
-            self.batches.insert(id, (epoch, uids.collect()));
-            // Besides the open batch: one each for the search, a retry and the call in flight.
-            assert!(self.batches.len() <= 4, "old answers are released");
-            self.advance(self.now + SCORING_MS, &answer);
-            self.overdue.extend(self.flights.keys().map(|_| epoch));
+            self.round(epoch, &answer);
         }
         self.advance((epochs + 1) * EPOCH_MS, &answer);
         self
+    }
+
+    fn round(&mut self, epoch: u64, answer: &impl Fn(u64, u16, usize) -> Answer) {
+        self.advance(epoch * EPOCH_MS, answer);
+        if self.triage.excused_until(self.clock()) > Some(self.now) {
+            self.excused.insert(epoch);
+        }
+        let has_tasks = self.ready_at <= self.now + 2_000 && self.make_tasks(epoch);
+        self.advance(self.now + ANSWERS_AT, answer);
+        if !has_tasks {
+            return;
+        }
+        let uids = (0..self.miners).filter(|uid| answer(epoch, *uid, 0) != Absent);
+        let entrant = |uid| {
+            let sizes = (0..TASKS).map(|task| (answer(epoch, uid, task) != Missing).into());
+            Entrant { uid, registered_at: 0, sizes: sizes.collect() }
+        };
+        let batch = Batch {
+            is_own: true,
+            judges_later: self.has_weigh,
+            deadline: self.now + if self.has_weigh { SCORING_MS * 3 / 4 } else { SCORING_MS },
+            tasks: (0..TASKS).map(|task| (task, usize::MAX)).collect(),
+            miners: uids.clone().map(entrant).collect(),
+        };
+        let id = self.triage.open(self.clock(), batch);
+        self.batches.insert(id, (epoch, uids.collect()));
+        // Besides the open batch: one each for the search, a retry and the call in flight.
+        assert!(self.batches.len() <= 4, "old answers are released");
+        self.advance(self.now + SCORING_MS, answer);
+        self.overdue.extend(self.flights.keys().map(|_| epoch));
+    }
+
+    fn make_tasks(&mut self, epoch: u64) -> bool {
+        let fails = self.languages.contains(&BreaksTasks)
+            || self.fails_to_make_tasks.is_some_and(|fails| fails(epoch));
+        let outcome = if fails { DrawOutcome::Error } else { DrawOutcome::NoFailure };
+        self.triage.finish_draw(self.clock(), outcome);
+        !fails
     }
 
     fn advance(&mut self, end: u64, answer: &impl Fn(u64, u16, usize) -> Answer) {
@@ -167,6 +200,7 @@ impl World {
     fn reload(&mut self, pause_ms: u64) {
         self.flights.clear();
         self.languages.clear();
+        self.seen.clear();
         (self.ready_at, self.calls) = (self.now + pause_ms + self.load_ms, 0);
         self.loads += 1;
     }
@@ -191,11 +225,22 @@ impl World {
                 let answers = call.miners.iter().map(|at| answer(*epoch, uids[*at], call.task));
                 self.start(&call, &answers.collect::<Vec<_>>());
             }
+            Action::KeepCanary { batch, task, miner } => {
+                let (epoch, uids) = &self.batches[&batch];
+                let call = Call { id: 0, batch, task, miners: vec![miner], limit_ms: 0 };
+                self.canary = Some((call, answer(*epoch, uids[miner], task)));
+            }
+            Action::ScoreCanary { id, limit_ms } => {
+                let (call, answer) = self.canary.clone().unwrap();
+                self.start(&Call { id, limit_ms, ..call }, &[answer]);
+            }
+            Action::Report(damage) => self.reports.push(damage),
             Action::Restart { is_patient: true } => self.ready_at += self.load_ms.min(30_000),
             Action::Restart { .. } if self.now >= self.ready_at => self.reload(0),
             Action::Close(batch, result) if result.unfinished.len() < TASKS => {
                 let (epoch, uids) = &self.batches[&batch];
                 self.unfinished = result.unfinished.len();
+                self.zeroed_rounds.extend(self.zeroed_batches.contains(&batch).then_some(*epoch));
                 let rows = uids.iter().zip(&result.miners);
                 let waiting = rows.filter(|row| *row.1 == Status::Waiting);
                 self.waited.extend(waiting.map(|(uid, _)| (*epoch, *uid)));
@@ -221,7 +266,19 @@ impl World {
         let chance = (call.id * self.load_ms).pow(2) % 1_009 % 5;
         let dies = dies || (answers.contains(&Flaky) && chance < 3);
         let (mut dies, mut raises) = (dies, Vec::new());
-        for answer in answers {
+        let mut earns = Vec::new();
+        for (answer, miner) in answers.iter().zip(&call.miners) {
+            let key = (call.batch, call.task, *miner);
+            self.repeats += usize::from(!self.ever_seen.insert(key));
+            let is_repeat = !self.seen.insert(key);
+            let is_zeroed = self.languages.contains(&Zeroes);
+            if is_zeroed && *answer == Good && *miner != usize::from(RIVAL) {
+                self.zeroed_batches.insert(call.batch);
+            }
+            let is_worthless =
+                matches!(answer, Garbage | Padded(_)) || (self.pays_once && is_repeat);
+            earns.push(!is_zeroed && !is_worthless);
+
             if !self.languages.contains(answer) {
                 self.languages.push(*answer);
             }
@@ -243,13 +300,16 @@ impl World {
         {
             Outcome::Refused
         } else {
-            let reply = |(answer, raises): (&Answer, bool)| match answer {
-                _ if self.defers => Reply::NoScore,
-                _ if raises => Reply::Raised,
-                Garbage | Padded(_) => Reply::Score(0),
-                _ => Reply::Score(1),
+            let reply = |(earns, raises): (bool, bool)| {
+                if self.defers {
+                    Reply::NoScore
+                } else if raises {
+                    Reply::Raised
+                } else {
+                    Reply::Score(earns.into())
+                }
             };
-            Outcome::Scored(answers.iter().zip(raises).map(reply).collect())
+            Outcome::Scored(earns.into_iter().zip(raises).map(reply).collect())
         };
         self.flights.insert((self.now + took.min(call.limit_ms), call.id), outcome);
     }
