@@ -108,7 +108,7 @@ impl Triage {
     fn review(&mut self, id: u64, clock: Clock) {
         let Some(plan) = self.plans.get(&id) else { return };
         if let Some(search) = Search::after_errors(plan, &self.records, clock)
-            && (!search.round_was_lost || self.restart_backoff.allows(clock.epoch))
+            && (!search.is_severe || self.restart_backoff.allows(clock.epoch))
         {
             inject!(RuleBug::ErrorsNeverRestart, return);
             let weights_due_at = plan.weights_due_at();

@@ -1,8 +1,9 @@
 //! Chooses the scorer's next call, and restarts the scorer when that call needs a new process.
 //!
-//! The calls of open batches go before replays, so that one chance failure of a scorer that loads
-//! slowly costs only its own round. They wait only once the search has a suspect, or the scorer has
-//! gone down again, since they would then probably fail too.
+//! During a search, the batches that it holds get no calls. A batch that opened after the failure goes
+//! before the replays, so that one chance failure of a scorer that loads slowly costs only its own
+//! round. Its calls wait only once the search has a suspect, or the scorer has gone down again, since
+//! they would then probably fail too.
 
 use super::plan::{Group, Plan, PlannedCall, Trouble};
 use super::process::{Isolation, Process};

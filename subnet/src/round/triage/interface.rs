@@ -82,9 +82,10 @@ pub enum Outcome {
 pub enum Status {
     /// The scorer handled them, or returned errors.
     Scored,
-    /// Some were not scored, and count as 0: the miner had its turn, or has no record to keep.
+    /// Some were not scored, and count as 0. Either the miner had its turn, or it has never earned
+    /// and so has no average to keep.
     Cut,
-    /// They did not get their turn, which leaves the miner's average as it is.
+    /// Some did not get their turn, or the miner is paused. Its average stays as it is.
     Waiting,
     /// The miner is barred.
     Barred(Bar),
@@ -93,7 +94,8 @@ pub enum Status {
 /// The part of a batch that counts.
 #[derive(Clone, Debug, Default)]
 pub struct BatchResult {
-    /// Tasks that count for no miner, because it is arbitrary whose answers were scored in time.
+    /// Tasks that count for no miner, because it is arbitrary whose answers were scored in time,
+    /// or because their scores may come from a damaged scorer.
     pub unfinished: BTreeSet<usize>,
     /// The status of each miner.
     pub miners: Vec<Status>,

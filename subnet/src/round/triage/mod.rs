@@ -19,8 +19,11 @@
 //! Term | Meaning
 //! ---|---
 //! Batch | All answers to one validator's tasks of one epoch. A validator scores its *own* batch, which is its *round*, and with marking also samples of other validators' batches
+//! Marking | Scoring a sample of another validator's answers again, to check its scores
+//! Track | One kind of task, with its own scorer
+//! `weigh` | An optional method of the scorer, which turns all of a round's results into weights
 //! Scoring time | The time from the miners' answers until the weights are due
-//! To earn | To get a score above 0. Only that shows that the scorer did its real work, because it can reject garbage without doing any
+//! To earn | To get a score above 0, or to be accepted for `weigh` without a score. Only that shows that the scorer did its real work, because it can reject garbage without doing any
 //! Down | The scorer *crashed* (its process ended) or *stalled* (a call passed its time limit, as in a hang)
 //! Lost round | A round in which no task counts, or which left no time for `weigh`
 //! Replay | A call with a single answer that was kept from a batch, to see what it does to the scorer
@@ -29,14 +32,16 @@
 //! Control | Another miner's answer to the same task that earns. It shows that the scorer works
 //! Canary | One answer that has earned, which the host keeps after its batch to test the scorer with
 //! Rival | Any other miner
-//! Clean, trusted | A miner's record is *clean* after enough rounds in which it earned. Clean miners are *trusted*, and so is everybody while no records exist
+//! Clean, trusted | A miner's record is *clean* after enough rounds in which it earned. Clean miners are *trusted*, and so is everybody while there is no alert and no clean miner
 //! Alert | A long period after an incident, in which miners without a clean record are *on probation*: they are scored after the others
+//! Pause | A period after a miner without a clean record was barred, in which miners with similarly short records are not scored
+//! Excused | A lost round is *excused* if a miner may have caused it. It then does not make the validator's scores stale
 //!
 //! # A crash
 //!
 //! 1. The host's supervisor starts a new process. No kept batch gets further ordinary calls while
-//!    the search lasts. An open one closes by its deadline, and only the tasks that its first group
-//!    of miners finished count.
+//!    the search lasts. An open one resumes if the search ends in time. It closes by its deadline,
+//!    and only the tasks that its first group of miners finished count.
 //! 2. The search replays the answers of the calls that were in flight, one at a time, until one
 //!    crashes the scorer again. That answer is the *suspect*. A new round goes before these replays,
 //!    unless there is a suspect already or the scorer has gone down in a second batch call.
@@ -64,16 +69,19 @@
 //! A slow call that returns within its limit restarts nothing. The batch closes at its deadline, and
 //! the tasks that its first group did not finish count for nobody. If that lost the round, or one
 //! call took half of the scoring time, a search times each answer to the task of the longest call.
-//! Miners whose answers stand out are marked as *slow*: they get calls of their own after the rest
-//! of their group, and after all shared groups once their answers earn nothing. Slowness below the
-//! time limit bars only a miner that is marked as slow already and still costs a round.
+//! Otherwise nothing happens, so a miner can cost a round some of its tasks, but not all.
+//!
+//! Miners whose answers stand out are flagged as *slow*. They get calls of their own, which go last
+//! within each task, so the task still waits for them. Once their answers earn nothing, they are
+//! scored after all shared groups, and no task waits. Slowness below the time limit bars only a
+//! miner that is flagged already and still costs a round.
 //!
 //! # An error
 //!
 //! If a call returns an error, each of its answers is sent again alone, and one that fails again
-//! has no score. Errors never lead to a bar. If miners that are usually scored end a round with
-//! nothing but errors, the process may be damaged. It is restarted, and the search starts at step 3
-//! above. If the answer now passes, step 4 follows.
+//! has no score. Errors never lead to a bar. If miners that are usually scored get errors on their
+//! last two answers of a round, the process may be damaged. It is restarted, and the search starts
+//! at step 3 above. If the answer now passes, step 4 follows.
 //!
 //! # Silent damage
 //!

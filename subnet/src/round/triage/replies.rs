@@ -16,7 +16,7 @@ const LOADING_CALL_SHARE: Fraction = Fraction::new(1, 8);
 const SEARCH_COOLDOWN_FACTOR: u64 = 16;
 
 /// A call that has ended.
-pub(super) struct Reply {
+pub(super) struct EndedCall {
     pub(super) call: PlannedCall,
     pub(super) purpose: Purpose,
     pub(super) outcome: Outcome,
@@ -27,7 +27,7 @@ pub(super) struct Reply {
     pub(super) had_own_process: bool,
 }
 
-impl Reply {
+impl EndedCall {
     pub(super) const fn is_down(&self) -> bool {
         self.best_result.is_none()
     }
@@ -70,7 +70,7 @@ impl Triage {
             _ => plan.record_results(&call, &results),
         };
 
-        let reply = Reply {
+        let reply = EndedCall {
             call,
             purpose,
             outcome,
@@ -82,7 +82,7 @@ impl Triage {
         is_kept
     }
 
-    fn learn_from(&mut self, reply: Reply, clock: Clock) {
+    fn learn_from(&mut self, reply: EndedCall, clock: Clock) {
         self.process.longest_call_ms = self.process.longest_call_ms.max(reply.took_ms);
         if reply.has_earned() && !self.process.is_warm {
             self.process.is_warm = true;
@@ -108,7 +108,7 @@ impl Triage {
         self.end_search_if_over(clock);
     }
 
-    fn advance_search(&mut self, reply: &Reply, clock: Clock) {
+    fn advance_search(&mut self, reply: &EndedCall, clock: Clock) {
         let Some(search) = &mut self.search else { return };
         let Some(plan) = self.plans.get(&reply.call.batch) else { return };
         let mut context = Context {
@@ -122,7 +122,7 @@ impl Triage {
     }
 
     /// Arranges for a working process after the scorer went down.
-    fn replace_process(&mut self, reply: &Reply, fault: Fault, clock: Clock) {
+    fn replace_process(&mut self, reply: &EndedCall, fault: Fault, clock: Clock) {
         if fault == Fault::Crash {
             // The host's supervisor starts the next process by itself.
             self.process = Process::default();
@@ -143,7 +143,7 @@ impl Triage {
     }
 
     /// Gives up all calls in flight after the scorer went down, and makes sure that a search runs.
-    fn investigate(&mut self, reply: Reply, fault: Fault, clock: Clock) {
+    fn investigate(&mut self, reply: EndedCall, fault: Fault, clock: Clock) {
         for plan in self.plans.values_mut() {
             plan.trouble = Trouble::ScorerDown;
             plan.rebuild_queue(&self.records);
@@ -179,7 +179,7 @@ impl Triage {
         if search.ending() == Some(Ending::Unexplained) {
             self.blame_scorer(&search, clock);
         }
-        let expects_rounds_to_count = search.has_culprit || !search.round_was_lost;
+        let expects_rounds_to_count = search.has_culprit || !search.is_severe;
         if !expects_rounds_to_count {
             self.unexplained_since.get_or_insert(clock.epoch);
         }
@@ -208,9 +208,9 @@ impl Triage {
                 self.records.unexplained.count_failure(clock.epoch);
             }
             // The restart backoff spaces out these searches.
-            Trigger::Errors if search.round_was_lost => {}
+            Trigger::Errors if search.is_severe => {}
             Trigger::Errors | Trigger::Overrun => {
-                if search.round_was_lost {
+                if search.is_severe {
                     // Smaller calls are no remedy if they finish no task in time.
                     self.records.unexplained.lift_call_limits();
                 }

@@ -1,8 +1,11 @@
 //! Decides which of a batch's tasks and miners count, and updates the miners' records.
 //!
 //! A task counts only if the batch's first group has a result for it, because it is arbitrary whose
-//! answers were scored before the time ran out. A miner that lacks a result for a task that counts
-//! usually *waits*: it keeps its average. It gets 0 instead if it could otherwise choose to wait.
+//! answers were scored before the time ran out. If that leaves no task, the first one counts as long
+//! as only slow miners lack a result for it.
+//!
+//! A miner that lacks a result for a task that counts usually *waits*: it keeps its average. It gets
+//! 0 instead if it could otherwise choose to wait.
 
 use std::collections::BTreeSet;
 

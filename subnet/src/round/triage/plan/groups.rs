@@ -50,7 +50,7 @@ pub(crate) struct Member {
     pub(crate) group: Group,
     /// Whether its record was clean when the batch opened, or there were no records.
     pub(crate) is_trusted: bool,
-    /// Whether it is marked as slow, and so gets calls of its own after the rest of its group.
+    /// Whether it is flagged as slow, and so gets calls of its own, last within each task.
     pub(crate) is_slow: bool,
 }
 

@@ -29,7 +29,8 @@ use super::{Batch, Clock};
 /// A batch that opens late is treated as if it had this share of the scoring time. Otherwise every
 /// answer would look slow beside the little time that it had.
 const MIN_BUDGET_SHARE: Fraction = Fraction::new(1, 4);
-/// The time that the host leaves for `weigh` after a batch's deadline, as a share of the batch's.
+/// The time that the host leaves for `weigh` after a batch's deadline, as a share of
+/// [`Plan::budget_ms`].
 const WEIGH_SHARE: Fraction = Fraction::new(1, 3);
 
 /// How far a batch has come. `batches` describes the steps.

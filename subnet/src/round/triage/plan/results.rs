@@ -5,7 +5,7 @@ use crate::round::scoring;
 use crate::round::triage::Outcome;
 use crate::round::triage::fraction::Fraction;
 use crate::round::triage::records::Records;
-use crate::round::triage::replies::Reply;
+use crate::round::triage::replies::EndedCall;
 
 /// A miner's results *end in errors* if this many of its last answers got one. A single error may
 /// just mean that the last task is bad.
@@ -93,7 +93,7 @@ impl Plan {
     }
 
     /// Notes how long one of the batch's calls took. It may have ended after the batch closed.
-    pub(crate) fn note_duration(&mut self, reply: &Reply, records: &mut Records, now: u64) {
+    pub(crate) fn note_duration(&mut self, reply: &EndedCall, records: &mut Records, now: u64) {
         let miner = reply.call.first_miner();
         if miner.is_slow {
             records.update(miner.id, |record| {

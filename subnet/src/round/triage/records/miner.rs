@@ -66,7 +66,8 @@ impl MinerId {
 #[serde(default)]
 pub(crate) struct Record {
     pub(super) registered_at: u64,
-    /// The rounds in which it has earned since its last offence, up to [`CLEAN_ROUNDS`].
+    /// The rounds in which it has earned since its last offence, up to [`CLEAN_ROUNDS`]. Outside an
+    /// alert, one such round fills the count.
     #[serde(rename = "rounds")]
     pub(crate) earning_rounds: u32,
     /// The epoch since which it has waited for a turn on probation. The earliest goes first, so
@@ -82,7 +83,8 @@ pub(crate) struct Record {
     pub(crate) is_suspect: bool,
     /// Its last bar. That is kept after its end, so that the next one can be longer.
     pub(super) bar: Option<Bar>,
-    /// Its answers get calls of their own, so that they cannot hold up the others' scores.
+    /// Its answers get calls of their own, so that the others' results do not depend on them. A task
+    /// still waits for these calls, until `slow_zeros_left` is used up.
     slow_until: u64,
     /// Its answers get a process of their own, so that they cannot fail together with a rival's.
     #[serde(rename = "apart_until")]
@@ -161,7 +163,7 @@ impl Record {
     }
 
     /// Marks it as slow. If it has just earned nothing, no task waits for it from the start.
-    pub(crate) fn mark_slow(&mut self, epoch: u64, has_earned: bool) {
+    pub(crate) fn flag_slow(&mut self, epoch: u64, has_earned: bool) {
         self.slow_until = epoch.saturating_add(self.lengthen_period());
         if has_earned {
             self.slow_zeros_left = SLOW_ZEROS_ALLOWED;

@@ -39,7 +39,8 @@ const ALERT_EPOCHS: u64 = 1_024;
 const FIRST_BAR_EPOCHS: u64 = 3;
 /// Each further bar is this many times as long, so that a culprit that returns costs ever less.
 const BAR_GROWTH: u64 = 3;
-/// The longest bar, pause, slow period or quarantine, so that no mistake lasts for ever.
+/// The most epochs that one incident adds to a bar, pause, slow period or quarantine, so that no
+/// mistake lasts for ever.
 const MAX_PENALTY_EPOCHS: u64 = 1_024;
 /// A pause lasts this many times as long as its search. Fresh hotkeys therefore take at most a
 /// quarter of the scorer's time, however many there are.

@@ -6,7 +6,7 @@
 use super::suspects::{Suspect, Symptom};
 use super::{Answer, Context, Ending, PERSISTENT_ERRORS, Phase, Replay, STALL_FACTOR, Search};
 use crate::round::triage::process::Isolation;
-use crate::round::triage::replies::Reply;
+use crate::round::triage::replies::EndedCall;
 use crate::round::triage::{Action, Clock, Fault};
 
 /// The passes of the control before a bar. A scorer that fails at random is unlikely to fail on the
@@ -73,7 +73,7 @@ impl Search {
     pub(super) fn after_control_replay(
         &mut self,
         mut test: ControlTest,
-        reply: &Reply,
+        reply: &EndedCall,
         context: &mut Context<'_>,
     ) -> Phase {
         if reply.is_down() && context.records.warm_up.is_measuring {

@@ -15,7 +15,7 @@ use super::suspects::{Suspect, Symptom};
 use super::{Context, Ending, Phase, STALL_FACTOR, Search, Trigger};
 use crate::round::triage::fraction::Fraction;
 use crate::round::triage::plan::Group;
-use crate::round::triage::replies::Reply;
+use crate::round::triage::replies::EndedCall;
 
 /// The fewest failures before a bar, including the one that made the answer a suspect.
 const MIN_FAILURES: usize = 2;
@@ -44,7 +44,7 @@ impl Search {
     pub(super) fn after_isolated_replay(
         &mut self,
         suspect: Suspect,
-        reply: &Reply,
+        reply: &EndedCall,
         context: &mut Context<'_>,
     ) -> Phase {
         let has_failed = reply.is_down() || (reply.is_error() && suspect.symptom == Symptom::Error);
@@ -115,7 +115,7 @@ impl Search {
         // The process was damaged, perhaps at the end of the round before, whose answers are gone.
         // With a new process for each round, the next damage and its source fall into one round.
         let clock = context.clock;
-        let some_got_errors = self.trigger == Trigger::Errors && !self.round_was_lost;
+        let some_got_errors = self.trigger == Trigger::Errors && !self.is_severe;
         if some_got_errors && context.records.reloads_quickly(clock) {
             context.records.restarts_every_round_until =
                 clock.epoch.saturating_add(RESTART_EVERY_ROUND_EPOCHS);

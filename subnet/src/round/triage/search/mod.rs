@@ -1,7 +1,7 @@
 //! The search for the cause of a scorer's failure, by replaying kept answers one at a time.
 //!
 //! ```text
-//!  crash, stall, overrun ─► Sweep ─ all pass ─► compare times ─► slow miners are marked
+//!  crash, stall, overrun ─► Sweep ─ all pass ─► compare times ─► slow miners are flagged
 //!                             │ one fails
 //!                             ▼       keeps failing         passes
 //!  errors ────────────────► Isolate ───────────────► Control ─────► a bar, and Sweep again
@@ -38,7 +38,7 @@ use self::suspects::Suspect;
 use super::plan::{AnswerResult, Member, Plan, PlannedCall};
 use super::process::Isolation;
 use super::records::Records;
-use super::replies::Reply;
+use super::replies::EndedCall;
 use super::{Action, Clock, Fault, Outcome};
 
 /// This many errors in a row count as a failure. Fewer may be chance, because a remote service that
@@ -133,10 +133,10 @@ pub(super) struct Search {
     pub(super) failed_calls: Vec<PlannedCall>,
     /// Whether the failure is taken to have cost a round, which justifies stronger measures. That
     /// holds for every crash and stall, and for errors if all reference miners got them.
-    pub(super) round_was_lost: bool,
+    pub(super) is_severe: bool,
     /// Whether the scorer has gone down in another batch call since the search began.
     pub(super) has_recurred: bool,
-    /// Whether it has found a cause: it has barred, quarantined or marked a miner, or found that the
+    /// Whether it has found a cause: it has barred, quarantined or flagged a miner, or found that the
     /// scorer fails on missing answers.
     pub(super) has_culprit: bool,
     /// How many of the last replays returned an error.
@@ -166,7 +166,7 @@ impl Search {
     }
 
     /// Takes the outcome of the last replay, and moves to the next phase.
-    pub(super) fn advance(&mut self, reply: &Reply, context: &mut Context<'_>) {
+    pub(super) fn advance(&mut self, reply: &EndedCall, context: &mut Context<'_>) {
         self.errors_in_a_row =
             if reply.is_error() { self.errors_in_a_row.saturating_add(1) } else { 0 };
         if reply.outcome == Outcome::Down(Fault::Stall) {
@@ -234,11 +234,11 @@ impl Search {
         if self.epochs_taken(clock) == 1 { FAILURE_BUDGET_EARLY } else { FAILURE_BUDGET_LATE }
     }
 
-    /// Ends the search with a miner that was marked as slow or quarantined. If it cost a round or
+    /// Ends the search with a miner that was flagged as slow or quarantined. If it cost a round or
     /// caused errors, the next hotkey of its owner could do so again, so an alert begins.
     fn end_with_culprit(&mut self, culprit: Member, context: &mut Context<'_>) -> Phase {
         self.has_culprit = true;
-        if self.round_was_lost || self.trigger == Trigger::Errors {
+        if self.is_severe || self.trigger == Trigger::Errors {
             let clock = context.clock;
             context.records.raise_alert(clock.epoch);
             context.records.pause_if_untrusted(culprit, clock.epoch, self.epochs_taken(clock));

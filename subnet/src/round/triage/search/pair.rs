@@ -15,7 +15,7 @@ use crate::round::triage::Clock;
 use crate::round::triage::plan::Member;
 use crate::round::triage::process::Isolation;
 use crate::round::triage::records::Records;
-use crate::round::triage::replies::Reply;
+use crate::round::triage::replies::EndedCall;
 
 /// No further rival is tried after this many epochs, because rounds wait for the test.
 const PAIR_TEST_EPOCHS: u64 = 2;
@@ -123,7 +123,7 @@ impl Search {
     pub(super) fn after_pair_replay(
         &mut self,
         mut test: PairTest,
-        reply: &Reply,
+        reply: &EndedCall,
         context: &mut Context<'_>,
     ) -> Phase {
         // Only the error that is being investigated says anything about the process.
@@ -145,7 +145,7 @@ impl Search {
     fn after_pair_failure(
         &mut self,
         mut test: PairTest,
-        reply: &Reply,
+        reply: &EndedCall,
         context: &mut Context<'_>,
     ) -> Phase {
         let is_repeat = test.failures > 0;

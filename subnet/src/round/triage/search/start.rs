@@ -48,7 +48,7 @@ impl Search {
 
         let was_single_answer = matches!(calls.as_slice(), [call] if call.miners.len() == 1);
         let mut search = Self::new(Trigger::Down(fault), calls, answers, clock);
-        search.round_was_lost = true;
+        search.is_severe = true;
         if was_single_answer {
             search.suspect_first_answer(Symptom::Down(fault), clock);
         }
@@ -62,7 +62,7 @@ impl Search {
         }
 
         let longest = plan.longest_call.as_ref()?;
-        // A long call of a miner that is marked as slow is no news.
+        // A long call of a miner that is flagged as slow is no news.
         let is_excessive = longest.took_ms >= EXCESSIVE_CALL_SHARE.of(clock.scoring_ms)
             && !longest.call.first_miner().is_slow;
         if !plan.is_lost && !is_excessive {
@@ -86,7 +86,7 @@ impl Search {
         }
 
         let mut search = Self::new(Trigger::Overrun, vec![longest.call.clone()], answers, clock);
-        search.round_was_lost = plan.is_lost;
+        search.is_severe = plan.is_lost;
         Some(search)
     }
 
@@ -111,7 +111,7 @@ impl Search {
 
         let call = PlannedCall { batch: plan.id, task, miners };
         let mut search = Self::new(Trigger::Errors, vec![call], answers, clock);
-        search.round_was_lost = plan.all_end_in_errors();
+        search.is_severe = plan.all_end_in_errors();
         search.suspect_first_answer(Symptom::Error, clock);
         Some(search)
     }
@@ -120,7 +120,7 @@ impl Search {
         Self {
             trigger,
             failed_calls: calls,
-            round_was_lost: false,
+            is_severe: false,
             has_recurred: false,
             has_culprit: false,
             errors_in_a_row: 0,

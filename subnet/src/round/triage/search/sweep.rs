@@ -7,7 +7,7 @@ use super::suspects::{Suspect, Symptom};
 use super::{Answer, Context, Ending, Phase, Search, Trigger, total_ms};
 use crate::round::triage::Outcome;
 use crate::round::triage::fraction::Fraction;
-use crate::round::triage::replies::Reply;
+use crate::round::triage::replies::EndedCall;
 
 /// If nothing fails after a crash or a stall, the sweep is repeated up to this many times, because
 /// an answer may be crafted to fail only sometimes.
@@ -18,7 +18,11 @@ const QUICK_SWEEP_SHARE: Fraction = Fraction::new(1, 4);
 
 impl Search {
     /// Takes the outcome of replaying the first untried answer.
-    pub(super) fn after_sweep_replay(&mut self, reply: &Reply, context: &mut Context<'_>) -> Phase {
+    pub(super) fn after_sweep_replay(
+        &mut self,
+        reply: &EndedCall,
+        context: &mut Context<'_>,
+    ) -> Phase {
         match self.untried.pop_front() {
             Some(answer) => self.sort_swept_answer(answer, reply, context),
             None => Phase::Sweep,
@@ -29,7 +33,7 @@ impl Search {
     pub(super) fn sort_swept_answer(
         &mut self,
         answer: Answer,
-        reply: &Reply,
+        reply: &EndedCall,
         context: &mut Context<'_>,
     ) -> Phase {
         // This outcome replaces that of an earlier sweep.

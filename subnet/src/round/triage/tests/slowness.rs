@@ -46,7 +46,7 @@ fn no_number_of_slow_answers_keeps_the_others_from_being_scored() {
         let answer = |epoch, uid, _| Slow(if uid >= 2 && epoch >= START { slow_ms } else { 200 });
         let world = world.run(120, answer);
 
-        // The marks lapse once within the run.
+        // The flags lapse once within the run.
         let search = 5 + u64::from(hotkeys) * slow_ms / EPOCH_MS;
         let lost = u64::try_from(world.missed(0, 1..120)).unwrap();
         assert!(lost <= 2 * search, "{hotkeys} hotkeys cost {lost} rounds");
