@@ -11,8 +11,8 @@ use std::sync::Arc;
 use ganglion_subnet::{Channel, Input, Job, Response};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
-    Body, Canonical as _, Hyperparameters, Item, Manifest, OutputBatch, OutputCommit, Payload,
-    Phases, Rao, TaskSpec, Uid, limits, memo, sign, task,
+    BatchOutputs, Body, Canonical as _, Epoch, Hyperparameters, Item, Manifest, OutputBatch,
+    OutputCommit, Payload, Phases, Rao, TaskSpec, Uid, limits, memo, sign, task,
 };
 
 use crate::harness::{self, Link, Network, Notice};
@@ -38,10 +38,15 @@ const ROUNDS: u64 = 10;
 const LONG_ROUNDS: u64 = 96;
 /// Such syncs delay a validator's tasks by 1 to 2 s.
 const LAGGING_SYNC_MS: u64 = 300;
+/// Nobody waits for a single slow validator, so its tasks are later. With slower syncs than these,
+/// even the best miner runs out of time, which rightly voids the round.
+const LONE_SYNC_MS: u64 = 200;
 /// What the best miner needs in the runs about the third, so that only the third lacks answers.
 const QUICK_MS: u64 = 500;
 /// What a newcomer needs: more than lag leaves it.
 const NEWCOMER_MS: u64 = 2_600;
+/// The time from the end of a miner's work until just after the commit deadline.
+const JUST_LATE_MS: u64 = 600;
 /// A stuttering validator is paused for this long once in each second.
 const STUTTER_MS: u64 = 150;
 
@@ -65,7 +70,7 @@ enum Conduct {
     /// It answers as many tasks as it can.
     Works,
     SwitchedOff,
-    /// It commits after the deadline, to keep its average without doing the work.
+    /// It commits just after the deadline, to keep its average without doing the work.
     LateOnPurpose,
     /// It only starts work in the round before, so the ledger has no weights for it yet. It needs
     /// most of its time, and is punctual.
@@ -88,7 +93,7 @@ impl Case {
             3 => (Trouble::Pauses, Conduct::Works),
             4 => (Trouble::Starvation, Conduct::Works),
             5 => (Trouble::AllDisks(LAGGING_SYNC_MS), Conduct::SwitchedOff),
-            6 => (Trouble::OneDisk(LAGGING_SYNC_MS), Conduct::SwitchedOff),
+            6 => (Trouble::OneDisk(LONE_SYNC_MS), Conduct::SwitchedOff),
             7 => (Trouble::Stutters, Conduct::SwitchedOff),
             8 => (Trouble::OneDisk(LAGGING_SYNC_MS), Conduct::LateOnPurpose),
             9 => (Trouble::AllDisks(LAGGING_SYNC_MS), Conduct::LateOnPurpose),
@@ -137,6 +142,8 @@ struct Run {
     epoch: u64,
     /// When validator 0 is paused next.
     pause_at: u64,
+    /// When the third miner sends its next late commit.
+    late_commit_at: u64,
 }
 
 impl Run {
@@ -151,7 +158,7 @@ impl Run {
         let mut network =
             Network::new(Arc::clone(&manifest), (nodes, peers.collect()), link, random)?;
         network.counted = Some(BTreeMap::new());
-        Ok(Self { case, manifest, network, epoch: 0, pause_at: u64::MAX })
+        Ok(Self { case, manifest, network, epoch: 0, pause_at: u64::MAX, late_commit_at: u64::MAX })
     }
 
     fn play(&mut self) -> Result<(), String> {
@@ -160,7 +167,7 @@ impl Run {
         let rounds = self.case.rounds();
         let end = GENESIS + (START + rounds + 1) * EPOCH_MS * 5 / 4 + rounds * 18 * sync_ms;
         while self.epoch < START + rounds {
-            match self.network.next_notice(end.min(self.pause_at))? {
+            match self.network.next_notice(end.min(self.pause_at).min(self.late_commit_at))? {
                 Some((at, Notice::Work(job))) => self.work(at, job),
                 Some((BEST, Notice::Published(Channel::Outputs, bytes))) => self.copy(&bytes),
                 Some((_, Notice::Committed(stored))) if stored.epoch > self.epoch => {
@@ -169,6 +176,10 @@ impl Run {
                 Some(_) => {}
                 None if self.network.now >= end => {
                     return Err(format!("epoch {} is late", self.epoch + 1));
+                }
+                None if self.network.now >= self.late_commit_at => {
+                    self.late_commit_at = u64::MAX;
+                    self.send_commit(THIRD, Epoch::new(self.epoch + 1), &[]);
                 }
                 None if matches!(self.case.trouble, Trouble::Stutters) => {
                     self.network.pause(0, STUTTER_MS);
@@ -216,8 +227,12 @@ impl Run {
                 let inputs = vec![Payload::Inline(vec![1]); TASKS];
                 self.network.feed(at, 30, Input::TasksMade { job, inputs });
             }
-            // A miner without answers sends no commit.
-            Job::Forward { .. } if at == THIRD && !self.is_third_working() => {}
+            Job::Forward { deadline_ms, .. } if at == THIRD && !self.is_third_working() => {
+                // Its node sends no commit while this job is unanswered.
+                let is_late = self.case.third_miner == Conduct::LateOnPurpose;
+                let late_commit_at = self.network.now + deadline_ms + JUST_LATE_MS;
+                self.late_commit_at = if is_late { late_commit_at } else { u64::MAX };
+            }
             Job::Forward { job, deadline_ms, .. } => {
                 let (score, mut needs_ms) = MINERS[at - VALIDATORS];
                 if at == BEST && self.case.third_miner != Conduct::Works {
@@ -249,24 +264,25 @@ impl Run {
     fn copy(&mut self, bytes: &[u8]) {
         let Ok(item) = Item::from_bytes(bytes, limits::ITEM_BYTES) else { return };
         let Body::OutputBatch(original) = item.body() else { return };
-        self.send_copy(COPIER, original);
-        if self.case.third_miner == Conduct::LateOnPurpose && !self.is_third_working() {
-            self.send_copy(THIRD, original);
-        }
+        self.send_commit(COPIER, original.epoch, &original.batches);
+
+        let signer = sign::hotkey_of(&harness::key("hotkey", COPIER));
+        self.send(COPIER, Body::OutputBatch(OutputBatch { signer, ..original.clone() }));
     }
 
-    fn send_copy(&mut self, miner: usize, original: &OutputBatch) {
-        let key = harness::key("hotkey", miner);
-        let signer = sign::hotkey_of(&key);
-        let root = task::output_root(&signer, &original.batches);
-        let commit =
-            OutputCommit { signer, mechid: 0, epoch: original.epoch, seq: 0, round: 0, root };
+    fn send_commit(&mut self, miner: usize, epoch: Epoch, answers: &[BatchOutputs]) {
+        let signer = sign::hotkey_of(&harness::key("hotkey", miner));
+        let root = task::output_root(&signer, answers);
+        let commit = OutputCommit { signer, mechid: 0, epoch, seq: 0, round: 0, root };
+        self.send(miner, Body::OutputCommit(commit));
+    }
 
-        let answers = OutputBatch { signer, ..original.clone() };
-        for body in [Body::OutputCommit(commit), Body::OutputBatch(answers)] {
-            let bytes = Item::sign(self.manifest.subnet_id(), body, &key).to_bytes().into();
-            (0..VALIDATORS)
-                .for_each(|to| self.network.inject(signer, to, Channel::Outputs, &bytes));
+    /// Hands a miner's item to every validator.
+    fn send(&mut self, miner: usize, body: Body) {
+        let key = harness::key("hotkey", miner);
+        let bytes = Item::sign(self.manifest.subnet_id(), body, &key).to_bytes().into();
+        for to in 0..VALIDATORS {
+            self.network.inject(sign::hotkey_of(&key), to, Channel::Outputs, &bytes);
         }
     }
 

@@ -72,7 +72,8 @@ impl Validator {
     }
 
     /// Whether every running miner must have committed, because tasks of some validator reached it
-    /// before its answers were due. A miner without any tasks has nothing to commit to.
+    /// before its answers were due. A miner commits even if it could answer none of them, but not
+    /// if it had no tasks.
     fn had_tasks_in_time(&self, ctx: &Context) -> bool {
         let latest = ctx.schedule().commit.saturating_sub(ctx.schedule().margin());
         self.current.first_tasks_at.is_some_and(|at| at <= ctx.window_time(latest))
