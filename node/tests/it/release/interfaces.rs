@@ -73,6 +73,10 @@ fn metrics_keep_their_kinds_and_labels(release: Release) {
     for name in ["ganglion_epoch_certified", "ganglion_stake_online_ratio"] {
         recorded[name]["since"] = "<string>".into();
     }
+    // The record appears a few rounds after the first rank, because none may rest on one round.
+    if let Some(record) = recorded.get_mut("ganglion_leaderboard_record_score") {
+        record["since"] = "first record".into();
+    }
     assert_none(&differences("metrics", &recorded, &today));
 }
 
