@@ -8,7 +8,9 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use ganglion_project::internal::replies_of;
+use ganglion_subnet::internal::scoring::Reply;
 use ganglion_subnet::internal::triage::{Fault, Outcome};
+use ganglion_worker::internal::Assessed;
 use ganglion_worker::{Answer, MadeTask, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
@@ -56,7 +58,7 @@ impl Canary {
         state.mark_unchanged();
         let worker = worker.in_epoch(kept.epoch);
         match worker.assess(kept.task.clone(), answers, Instant::now() + limit).await {
-            Ok(assessed) => Outcome::Scored(replies_of(&assessed)),
+            Ok(assessed) => Outcome::Scored(judged_replies(&assessed)),
             Err(WorkerError::WentDown { .. }) => {
                 // The call fails just before the worker stops reading as ready.
                 let _ = state.changed().await;
@@ -68,4 +70,17 @@ impl Canary {
             Err(_) => Outcome::Refused,
         }
     }
+}
+
+/// Returns a call's replies, without the zeros of a scorer that declares the round void, as when
+/// its reference model is down. Those are no sign of damage, and a restart would not help.
+pub(super) fn judged_replies(assessed: &Assessed) -> Vec<Reply> {
+    let (scored, ..) = assessed;
+    let mut replies = replies_of(assessed);
+    if scored.findings.void.is_some() {
+        for reply in replies.iter_mut().filter(|reply| **reply == Reply::Score(0)) {
+            *reply = Reply::NoScore;
+        }
+    }
+    replies
 }

@@ -35,7 +35,7 @@ use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep_until};
 
 use super::batch::{OpenBatch, ScoreError, ScoredBatch};
-use super::canary::Canary;
+use super::canary::{Canary, judged_replies};
 use super::{records_file, slots};
 use crate::jobs::reasons::{bar_text, damage_text};
 use crate::jobs::{CALL_BYTES, JobContext};
@@ -454,7 +454,7 @@ async fn run(batch: Arc<OpenBatch>, call: Call) -> FinishedCall {
     let outcome = match &result {
         // With `weigh`, an answer without a score is one that the scorer has accepted.
         Ok(assessed) if batch.context.weigher().is_some() => Outcome::Scored(replies_of(assessed)),
-        Ok(assessed) => Outcome::Scored(probes::judged_replies(assessed)),
+        Ok(assessed) => Outcome::Scored(judged_replies(assessed)),
         Err(error) if error.is_crash() => {
             // The call fails just before the worker stops reading as ready.
             let _ = state.changed().await;
