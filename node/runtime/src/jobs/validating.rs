@@ -88,17 +88,23 @@ impl JobContext {
 
     /// Tells each track's triage how its `make_task` ended, so that it can restart a damaged scorer.
     fn report_draws(&self, drawn: &Drawn, began: Instant, deadline: Instant) {
+        // A draw that ends long after its deadline shows that this node was paused, not its scorer.
+        let allowed = deadline.saturating_duration_since(began);
+        let was_paused = Instant::now() > deadline + allowed / 2;
+
         for (track, queue) in &self.scoring {
             match drawn.skipped.get(track) {
+                _ if was_paused => queue.report_draw(began, None),
                 Some(MakeError::Worker(error)) => queue.report_draw(began, Some(error.clone())),
                 Some(MakeError::Behind(_)) => {
                     // The track was given up early, and may only be slower than the others. It has
-                    // failed if it cannot make even one task in the rest of the time.
+                    // failed if it cannot make even one task, which may wait behind the first call.
                     let Some(scorer) = self.scorer_of(*track) else { continue };
                     let scorer = scorer.in_epoch(self.epoch().get());
                     let queue = queue.clone();
                     tokio::spawn(async move {
-                        let made = scorer.make_tasks_until([0; 32], 0, 0..1, deadline).await;
+                        let latest = deadline + allowed;
+                        let made = scorer.make_tasks_until([0; 32], 0, 0..1, latest).await;
                         queue.report_draw(began, made.err());
                     });
                 }

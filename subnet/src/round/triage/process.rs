@@ -39,7 +39,7 @@ impl Process {
     }
 
     pub(super) fn has_one_miner(&self) -> bool {
-        self.miners.len() == 1
+        self.miners.len() == 1 && !self.has_handled_canary
     }
 
     pub(super) fn note_call(&mut self, call: &PlannedCall) {
@@ -58,6 +58,7 @@ impl Process {
         let may_share = isolation == Isolation::Shared
             && !self.has_quarantined_miner
             && !call.group().is_quarantined();
-        may_share || self.miners.iter().all(|miner| *miner == call.first_miner().id)
+        let has_no_rival = self.miners.iter().all(|miner| *miner == call.first_miner().id);
+        may_share || (has_no_rival && !self.has_handled_canary)
     }
 }

@@ -79,7 +79,7 @@ impl CheckResult {
     fn of(outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Scored(replies) => match replies.first() {
-                Some(Reply::Score(0)) => Self::Zero,
+                Some(Reply::Score(0) | Reply::Raised) => Self::Zero,
                 Some(Reply::Score(_)) => Self::Earned,
                 _ => Self::Inconclusive,
             },
@@ -284,6 +284,8 @@ impl Triage {
             CheckResult::Earned | CheckResult::Inconclusive | CheckResult::Down => Canary::Kept,
             // The zeros are the scorer's real judgement, and count from now on.
             CheckResult::Zero => {
+                // A canary that has just earned may be the harmful answer, and have done it again.
+                self.process.needs_restart |= passes > 1;
                 self.zero_check.distrusts_replays_until =
                     clock.epoch.saturating_add(DISTRUST_EPOCHS);
                 Canary::None

@@ -10,9 +10,9 @@ use crate::round::triage::replies::EndedCall;
 /// A miner's results *end in errors* if this many of its last answers got one. A single error may
 /// just mean that the last task is bad.
 const TRAILING_ERRORS: usize = 2;
-/// A batch *ends in zeros* if no reference miner earned with this many of its last answers. One
-/// task on which nobody earns may just be hard.
-const TRAILING_ZEROS: usize = 2;
+/// A batch *ends in zeros* if no reference miner earned with the later half of its answers, or with
+/// this many if that is more. A shorter run of zeros happens by chance, when some tasks are hard.
+const MIN_TRAILING_ZEROS: usize = 2;
 /// A call that ends this share of the batch's time after the deadline has left too little for
 /// `weigh`. The round is then lost, although its tasks were scored.
 const LATE_FOR_WEIGH_SHARE: Fraction = Fraction::new(1, 4);
@@ -163,13 +163,14 @@ impl Plan {
         scored.peek().is_some() && scored.all(|miner| self.ends_in_errors(miner))
     }
 
-    /// Returns whether no reference miner earned with its last [`TRAILING_ZEROS`] answers. If they
-    /// all got errors, the search for errors deals with that instead.
+    /// Returns whether the batch [ends in zeros](MIN_TRAILING_ZEROS). If its last answers all got
+    /// errors, the search for errors deals with that instead.
     pub(crate) fn all_end_in_zeros(&self) -> bool {
-        let mut last_results = self
-            .reference_miners()
-            .flat_map(|miner| self.results_of(miner).rev().take(TRAILING_ZEROS))
-            .peekable();
+        let later_half = |miner| {
+            let count = (self.results_of(miner).count() / 2).max(MIN_TRAILING_ZEROS);
+            self.results_of(miner).rev().take(count)
+        };
+        let mut last_results = self.reference_miners().flat_map(later_half).peekable();
         last_results.peek().is_some()
             && last_results.all(|(_, result)| result != AnswerResult::Earned)
             && !self.all_end_in_errors()

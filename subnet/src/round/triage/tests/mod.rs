@@ -60,6 +60,7 @@ const HANGS: Answer = Slow(1 << 40);
 #[derive(Default)]
 struct World {
     miners: u16,
+    tasks: usize,
     load_ms: u64,
     slots: usize,
     /// Whether a call crashes by itself, given its number in the process and its size.
@@ -116,7 +117,7 @@ struct World {
 }
 
 fn world(miners: u16, load_ms: u64) -> World {
-    World { miners, load_ms, slots: 1, ..World::default() }
+    World { miners, tasks: TASKS, load_ms, slots: 1, ..World::default() }
 }
 
 impl World {
@@ -152,14 +153,14 @@ impl World {
         }
         let uids = (0..self.miners).filter(|uid| answer(epoch, *uid, 0) != Absent);
         let entrant = |uid| {
-            let sizes = (0..TASKS).map(|task| (answer(epoch, uid, task) != Missing).into());
+            let sizes = (0..self.tasks).map(|task| (answer(epoch, uid, task) != Missing).into());
             Entrant { uid, registered_at: 0, sizes: sizes.collect() }
         };
         let batch = Batch {
             is_own: true,
             judges_later: self.has_weigh,
             deadline: self.now + if self.has_weigh { SCORING_MS * 3 / 4 } else { SCORING_MS },
-            tasks: (0..TASKS).map(|task| (task, usize::MAX)).collect(),
+            tasks: (0..self.tasks).map(|task| (task, usize::MAX)).collect(),
             miners: uids.clone().map(entrant).collect(),
         };
         let id = self.triage.open(self.clock(), batch);
@@ -237,7 +238,7 @@ impl World {
             Action::Report(damage) => self.reports.push(damage),
             Action::Restart { is_patient: true } => self.ready_at += self.load_ms.min(30_000),
             Action::Restart { .. } if self.now >= self.ready_at => self.reload(0),
-            Action::Close(batch, result) if result.unfinished.len() < TASKS => {
+            Action::Close(batch, result) if result.unfinished.len() < self.tasks => {
                 let (epoch, uids) = &self.batches[&batch];
                 self.unfinished = result.unfinished.len();
                 self.zeroed_rounds.extend(self.zeroed_batches.contains(&batch).then_some(*epoch));

@@ -86,9 +86,16 @@ fn miners_that_stop_earning_void_at_most_one_round_of_a_scorer_that_pays_no_answ
         let world = World { pays_once: true, ..world(3, 300) }.run(60, |epoch, _, task| {
             if epoch >= START && task >= first_bad_task { Garbage } else { Good }
         });
-        assert_eq!((world.missed(0, 1..60), world.loads), (1, 1));
+        assert_eq!((world.missed(0, 1..60), world.loads), (1, 2));
         assert_eq!(world.reports, [Damage::GivesZeros]);
     }
+}
+
+#[test]
+fn a_few_hard_tasks_at_the_end_do_not_restart_a_scorer_that_pays_no_answer_twice() {
+    let world = World { pays_once: true, tasks: 8, ..world(3, 300) };
+    let world = world.run(20, |_, _, task| if task >= 5 { Garbage } else { Good });
+    assert_eq!((world.missed(0, 1..20), world.repeats, world.loads), (0, 0, 0));
 }
 
 #[test]
@@ -112,7 +119,10 @@ fn damage_in_the_first_round_after_a_start_is_recognised_by_an_answer_of_that_ro
                 if (epoch, uid, task) == (1, RIVAL, 0) { Zeroes } else { Good }
             },
         );
-    assert_eq!((world.missed(0, 1..10), world.reports), (1, vec![Damage::GivesZeros]));
+    assert_eq!(world.missed(0, 1..10), 1);
+    assert_eq!(world.reports, [Damage::GivesZeros]);
+    // The harmful answer is the canary here, and damages the next process too.
+    assert!(world.zeroed_rounds.is_empty(), "{:?}", world.zeroed_rounds);
 }
 
 #[test]
