@@ -107,7 +107,8 @@ fn copied_weights(manifest: &Manifest, members: &Members) -> String {
         ),
         Some(table) => format!(
             "mostly does not pay, because marking.enforce is true. It still pays in a validator's \
-             first {} epochs, and for one with a third of the stake.",
+             first {} epochs, and for one with a third of the stake. It needs a scorer whose \
+             scores repeat, and which does not have the feature `sampling`.",
             table.warm_up
         ),
     }

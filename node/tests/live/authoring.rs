@@ -144,6 +144,9 @@ fn with_marking_dev_warns_of_scores_that_do_not_repeat_and_still_passes() {
     assert!(warning().unwrap().contains("one answer got 0.940, and 0.910 from a second"));
     assert!(run(&home, "dev wine --once").out.contains("Warning: scores do not repeat"));
 
+    edit(&home, "wine/multiply.sh", r#"["multiply"]"#, r#"["multiply"],"features":["sampling"]"#);
+    assert!(warning().unwrap().contains("validators give no marks"));
+
     edit(&home, "wine/testnet.toml", "[marking]", "");
     assert_eq!(warning(), None);
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use ganglion_types::marking::TOP_SCORE;
 use ganglion_worker::internal::Assessed;
+use ganglion_worker::protocol::SAMPLING;
 use ganglion_worker::{Answer, MadeTask, SCORE_ONE, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
@@ -18,6 +19,9 @@ const TASKS_MAX: usize = 16;
 /// The largest difference that is ignored, in millionths. Validators round their scores to twice
 /// this before they compare them, so the last digits of a float do not matter.
 const ROUNDING: i64 = SCORE_ONE / TOP_SCORE as i64 / 2;
+
+const SAMPLING_WARNING: &str = "the scorer has the feature `sampling`, so validators give no marks, \
+    and copying weights still pays. Remove [marking], or score every answer.";
 
 /// The answers to one task, each with its miner's hotkey.
 type Answers = Vec<(String, Answer)>;
@@ -33,8 +37,16 @@ struct Call {
 #[derive(Debug, Default)]
 struct Record {
     calls: Vec<Call>,
+    obstacle: Option<Obstacle>,
+}
+
+/// Why validators' scores cannot be compared.
+#[derive(Clone, Copy, Debug)]
+enum Obstacle {
+    /// The scorer verifies only a random sample, so a node gives no marks with it.
+    Sampling,
     /// The two scores of the first answer that was scored differently.
-    difference: Option<[Option<i64>; 2]>,
+    Difference([Option<i64>; 2]),
 }
 
 /// The check of one play. By default it is off, and keeps nothing.
@@ -76,6 +88,13 @@ impl RepeatCheck {
     /// Has `second` score the kept answers again. As in cross-marking, it scores only tasks that it
     /// has drawn itself, which are those in `drawn`.
     pub(super) async fn compare(&self, second: &WorkerHandle, plan: &Plan, drawn: &[MadeTask]) {
+        if second.has_feature(SAMPLING)
+            && let Some(mut record) = self.record()
+        {
+            record.obstacle = Some(Obstacle::Sampling);
+            return;
+        }
+
         let calls = self.record().map(|mut record| std::mem::take(&mut record.calls));
         let second = second.in_epoch(plan.epoch(1));
         let deadline =
@@ -92,15 +111,19 @@ impl RepeatCheck {
             if let Some(pair) = pairs.find(|pair| differs(*pair))
                 && let Some(mut record) = self.record()
             {
-                record.difference = Some(pair);
+                record.obstacle = Some(Obstacle::Difference(pair));
                 return;
             }
         }
     }
 
-    /// Returns the warning, if the scores did not repeat.
+    /// Returns the warning, if cross-marking cannot rely on this scorer.
     pub(super) fn warning(&self) -> Option<String> {
-        let [first, second] = self.record()?.difference?.map(|score| match score {
+        let scores = match self.record()?.obstacle? {
+            Obstacle::Sampling => return Some(SAMPLING_WARNING.into()),
+            Obstacle::Difference(scores) => scores,
+        };
+        let [first, second] = scores.map(|score| match score {
             Some(millionths) => format!("{:.3}", millionths as f64 / SCORE_ONE as f64),
             None => "no score".into(),
         });

@@ -48,7 +48,8 @@ With --once, the exit code is 1 if the validator, the package's miner or the bes
 too slow or scores 0, or if make_task is not deterministic. With --json, each play is one line.
 
 With [marking], a second validator process scores some answers again, and a warning says if its
-scores differ. Cross-marking tolerates some noise, so that warning does not fail --strict.
+scores differ. That warning, and those about metrics and lost rounds, may be harmless. They do not
+fail --strict, and --json has them in each track's `notes`.
 
 Examples:
   ganglion dev
