@@ -70,7 +70,7 @@ enum Sample {
 enum CheckResult {
     Earned,
     Zero,
-    /// The answer got an error or no score, which says nothing about silent damage.
+    /// The call failed or gave no score. A healthy scorer that forgets old tasks does that too.
     Inconclusive,
     Down,
 }

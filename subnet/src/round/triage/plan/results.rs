@@ -1,5 +1,7 @@
 //! Records what a batch's calls returned, and recognises the errors and zeros that suggest damage.
 
+use std::collections::BTreeSet;
+
 use super::{Member, Plan, PlannedCall, Stage, Trouble};
 use crate::round::scoring;
 use crate::round::triage::Outcome;
@@ -10,7 +12,7 @@ use crate::round::triage::replies::EndedCall;
 /// A miner's results *end in errors* if this many of its last answers got one. A single error may
 /// just mean that the last task is bad.
 const TRAILING_ERRORS: usize = 2;
-/// A batch *ends in zeros* if no reference miner earned with the later half of its answers, or with
+/// A batch *ends in zeros* if no reference miner earned on the later half of its scored tasks, or on
 /// this many if that is more. A shorter run of zeros happens by chance, when some tasks are hard.
 const MIN_TRAILING_ZEROS: usize = 2;
 /// A call that ends this share of the batch's time after the deadline has left too little for
@@ -166,14 +168,17 @@ impl Plan {
     /// Returns whether the batch [ends in zeros](MIN_TRAILING_ZEROS). If its last answers all got
     /// errors, the search for errors deals with that instead.
     pub(crate) fn all_end_in_zeros(&self) -> bool {
-        let later_half = |miner| {
-            let count = (self.results_of(miner).count() / 2).max(MIN_TRAILING_ZEROS);
-            self.results_of(miner).rev().take(count)
-        };
-        let mut last_results = self.reference_miners().flat_map(later_half).peekable();
-        last_results.peek().is_some()
-            && last_results.all(|(_, result)| result != AnswerResult::Earned)
-            && !self.all_end_in_errors()
+        // The half is that of the batch. A miner could otherwise hide its damage by answering only
+        // the first task, and so ending with an answer that earned.
+        let results = || self.reference_miners().flat_map(|miner| self.results_of(miner));
+        let with_results: BTreeSet<usize> = results().map(|(task, _)| task).collect();
+        let count = (with_results.len() / 2).max(MIN_TRAILING_ZEROS);
+        let last_tasks = self.tasks().rev().filter(|task| with_results.contains(task));
+        let last_tasks: BTreeSet<usize> = last_tasks.take(count).collect();
+
+        let has_earned_late = results()
+            .any(|(task, result)| result == AnswerResult::Earned && last_tasks.contains(&task));
+        !last_tasks.is_empty() && !has_earned_late && !self.all_end_in_errors()
     }
 
     fn earners(&self, task: usize) -> impl Iterator<Item = Member> {

@@ -60,6 +60,16 @@ fn repeated_damage_gives_nobody_a_false_zero_and_ends_within_four_epochs_of_its_
 }
 
 #[test]
+fn a_rival_cannot_hide_its_damage_by_answering_only_the_first_task() {
+    let world = world(3, 300).run(20, |epoch, uid, task| match (epoch >= START, uid, task) {
+        (true, RIVAL, 0) => Zeroes,
+        (true, RIVAL, _) => Missing,
+        _ => Good,
+    });
+    assert!(world.zeroed_rounds.is_empty(), "{:?}", world.zeroed_rounds);
+}
+
+#[test]
 fn a_healthy_scorer_whose_miners_all_stop_earning_is_not_restarted_and_every_round_counts() {
     for (bad, first_bad_task) in [(Garbage, 0), (Garbage, 1), (Padded(700), 0), (Padded(1_400), 0)]
     {
