@@ -34,7 +34,7 @@ enum Answer {
     Crashes,
     /// Crashes the scorer in about three calls of five.
     Flaky,
-    /// A missing answer, on which the scorer crashes.
+    /// A missing answer, on which the scorer crashes by default.
     Missing,
     /// Loads a second model, after which every good answer crashes the process.
     Foreign,
@@ -61,6 +61,8 @@ const HANGS: Answer = Slow(1 << 40);
 struct World {
     miners: u16,
     tasks: usize,
+    /// Whether the scorer gives a missing answer 0, instead of crashing.
+    handles_missing: bool,
     load_ms: u64,
     slots: usize,
     /// Whether a call crashes by itself, given its number in the process and its size.
@@ -277,7 +279,7 @@ impl World {
                 self.zeroed_batches.insert(call.batch);
             }
             let is_worthless =
-                matches!(answer, Garbage | Padded(_)) || (self.pays_once && is_repeat);
+                matches!(answer, Garbage | Padded(_) | Missing) || (self.pays_once && is_repeat);
             earns.push(!is_zeroed && !is_worthless);
 
             if !self.languages.contains(answer) {
@@ -290,7 +292,8 @@ impl World {
         }
         let is_refused = raises.contains(&true) && !(self.goes_on && raises.contains(&false));
         self.raised.extend((raises.contains(&true) && !is_refused).then_some(self.now / EPOCH_MS));
-        let outcome = if dies || answers.contains(&Crashes) || answers.contains(&Missing) {
+        dies |= answers.contains(&Missing) && !self.handles_missing;
+        let outcome = if dies || answers.contains(&Crashes) {
             Outcome::Down(Fault::Crash)
         } else if took > call.limit_ms {
             Outcome::Down(Fault::Stall)

@@ -61,7 +61,8 @@ fn repeated_damage_gives_nobody_a_false_zero_and_ends_within_four_epochs_of_its_
 
 #[test]
 fn a_rival_cannot_hide_its_damage_by_answering_only_the_first_task() {
-    let world = world(3, 300).run(20, |epoch, uid, task| match (epoch >= START, uid, task) {
+    let world = World { handles_missing: true, ..world(3, 300) };
+    let world = world.run(20, |epoch, uid, task| match (epoch >= START, uid, task) {
         (true, RIVAL, 0) => Zeroes,
         (true, RIVAL, _) => Missing,
         _ => Good,
