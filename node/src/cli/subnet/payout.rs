@@ -35,8 +35,7 @@ const UPLOAD_BYTES_PER_MS: u64 = 2_500;
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PayoutFlags {
-    /// Pay only the best miner, until a challenger clearly beats it. Unsafe in public without
-    /// --competition: one dishonest validator can choose the leader
+    /// Pay only the best miner. Among live miners, one dishonest validator can choose it
     #[arg(long)]
     leader: bool,
     /// How far a challenger's weight must exceed the leader's; implies --leader [default: 0.02]
