@@ -70,7 +70,8 @@ enum Sample {
 enum CheckResult {
     Earned,
     Zero,
-    /// The call failed or gave no score. A healthy scorer that forgets old tasks does that too.
+    /// The answer got an error or no score. A healthy scorer that forgets old tasks does that too,
+    /// and the search for errors, which a damaged batch would skip, can find a culprit.
     Inconclusive,
     Down,
 }
@@ -79,7 +80,7 @@ impl CheckResult {
     fn of(outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Scored(replies) => match replies.first() {
-                Some(Reply::Score(0) | Reply::Raised) => Self::Zero,
+                Some(Reply::Score(0)) => Self::Zero,
                 Some(Reply::Score(_)) => Self::Earned,
                 _ => Self::Inconclusive,
             },

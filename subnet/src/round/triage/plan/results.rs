@@ -1,7 +1,5 @@
 //! Records what a batch's calls returned, and recognises the errors and zeros that suggest damage.
 
-use std::collections::BTreeSet;
-
 use super::{Member, Plan, PlannedCall, Stage, Trouble};
 use crate::round::scoring;
 use crate::round::triage::Outcome;
@@ -170,15 +168,18 @@ impl Plan {
     pub(crate) fn all_end_in_zeros(&self) -> bool {
         // The half is that of the batch. A miner could otherwise hide its damage by answering only
         // the first task, and so ending with an answer that earned.
-        let results = || self.reference_miners().flat_map(|miner| self.results_of(miner));
-        let with_results: BTreeSet<usize> = results().map(|(task, _)| task).collect();
-        let count = (with_results.len() / 2).max(MIN_TRAILING_ZEROS);
-        let last_tasks = self.tasks().rev().filter(|task| with_results.contains(task));
-        let last_tasks: BTreeSet<usize> = last_tasks.take(count).collect();
+        let miners: Vec<_> = self.reference_miners().collect();
+        let is_scored = |task: &usize| {
+            let mut answered = miners.iter().filter(|miner| !self.is_missing(*task, **miner));
+            answered.any(|miner| self.result(*task, *miner).is_some())
+        };
+        let scored: Vec<_> = self.tasks().filter(is_scored).collect();
+        let count = (scored.len() / 2).max(MIN_TRAILING_ZEROS);
 
-        let has_earned_late = results()
-            .any(|(task, result)| result == AnswerResult::Earned && last_tasks.contains(&task));
-        !last_tasks.is_empty() && !has_earned_late && !self.all_end_in_errors()
+        let mut last_tasks = scored.iter().rev().take(count);
+        !scored.is_empty()
+            && last_tasks.all(|task| self.earners(*task).next().is_none())
+            && !self.all_end_in_errors()
     }
 
     fn earners(&self, task: usize) -> impl Iterator<Item = Member> {
