@@ -42,7 +42,7 @@ def ask(url, path, **query):
 def dashboards():
     for path in sorted((ROOT / "deploy/grafana/dashboards").glob("*.json")):
         board = json.loads(path.read_text())
-        for panel in board["panels"]:
+        for panel in [one for top in board["panels"] for one in (top, *top.get("panels", []))]:
             for target in panel.get("targets", []):
                 expr = target["expr"].replace("$instance", ".+").replace("$__rate_interval", "1m")
                 expr = expr.replace("$subnet", ".+").replace('="$node"', '=~".+"')

@@ -80,7 +80,8 @@ def expand(expr: str, timing: Timing) -> str:
 def panel(path: str, timing: Timing) -> str:
     """The expression at `dashboard/title/query`."""
     name, title, query = path.split("/")
-    [found] = (one for one in board(name)["panels"] if one["title"] == title)
+    panels = [one for top in board(name)["panels"] for one in (top, *top.get("panels", []))]
+    [found] = (one for one in panels if one["title"] == title and one["type"] != "row")
     [expr] = (one["expr"] for one in found["targets"] if one["refId"] == query)
     return expand(expr, timing)
 

@@ -55,7 +55,8 @@ def panels() -> list[tuple[str, str]]:
     return [
         (panel["title"], target["expr"])
         for board in boards()
-        for panel in board["panels"]
+        for top in board["panels"]
+        for panel in (top, *top.get("panels", []))
         for target in panel.get("targets", [])
     ]
 
