@@ -1,6 +1,8 @@
 //! Nodes behind NAT, and access to relays. Tests with real routers are in `soak`.
 
-use futures::StreamExt as _;
+use futures::future::LocalBoxFuture;
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
 use ganglion_p2p::{Config, Event, Nat, PeerInfo, Reach, Relay, Topic, Verdict, limits, topics};
 use ganglion_types::proto::request::Request;
 use ganglion_types::proto::response::Response;
@@ -183,6 +185,7 @@ impl RelayClient {
             })
             .unwrap()
             .with_swarm_config(|config| config.with_idle_connection_timeout(WATCHDOG))
+            .with_connection_timeout(WATCHDOG)
             .build();
         let relay: Multiaddr = node.address().parse().unwrap();
         swarm.dial(relay.clone()).unwrap();
@@ -282,6 +285,72 @@ async fn one_destination_cannot_use_all_circuits() {
     while late.open_circuit(popular).await.is_none() {
         assert!(Instant::now() < deadline, "closed circuits still count");
     }
+}
+
+/// The number of circuits that libp2p's relay can be opening on one connection.
+const OPENING_MAX: usize = 10;
+
+/// Returns a client with a reservation. It accepts no circuit until it is spawned.
+async fn silent_destination(relay: &Node) -> (RelayClient, PeerId) {
+    let mut client = RelayClient::connect(7, &SUBNET, relay).await;
+    assert!(client.request_reservation().await);
+    let id = *client.swarm.local_peer_id();
+    (client, id)
+}
+
+/// Circuit requests, each of which yields whether its circuit opened.
+type Requests = FuturesUnordered<LocalBoxFuture<'static, bool>>;
+
+/// Requests as many circuits as one destination may have, each from a client of its own. Returns
+/// once the relay has all of them, which it shows by refusing one more.
+async fn burst(relay: &Node, destination: PeerId, first_seed: u8) -> Requests {
+    let mut requests = Requests::new();
+    for seed in (first_seed..).take(limits::CIRCUITS_PEER_MAX + 1) {
+        let mut source = RelayClient::connect(seed, &SUBNET, relay).await;
+        requests
+            .push(async move { source.open_circuit(destination).await.is_some() }.boxed_local());
+    }
+    assert_eq!(requests.next().await, Some(false));
+    requests
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_circuit_of_a_burst_opens() {
+    let node = relay_node(1).await;
+    let (destination, id) = silent_destination(&node).await;
+    let requests = burst(&node, id, 20).await;
+
+    destination.spawn();
+    assert_eq!(requests.collect::<Vec<_>>().await, [true; limits::CIRCUITS_PEER_MAX]);
+}
+
+/// libp2p keeps opening a circuit whose source has left, so that circuit still takes a turn.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_burst_whose_sources_left_costs_the_next_one_no_circuit() {
+    let node = relay_node(1).await;
+    let (destination, id) = silent_destination(&node).await;
+    let abandoned = burst(&node, id, 20).await;
+    node.wait_for_peers("the sources", |peers| peers.len() > limits::CIRCUITS_PEER_MAX).await;
+    drop(abandoned);
+    node.wait_connected(1).await;
+
+    let requests = burst(&node, id, 100).await;
+    destination.spawn();
+    assert_eq!(requests.collect::<Vec<_>>().await, [true; limits::CIRCUITS_PEER_MAX]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn requests_that_wait_for_a_silent_destination_are_refused_and_free_their_capacity() {
+    let node = relay_node(1).await;
+    let (destination, id) = silent_destination(&node).await;
+    let mut requests = burst(&node, id, 20).await;
+    while requests.len() > OPENING_MAX {
+        assert_eq!(requests.next().await, Some(false));
+    }
+
+    destination.spawn();
+    let mut late = RelayClient::connect(11, &SUBNET, &node).await;
+    assert!(late.open_circuit(id).await.is_some());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
