@@ -44,7 +44,7 @@
 //! | P7 broken gossip promises | -2 · (n - 6)² beyond six, n falls by 10 % a second |
 //!
 //! At 100 fault points a peer is disconnected and banned for ten minutes; points halve in five. An
-//! ignored, late or overflowing message costs its sender nothing.
+//! ignored, late or overflowing message costs its sender nothing, and neither does a request that times out.
 //!
 //! # Limits
 //! Every queue, table and message has a bound, listed in [`limits`], each with its reason and a test.
@@ -86,6 +86,7 @@ pub mod internal;
 mod libp2p_metrics;
 mod liveness;
 mod lock;
+mod lookups;
 mod metrics;
 mod muxer;
 mod nat;

@@ -2,7 +2,7 @@
 //! configuration, and knows name servers that are link-local or belong to a VPN.
 
 use std::io;
-use std::net::{IpAddr, ToSocketAddrs as _};
+use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
@@ -14,24 +14,19 @@ use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::{Boxed, DialOpts, ListenerId, TransportError, TransportEvent};
 use libp2p::multiaddr::Protocol::{Dns, Dns4, Dns6, P2p};
 use libp2p::{Multiaddr, PeerId, Transport};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 
 use crate::dial_policy::DialPolicy;
+use crate::lookups::{ADDRESSES_MAX, Lookups};
 
 /// The time after which a name's next address is dialed beside those that have not answered.
 const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(500);
-/// The most addresses of one name that are dialed. All start within a dial's timeout.
-const ADDRESSES_MAX: usize = 16;
-/// The most lookups at once, besides those of bootnodes. A lookup cannot be cancelled, and with silent
-/// name servers it outlasts several dials.
-const LOOKUPS_MAX: usize = 128;
 
 type IpTransport = Boxed<(PeerId, StreamMuxerBox)>;
 
 /// A transport that resolves names. It applies the dial policy to each IP address, given or resolved.
 pub(crate) struct ResolvingTransport {
     direct: Direct,
-    lookups: Arc<Semaphore>,
+    lookups: Arc<Lookups>,
 }
 
 /// Dials IP addresses under the dial policy.
@@ -59,22 +54,8 @@ impl Direct {
 impl ResolvingTransport {
     pub(crate) fn new(ip_transport: IpTransport, policy: DialPolicy) -> Self {
         let transport = Arc::new(Mutex::new(ip_transport));
-        let lookups = Arc::new(Semaphore::new(LOOKUPS_MAX));
-        Self { direct: Direct { transport, policy }, lookups }
+        Self { direct: Direct { transport, policy }, lookups: Lookups::system() }
     }
-}
-
-/// Looks a name up on a thread of its own. In tokio's pool, a slow lookup would delay disk work and
-/// the runtime's shutdown.
-async fn look_up(name: String, permit: Option<OwnedSemaphorePermit>) -> io::Result<Vec<IpAddr>> {
-    let (sender, found) = oneshot::channel();
-    std::thread::Builder::new().name("resolver".into()).spawn(move || {
-        let _permit = permit;
-        let _ = sender.send((name.as_str(), 0).to_socket_addrs());
-    })?;
-
-    let sockets = found.await.map_err(io::Error::other)?.map_err(unresolved)?;
-    Ok(sockets.map(|socket| socket.ip()).collect())
 }
 
 /// Replaces the name that begins `address` with each IP address of a family that it allows.
@@ -148,8 +129,7 @@ impl Transport for ResolvingTransport {
         let expected = if let Some(P2p(peer)) = address.iter().last() { Some(peer) } else { None };
 
         let connect = async move {
-            let permit = if is_bootnode { None } else { lookups.acquire_owned().await.ok() };
-            let ips = look_up(name, permit).await?;
+            let ips = lookups.resolve(&name, is_bootnode).await.map_err(unresolved)?;
 
             let direct = &direct;
             let mut dials = Vec::new();
