@@ -90,8 +90,8 @@ pub enum Fault {
     Invalid,
     /// An exceeded rate limit. 1 point, which this crate adds at most once per second.
     Flood,
-    /// A missing or useless response. 0.2 points, up to a total of 50, so that an overloaded or
-    /// unreachable peer is not banned.
+    /// A useless request or response, such as one of an unknown kind. 0.2 points, up to a total of
+    /// 50, so that a peer with a newer release is not banned. This crate adds none for a timeout.
     Unhelpful,
 }
 

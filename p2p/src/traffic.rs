@@ -632,29 +632,19 @@ impl Service {
         match &result {
             Err(RequestError::Malformed) => self.penalize(outbound.peer, Fault::Invalid),
             Err(RequestError::Unsupported) => self.penalize(outbound.peer, Fault::Unhelpful),
-            Err(RequestError::TimedOut) => self.penalize_timeout(&outbound),
             Err(RequestError::Oversize) => self.penalize(outbound.peer, Fault::Oversize),
             _ => {}
         }
         self.finish_outbound(outbound, result);
     }
 
-    /// Penalizes a timeout, except for bundle requests. Those time out whenever either peer's link
-    /// is saturated, so a penalty would hit honest peers.
-    fn penalize_timeout(&mut self, outbound: &OutboundRequest) {
-        if outbound.kind != RequestKind::Bundle {
-            self.penalize(outbound.peer, Fault::Unhelpful);
-        }
-    }
-
     fn on_failed(&mut self, id: OutboundRequestId, error: &OutboundFailure) {
         let Some(outbound) = self.outbound.take(id) else { return };
         let error = match error {
             OutboundFailure::DialFailure => RequestError::Unreachable,
-            OutboundFailure::Timeout => {
-                self.penalize_timeout(&outbound);
-                RequestError::TimedOut
-            }
+            // A timeout is not a fault. An outage or this node's own load causes it just as well, and
+            // any fault points would keep an honest peer out of the gossip meshes for minutes.
+            OutboundFailure::Timeout => RequestError::TimedOut,
             OutboundFailure::Io(error) if is_refused_protocol(error) => RequestError::Unsupported,
             OutboundFailure::ConnectionClosed | OutboundFailure::Io(_) => {
                 RequestError::ConnectionLost

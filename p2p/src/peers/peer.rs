@@ -19,7 +19,7 @@ use crate::subscriptions::Subscriptions;
 
 /// Fault points at which a peer is banned.
 pub const BAN_POINTS: f64 = 100.0;
-/// Cap on the fault points from missing responses, so that they alone never cause a ban.
+/// Cap on the fault points from [`Fault::Unhelpful`], so that they alone never cause a ban.
 const UNHELPFUL_POINTS_MAX: f64 = 50.0;
 /// How long a ban lasts.
 pub const BAN_TIME: Duration = Duration::from_secs(600);
@@ -288,7 +288,7 @@ impl Peer {
     pub(crate) fn penalize(&mut self, fault: Fault, now: Instant) -> bool {
         let points = self.points(now);
         self.points = match fault {
-            // Capped, because repeated partitions leave many requests to honest peers unanswered.
+            // Capped, because an honest peer with a newer release may send many unknown kinds.
             Fault::Unhelpful => points.max((points + fault.points()).min(UNHELPFUL_POINTS_MAX)),
             _ => points + fault.points(),
         };
@@ -379,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_responses_alone_never_cause_a_ban() {
+    fn unknown_kinds_alone_never_cause_a_ban() {
         let now = Instant::now();
         let mut peer = Peer::new(record(7).signer, now);
         assert!((0..10_000).all(|_| !peer.penalize(Fault::Unhelpful, now)));

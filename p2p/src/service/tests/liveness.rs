@@ -1,6 +1,7 @@
 //! Pings, duplicates and limits on real connections. No tick runs unless the test calls it.
 
 use ganglion_watchdog::WATCHDOG;
+use libp2p::request_response::{Event as Rpc, OutboundFailure};
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 
 use super::*;
@@ -32,15 +33,54 @@ impl Pair {
         both.sort_by_key(|(service, _)| service.peer_id);
         let [(first, first_events), (second, second_events)] = both;
         let mut pair = Self { first, second, _events: [first_events, second_events] };
+        pair.connect(connections).await;
+        pair
+    }
+
+    async fn connect(&mut self, connections: usize) {
         for _ in 0..connections {
-            let options = DialOpts::peer_id(pair.first.peer_id).condition(PeerCondition::Always);
+            let options = DialOpts::peer_id(self.first.peer_id).condition(PeerCondition::Always);
             let options =
-                options.addresses(pair.first.listening.clone()).allocate_new_port().build();
-            pair.second.swarm.dial(options).unwrap();
+                options.addresses(self.first.listening.clone()).allocate_new_port().build();
+            self.second.swarm.dial(options).unwrap();
         }
         let is_ready = |pair: &Self| pair.links().len() == connections && pair.is_answered();
-        pair.run_until(is_ready).await;
-        pair
+        self.run_until(is_ready).await;
+    }
+
+    async fn reconnect(&mut self) {
+        self.first.swarm.disconnect_peer_id(self.second.peer_id).unwrap();
+        self.run_until(|pair| pair.links().is_empty()).await;
+        self.connect(1).await;
+    }
+
+    /// Reports to the first service that many of its requests to the second have timed out.
+    fn time_out_requests(&mut self) {
+        let peer = self.second.peer_id;
+        let now = Instant::now();
+        for _ in 0..100 {
+            let rpc = &mut self.first.swarm.behaviour_mut().rpc;
+            let request_id = rpc.send_request(&peer, Frame::new(proto::Request::default()));
+            let request = OutboundRequest {
+                peer,
+                class: Class::Member,
+                kind: RequestKind::Status,
+                reply: Reply::Records,
+                since: now,
+            };
+            self.first.outbound.insert(request_id, request);
+
+            let connection_id = self.links()[0].id;
+            let error = OutboundFailure::Timeout;
+            let event = Rpc::OutboundFailure { peer, connection_id, request_id, error };
+            self.first.on_rpc(event, now);
+        }
+    }
+
+    /// Returns the gossip score that the first service gives the second.
+    fn score(&mut self) -> f64 {
+        self.first.run_maintenance(Instant::now());
+        self.first.swarm.behaviour().gossip.peer_score(&self.second.peer_id).unwrap()
     }
 
     fn links(&self) -> Vec<&crate::peers::Link> {
@@ -180,4 +220,29 @@ async fn a_preferred_peer_needs_no_eviction_when_every_slot_is_taken() {
         pair.run_until(|pair| pair.first.swarm.is_connected(&peer.peer_id)).await;
     }
     assert_eq!(pair.first.peers.connected_count(), behaviour::SPARE_CONNECTIONS + 2);
+}
+
+/// Gossipsub keeps a peer with any negative score out of its meshes.
+#[tokio::test]
+async fn timeouts_leave_the_score_alone_whether_or_not_the_connection_survives() {
+    let mut pair = Box::pin(Pair::new(1)).await;
+    pair.time_out_requests();
+    assert_eq!(pair.score(), 0.0);
+
+    pair.reconnect().await;
+    assert_eq!(pair.score(), 0.0);
+}
+
+#[tokio::test]
+async fn the_penalty_for_invalid_data_outlasts_an_outage_and_a_reconnect() {
+    let mut pair = Box::pin(Pair::new(1)).await;
+    let before = Instant::now();
+    pair.first.penalize(pair.second.peer_id, Fault::Invalid);
+    pair.time_out_requests();
+    pair.reconnect().await;
+
+    let score = pair.score();
+    let halvings = before.elapsed().div_duration_f64(crate::peers::POINTS_HALF_LIFE);
+    let remaining = Fault::Invalid.points() * (-halvings).exp2();
+    assert!(score <= -remaining, "{score}");
 }
