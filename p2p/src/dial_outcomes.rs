@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 
 use ganglion_types::{Hotkey, PROTOCOL_VERSION, SubnetId};
 use libp2p::swarm::DialError;
-use libp2p::{Multiaddr, PeerId, TransportError};
+use libp2p::{Multiaddr, PeerId, TransportError, identify};
 
 use crate::config::split_supported;
 use crate::handle::Handle;
-use crate::identity;
 use crate::service::Service;
 use crate::transport::{dial_cause, wrong_peer};
+use crate::{identity, topics};
 
 /// Maximum number of mismatches kept for peers that are not bootnodes.
 const OTHERS_MAX: usize = 8;
@@ -48,7 +48,7 @@ pub enum MismatchKind {
     Subnet(SubnetId),
     /// The peer uses this other version of the network protocol.
     Version(u32),
-    /// The peer is a libp2p program other than Ganglion.
+    /// The peer is a libp2p program other than Ganglion, and does not list this subnet's protocols.
     Program,
     /// The node at the dialed address has this other peer id.
     PeerId(String),
@@ -70,6 +70,19 @@ fn version_and_subnet(protocol: &str) -> Option<(u32, SubnetId)> {
     let names = protocol.strip_prefix("/ganglion/")?.strip_suffix("/id")?;
     let (version, subnet) = names.split_once('/')?;
     Some((version.parse().ok()?, SubnetId::from_hex(subnet)?))
+}
+
+/// Returns whether a peer's `identify` message shows that it belongs to `subnet`.
+///
+/// Some libp2p implementations, such as js-libp2p, cannot choose the protocol version that they
+/// report. So if that version names no subnet, the protocols that the peer lists decide.
+pub(crate) fn is_of_subnet(info: &identify::Info, subnet: &SubnetId) -> bool {
+    if version_and_subnet(&info.protocol_version).is_some() {
+        return info.protocol_version == topics::identity_protocol(subnet);
+    }
+
+    let is_listed = |name: String| info.protocols.iter().any(|listed| listed.as_ref() == name);
+    is_listed(topics::rpc_protocol(subnet)) || is_listed(topics::kad_protocol(subnet))
 }
 
 /// A bootnode's address that could not be dialed.
@@ -166,8 +179,7 @@ impl Service {
         Mismatch { peer_id: peer.to_base58(), bootnode, kind }
     }
 
-    /// Records a peer whose `identify` protocol version is not this subnet's, and schedules its
-    /// disconnection.
+    /// Records a peer that does not belong to this subnet, and schedules its disconnection.
     pub(crate) fn on_other_subnet(&mut self, peer: PeerId, protocol: &str, now: Instant) {
         let mismatch = self.mismatch(&peer, MismatchKind::of(protocol));
         let wait = if mismatch.bootnode.is_some() { BOOTNODE_REDIAL_DELAY } else { REDIAL_DELAY };

@@ -22,6 +22,7 @@ use ganglion_types::{Hotkey, Item, limits};
 use crate::bucket::Bucket;
 use crate::circuit::is_circuit;
 use crate::config::{is_loopback, split_supported};
+use crate::dial_outcomes::is_of_subnet;
 use crate::handle::Direction;
 use crate::identity::peer_of;
 use crate::peers::{Connected, Peer, TransportKind};
@@ -407,7 +408,7 @@ impl Service {
         info: identify::Info,
         now: Instant,
     ) {
-        if info.protocol_version != crate::topics::identity_protocol(&self.subnet) {
+        if !is_of_subnet(&info, &self.subnet) {
             metrics::connection("foreign_subnet");
             return self.on_other_subnet(peer, &info.protocol_version, now);
         }

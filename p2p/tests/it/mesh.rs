@@ -2,14 +2,18 @@
 
 use std::time::Instant;
 
-use ganglion_p2p::{Config, Event, Topic, Verdict};
-use ganglion_types::Item;
+use ganglion_p2p::{Config, Event, MismatchKind, PeerInfo, Topic, Verdict, topics};
+use ganglion_types::{Item, SubnetId};
 use ganglion_watchdog::WATCHDOG;
 use libp2p::kad::{self, GetProvidersOk, QueryResult};
 use libp2p::swarm::SwarmEvent;
 
 use crate::support::raw_client::{Client, ClientOptions, ProtocolsEvent};
 use crate::support::{Node, SUBNET, config, full_mesh};
+
+const OTHER_SUBNET: SubnetId = SubnetId::new([9; 32]);
+/// The protocol version that js-libp2p reports in `identify`.
+const STOCK_VERSION: &str = "ipfs/0.1.0";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn twelve_nodes_connect_through_one_bootnode() {
@@ -55,8 +59,7 @@ async fn network_survives_its_bootnode_and_a_restarted_node_rejoins() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn disconnects_a_node_of_another_subnet() {
     let mut node = Node::start(config(1, &[])).await;
-    let foreign =
-        Config { subnet: ganglion_types::SubnetId::new([9; 32]), ..config(2, &[node.address()]) };
+    let foreign = Config { subnet: OTHER_SUBNET, ..config(2, &[node.address()]) };
     let foreign = Node::start(foreign).await;
     node.event("its disconnect", |event| match event {
         Event::Disconnected { peer } if peer == foreign.hotkey() => Some(()),
@@ -65,8 +68,43 @@ async fn disconnects_a_node_of_another_subnet() {
     .await;
     foreign.wait_connected(0).await;
     let [mismatch] = &foreign.handle.mismatches()[..] else { panic!("one mismatch") };
-    assert_eq!(mismatch.kind, ganglion_p2p::MismatchKind::Subnet(SUBNET));
+    assert_eq!(mismatch.kind, MismatchKind::Subnet(SUBNET));
     assert!(node.address().starts_with(mismatch.bootnode.as_ref().unwrap()));
+}
+
+/// Connects a client that reports `version`, and lists the `rpc` and `kad` protocols of the given
+/// subnets. Returns why the node disconnected it, or `None` if the node admitted it.
+async fn mismatch_of(version: &str, rpc: &SubnetId, kad: &SubnetId) -> Option<MismatchKind> {
+    let node = Node::start(config(1, &[])).await;
+    let protocol_version = Some(version.to_owned());
+    let options = ClientOptions { protocol_version, ..ClientOptions::good(77, rpc) };
+    let _client = Box::pin(Client::connect(kad, options, &node.address())).await;
+
+    // The node keeps the agent string only of a peer that it has admitted.
+    let is_decided = |peers: &[PeerInfo]| {
+        peers.iter().any(|peer| peer.agent.is_some()) || !node.handle.mismatches().is_empty()
+    };
+    node.wait_for_peers("the client's identity", is_decided).await;
+
+    let mismatch = node.handle.mismatches().pop()?;
+    node.wait_connected(0).await;
+    Some(mismatch.kind)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn admits_another_libp2p_program_that_lists_a_protocol_of_the_subnet() {
+    assert_eq!(mismatch_of(STOCK_VERSION, &SUBNET, &OTHER_SUBNET).await, None);
+    assert_eq!(mismatch_of(STOCK_VERSION, &OTHER_SUBNET, &SUBNET).await, None);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn disconnects_another_libp2p_program_that_belongs_to_another_subnet() {
+    let lists_other = mismatch_of(STOCK_VERSION, &OTHER_SUBNET, &OTHER_SUBNET).await;
+    assert_eq!(lists_other, Some(MismatchKind::Program));
+
+    let other_version = topics::identity_protocol(&OTHER_SUBNET);
+    let names_other = mismatch_of(&other_version, &SUBNET, &SUBNET).await;
+    assert_eq!(names_other, Some(MismatchKind::Subnet(OTHER_SUBNET)));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -77,7 +115,7 @@ async fn a_bootnode_address_with_a_wrong_peer_id_reports_the_right_one() {
     let node = Node::start(config(2, &[address])).await;
     node.handle.prefer(vec![expected]);
     node.wait_for_peers("a failed dial", |_| node.handle.unreachable() == [expected]).await;
-    assert_eq!(node.handle.mismatches()[0].kind, ganglion_p2p::MismatchKind::PeerId(right));
+    assert_eq!(node.handle.mismatches()[0].kind, MismatchKind::PeerId(right));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -107,6 +107,8 @@ pub(crate) struct ClientOptions {
     pub(crate) manual_io: bool,
     /// Whether the client supports ping.
     pub(crate) pings: bool,
+    /// The protocol version that `identify` reports instead of the subnet's.
+    pub(crate) protocol_version: Option<String>,
 }
 
 impl ClientOptions {
@@ -119,6 +121,7 @@ impl ClientOptions {
             ignores_responses: false,
             manual_io: false,
             pings: true,
+            protocol_version: None,
         }
     }
 }
@@ -240,7 +243,7 @@ fn protocols(keypair: &Keypair, subnet: &SubnetId, options: &ClientOptions) -> P
         gossip: gossipsub::Behaviour::new(authenticity, gossip).unwrap(),
         kad,
         identify: identify::Behaviour::new(identify::Config::new(
-            topics::identity_protocol(subnet),
+            options.protocol_version.clone().unwrap_or_else(|| topics::identity_protocol(subnet)),
             keypair.public(),
         )),
         ping: options.pings.then(ping::Behaviour::default).into(),
