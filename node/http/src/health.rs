@@ -29,6 +29,9 @@ const NOT_READY_AFTER: Duration = Duration::from_secs(15);
 /// reopening the store.
 const NOT_LIVE_AFTER: Duration = Duration::from_secs(600);
 
+/// A missed epoch stops being a warning once this many later epochs are certified.
+const MISSED_WARNING_EPOCHS: u64 = 10;
+
 const NO_PEERS: &str = "no peer is connected. Check that the configured bootnodes are running and \
                         reachable, and that `listen` is not on loopback if they are on other machines";
 
@@ -227,6 +230,9 @@ fn low_stake_warning(now: &Snapshot, condition: &Condition) -> Option<String> {
 
 fn missed_warning(now: &Snapshot) -> Option<String> {
     let last = now.missed.last()?;
+    if now.state.epoch().get() >= last.get().saturating_add(MISSED_WARNING_EPOCHS) {
+        return None;
+    }
     Some(match now.missed.len() {
         1 => format!("1 epoch was missed since the node started: epoch {last}"),
         count => format!("{count} epochs were missed since the node started, the last was {last}"),
@@ -334,7 +340,7 @@ fn marking_warning(now: &Snapshot) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_services::fixture::{genesis, hotkey};
+    use ganglion_services::fixture::{close, genesis, hotkey};
     use ganglion_services::view::View;
 
     use super::*;
@@ -359,6 +365,17 @@ mod tests {
         assert_eq!(warnings(&view.now(), &view.condition(), &view.notices().list())[0], "Halted.");
         view.notices().set("other_subnet", NoticeLevel::Problem, "Another subnet.".into());
         assert_eq!(reasons(0), ["Another subnet."]);
+    }
+
+    #[test]
+    fn a_missed_epoch_is_a_warning_only_until_ten_more_are_certified() {
+        let view = View::new(hotkey(1), genesis(true));
+        view.update(|now| now.missed.push(now.state.next_epoch()));
+        for _ in 0..=MISSED_WARNING_EPOCHS {
+            assert!(missed_warning(&view.now()).is_some());
+            view.update(|now| now.state = close(&now.state, Vec::new()).state);
+        }
+        assert_eq!(missed_warning(&view.now()), None);
     }
 
     #[test]
