@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::assignment::assign_worker;
 use super::cause::is_competition;
-use super::{Cause, Round, current_problem, ignored, update_notice, zero_problem};
+use super::{Cause, Round, current_problem, ignored, update_notice, worker_problem, zero_problem};
 use crate::clock::Clock;
 use crate::own_track::Unpaid;
 use crate::view::View;
@@ -23,6 +23,9 @@ const LOG: &str = "ganglion::rounds::events";
 /// Number of consecutive problem-free rounds after which a miner is expected to have an incentive.
 /// This allows for weights being revealed an epoch after their round.
 const ROUNDS_TO_INCENTIVE: usize = 4;
+
+/// Replaces the reason why a worker was not allowed to run, once that reason is gone.
+const WORKER_CAME_LATE: &str = "the round began before the worker could start. No action is needed";
 
 fn own_role(view: &View) -> Option<Role> {
     view.read(|now| Some(now.state.participant(now.uid()?)?.role))
@@ -239,6 +242,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
         return;
     }
     let current = current_problem(view, peers());
+    let may_work = worker_problem(view.worker()).is_none_or(|(cause, _)| cause != Cause::NoWorker);
     let unpaid = view.read(|now| Some(now.result.as_ref()?.row(now.uid()?)?.incentive == 0));
     let reason = Unpaid::of(view);
     let ledger = ignored::Ledger::of(view);
@@ -256,6 +260,8 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     }
 
     round.finish();
+    // A founder gives its consent only after its node has opened the first round.
+    let is_repaired = may_work && round.reword(Cause::NoWorker, WORKER_CAME_LATE);
     if idle && let Some((cause, message)) = current {
         round.problem(cause, message);
     }
@@ -273,7 +279,8 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     let summary = round.summary();
     let mut problems = round.problems();
     // Warn only if the node lost its uid, since a new node may still be registering.
-    let is_expected = is_newcomer && round.has_only(Cause::NotRegistered);
+    let is_expected = (is_newcomer && round.has_only(Cause::NotRegistered))
+        || (is_repaired && round.has_only(Cause::NoWorker));
     // `update_notice` locks the rounds again.
     drop(rounds);
     update_notice(view);

@@ -156,6 +156,12 @@ impl Round {
         }
     }
 
+    /// Replaces the message of a problem, and returns whether the round has that problem.
+    pub(super) fn reword(&mut self, cause: Cause, message: &str) -> bool {
+        let problem = self.problems.iter_mut().find(|(known, _)| *known == cause);
+        problem.map(|(_, text)| *text = message.into()).is_some()
+    }
+
     /// Records that this miner received a batch of tasks.
     pub fn received(&mut self, tasks: usize) {
         self.mined.batches += 1;

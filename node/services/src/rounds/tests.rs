@@ -248,3 +248,22 @@ fn a_miner_is_warned_of_a_score_below_the_least_and_of_a_retired_track() {
     update_notice(&retired);
     assert!(zero_problem(&retired).unwrap().message.contains("track c: the track is retired"));
 }
+
+#[tokio::test]
+async fn a_round_lost_for_lack_of_consent_stops_asking_for_it_once_it_is_given() {
+    use ganglion_worker::{Launch, Role, WorkerHandle, WorkerSpec};
+
+    let refusal = "this node has no consent";
+    for (launch, still_asks) in
+        [(Launch::Refuse(refusal.into()), true), (Launch::Wait("installing".into()), false)]
+    {
+        let view = node(1);
+        let spec = WorkerSpec::new(vec!["scorer".into()], Role::Validator, "subnet", "task");
+        view.set_worker(&WorkerHandle::spawn_as(spec, launch));
+        view.rounds().update(Epoch::new(1), |round| round.problem(Cause::NoWorker, refusal.into()));
+        certify(&view, Vec::new());
+
+        let (_, problems) = view.rounds().last_problems().unwrap();
+        assert_eq!(problems[0].message == refusal, still_asks, "{problems:?}");
+    }
+}
