@@ -19,6 +19,7 @@ pub use crate::record_file::{RecordFile, era_file, milestone_file};
 pub use crate::repair::drop_history;
 pub use crate::results::refill::{missing_results, refill_results};
 pub use crate::salvage::Salvage;
+pub use crate::signer::was_exported;
 pub use crate::signing::moving::{export_log, open_history_on};
 pub use crate::sled_backend::system_error;
 pub use crate::sync_time::take_sync_time;

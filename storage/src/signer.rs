@@ -80,6 +80,13 @@ pub(crate) fn preview(
     Ok(Some((copy_paths, copy)))
 }
 
+/// Whether the signing history of a key that used to sign in `dir` was exported before another key
+/// took its place.
+#[must_use]
+pub fn was_exported(dir: &Path, hotkey: &[u8; 32]) -> bool {
+    dir.join(format!("retired{}", owner_suffix(hotkey))).exists()
+}
+
 fn switch_signer(paths: &Paths, hotkey: &[u8; 32]) -> io::Result<()> {
     let before = read(paths)?;
     if before.is_none() && active_files(paths)?.is_empty() {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::outcomes::OwnOutcomes;
 use crate::tracks::OwnTrack;
 use crate::types::{Amount, Status};
 
@@ -34,6 +35,11 @@ pub struct StatusReport {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub track: Option<OwnTrack>,
+    /// The role that this node is meant to have, and when its work last counted; omitted while it
+    /// joins from a snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub outcomes: Option<OwnOutcomes>,
 }
 
 /// How peers reach a node, and whom it cannot reach.
@@ -78,6 +84,7 @@ impl StatusReport {
             notices: Vec::new(),
             network: None,
             track: None,
+            outcomes: None,
         }
     }
 }

@@ -6,6 +6,7 @@ pub use crate::entry_scores::{EntryId, Medians, Reported, TrackReports, entry_sc
 pub use crate::leaderboard::track_result;
 pub use crate::ledger::LedgerReport;
 pub use crate::outcome_kind::OutcomeKind;
+pub use crate::outcomes::{IntendedRole, OwnOutcomes};
 pub use crate::package_readme::{PackageReadme, ReadmeElement};
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]

@@ -30,6 +30,7 @@ mod marking;
 mod marking_reason;
 mod miners;
 mod outcome_kind;
+mod outcomes;
 pub mod own_weights;
 pub mod package;
 mod package_readme;

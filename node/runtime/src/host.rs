@@ -15,7 +15,7 @@ use ganglion_p2p as p2p;
 use ganglion_persist::internal::{defer_writes, finish_writes};
 use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
 use ganglion_services::condition::Monitor;
-use ganglion_services::internal::lag;
+use ganglion_services::internal::{StoreWrite, lag};
 use ganglion_services::metrics::{DriverMetrics, Tally};
 use ganglion_services::rounds;
 use ganglion_services::view::View;
@@ -184,6 +184,11 @@ impl NodeHost {
         &mut self.writer
     }
 
+    /// Lets other threads see that the driver waits for the store, until the result is dropped.
+    fn store_write(&self) -> StoreWrite {
+        lag(&self.view).store_write(Instant::now())
+    }
+
     /// Queues an input that the driver handles before the next mailbox message.
     pub fn push(&mut self, input: Input) {
         self.pending.push_back(input);
@@ -246,6 +251,7 @@ impl NodeHost {
     /// it has no certificate two epoch lengths after `deadline`.
     pub fn look_around(&mut self, now: Now, deadline: u64) {
         while let Ok(record) = self.records.try_recv() {
+            let _write = self.store_write();
             self.writer.keep_record(&record);
         }
         let state = self.view.state();
@@ -333,27 +339,32 @@ impl Host for NodeHost {
     }
 
     fn log(&mut self, record: &[u8]) -> Result<(), StoreError> {
+        let _write = self.store_write();
         self.writer.log(record)
     }
 
     fn sync(&mut self, watermark: &Watermark) -> Result<(), StoreError> {
         let start = Instant::now();
+        let _write = self.store_write();
         self.writer.sync(watermark)?;
         self.metrics.store_sync(start.elapsed());
         Ok(())
     }
 
     fn reset_log(&mut self, epoch: Epoch) -> Result<(), StoreError> {
+        let _write = self.store_write();
         self.writer.reset_log(epoch)
     }
 
     fn reserve_seq(&mut self, end: u64) -> Result<(), StoreError> {
+        let _write = self.store_write();
         self.writer.reserve_seq(end)
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StoreError> {
         let start = Instant::now();
         self.tally = Tally::of(commit, &self.view.state());
+        let _write = self.store_write();
         self.writer.commit(commit)?;
         self.monitor.executed(&commit.state, &commit.bundle.items);
         let changes =
@@ -368,18 +379,22 @@ impl Host for NodeHost {
     }
 
     fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
+        let _write = self.store_write();
         self.writer.commit_group(commits)
     }
 
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {
+        let _write = self.store_write();
         self.writer.save_local(key, value)
     }
 
     fn keep_fork(&mut self, fork: &Fork) -> Result<(), StoreError> {
+        let _write = self.store_write();
         self.writer.keep_fork(fork)
     }
 
     fn publish(&mut self, channel: Channel, bytes: Vec<u8>) {
+        self.monitor_published(channel, &bytes);
         if let Err(error) = self.network.publish(topic_of(channel), bytes) {
             tracing::warn!(target: LOG, %error, ?channel, "failed to publish a local message");
             if channel == Channel::Outputs && matches!(error, p2p::PublishError::TooLarge { .. }) {
@@ -501,6 +516,7 @@ impl TimedHost for NodeHost {
     }
 
     fn finish_writes(&mut self) -> Result<(), StoreError> {
+        let _write = self.store_write();
         finish_writes(&mut self.writer)
     }
 }

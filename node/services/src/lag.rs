@@ -2,14 +2,14 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ganglion_base::units::show_seconds;
 use ganglion_subnet::Schedule;
 use ganglion_subnet::internal::{Lag, LagCause, Stall, Stalls};
 
 use crate::notices::Level;
-use crate::view::View;
+use crate::view::{STALLED_AFTER, View};
 
 /// The code of the notice, and the cause in round reports.
 pub const LAGGING: &str = "lagging";
@@ -39,6 +39,18 @@ struct Measured {
     epoch_ms: u64,
     /// The time of the last tick.
     now: u64,
+    /// When the driver's current write to the store began.
+    writing_since: Option<Instant>,
+}
+
+/// Marks the driver as writing to the store until it is dropped.
+#[derive(Debug)]
+pub struct StoreWrite(LagMeter);
+
+impl Drop for StoreWrite {
+    fn drop(&mut self) {
+        self.0.lock().writing_since = None;
+    }
 }
 
 /// Marks the scorer as busy until it is dropped.
@@ -75,6 +87,19 @@ impl LagMeter {
     pub fn scorer_call(&self) -> ScorerCall {
         self.scorer_calls.fetch_add(1, Ordering::Relaxed);
         ScorerCall(Arc::clone(&self.scorer_calls))
+    }
+
+    /// Notes that the driver writes to the store. A write that never returns would otherwise never
+    /// be measured.
+    #[must_use]
+    pub fn store_write(&self, began: Instant) -> StoreWrite {
+        self.lock().writing_since = Some(began);
+        StoreWrite(self.clone())
+    }
+
+    /// Returns for how long the write that is now under way has lasted, or zero.
+    pub(crate) fn blocked(&self) -> Duration {
+        self.lock().writing_since.map_or(Duration::ZERO, |began| began.elapsed())
     }
 
     /// Records the driver's syncs that ended at `now`, and returns all stalls since the last call.
@@ -117,7 +142,12 @@ impl LagMeter {
         let latest = measured.latest();
         drop(measured);
 
-        for (cause, ms) in [("disk", last_epoch.disk_ms), ("processor", last_epoch.pause_ms)] {
+        let blocked = self.blocked();
+        view.notices().update("disk_blocked", blocked_notice(blocked));
+        let blocked_ms = u64::try_from(blocked.as_millis()).unwrap_or(u64::MAX);
+        let disk_ms = last_epoch.disk_ms.saturating_add(blocked_ms).min(schedule.epoch);
+
+        for (cause, ms) in [("disk", disk_ms), ("processor", last_epoch.pause_ms)] {
             metrics::gauge!("ganglion_lag_seconds", "cause" => cause).set(ms as f64 / 1e3);
         }
         let is_noticed = latest.sync_ms() >= NOTICED_SYNC_MS.max(margin_ms / 4)
@@ -150,6 +180,30 @@ impl LagMeter {
         let (cause, remedy) = describe(&self.lock().latest());
         format!("this node lagged: {cause}. {remedy}")
     }
+}
+
+/// Returns why the node signs nothing although the driver's last report may say that it does.
+#[must_use]
+pub fn stall_reason(view: &View) -> Option<&'static str> {
+    if view.lag.blocked() >= STALLED_AFTER {
+        Some("the disk does not complete a write")
+    } else if view.still() >= STALLED_AFTER {
+        Some("the node is stalled")
+    } else {
+        None
+    }
+}
+
+fn blocked_notice(blocked: Duration) -> Option<(Level, String)> {
+    let text = || {
+        format!(
+            "A write to the data directory's disk has not returned for {} s, so this node signs and \
+             follows nothing. It continues by itself once the disk responds. Check the disk, its mount \
+             and the kernel's log (`dmesg`).",
+            blocked.as_secs()
+        )
+    };
+    (blocked >= STALLED_AFTER).then(|| (Level::Warning, text()))
 }
 
 /// Names the larger cause and its remedy. Two syncs come before a round's tasks.

@@ -22,6 +22,7 @@ mod memory;
 pub mod metrics;
 pub mod network;
 pub mod notices;
+mod outcomes;
 mod own_track;
 mod prizes;
 pub mod proof;

@@ -83,14 +83,25 @@ pub fn largest_child_bytes() -> u64 {
     largest_child(Path::new("/proc"), std::process::id().into())
 }
 
+/// Returns the memory of all of this process's descendants: its worker, and sandboxed submissions.
+/// Mapped files do not count, since the kernel can reclaim them.
+pub(crate) fn children_bytes() -> u64 {
+    by_child(Path::new("/proc"), std::process::id().into()).into_values().sum()
+}
+
 fn largest_child(proc: &Path, own: u64) -> u64 {
+    by_child(proc, own).into_values().max().unwrap_or(0)
+}
+
+/// Returns the memory of each child of the process `own`, together with its descendants.
+fn by_child(proc: &Path, own: u64) -> BTreeMap<u64, u64> {
     let mut all = BTreeMap::new();
     for entry in proc.read_dir().into_iter().flatten().flatten() {
         let Some(pid) = entry.file_name().to_str().and_then(|name| name.parse::<u64>().ok()) else {
             continue;
         };
-        let [parent, kib] =
-            ["PPid:", "RssAnon:"].map(|it| number(&entry.path().join("status"), it));
+        let status = read_system(entry.path().join("status")).unwrap_or_default();
+        let [parent, kib] = ["PPid:", "RssAnon:"].map(|name| number_in(&status, name));
         all.extend(parent.zip(kib).map(|values| (pid, values)));
     }
 
@@ -102,12 +113,15 @@ fn largest_child(proc: &Path, own: u64) -> u64 {
             *by_child.entry(child).or_default() += kib * 1_024;
         }
     }
-    by_child.into_values().max().unwrap_or(0)
+    by_child
 }
 
 /// Parses the number in the first line of `file` that starts with `name`.
 fn number(file: &Path, name: &str) -> Option<u64> {
-    let text = read_system(file)?;
+    number_in(&read_system(file)?, name)
+}
+
+fn number_in(text: &str, name: &str) -> Option<u64> {
     text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
 }
 
@@ -125,6 +139,7 @@ mod tests {
                 .unwrap();
         }
         assert_eq!(largest_child(proc.path(), 5), 31 * 1_024);
+        assert_eq!(by_child(proc.path(), 5), [(6, 31 * 1_024), (8, 20 * 1_024)].into());
     }
 
     #[test]

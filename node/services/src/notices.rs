@@ -2,7 +2,7 @@
 //!
 //! The component that detects a condition both sets and clears its notice. A notice is logged when
 //! it appears or changes level, and is shown by `GET /v1/status`, `status`, `doctor`, the explorer
-//! and the metric `ganglion_notice`.
+//! and the metrics `ganglion_notice` and `ganglion_notice_level`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -32,6 +32,8 @@ pub const CODES: &[&str] = &[
     "package_failed",
     "relaunched",
     "unseated",
+    "uid_lost",
+    "wrong_hotkey",
     "not_admitted",
     "not_served",
     "jumped",
@@ -50,6 +52,7 @@ pub const CODES: &[&str] = &[
     "damaged",
     "history_gaps",
     "disk_low",
+    "disk_blocked",
     "lagging",
     "ignored",
     "prize_mismatch",

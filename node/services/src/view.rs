@@ -40,6 +40,7 @@ pub struct View {
     notices: Notices,
     pub(crate) lag: crate::lag::LagMeter,
     pub(crate) suspicions: crate::rounds::ignored::Suspicions,
+    pub(crate) outcomes: crate::outcomes::Outcomes,
     pub(crate) prizes: crate::prizes::Prizes,
     pub(crate) signing_state: Arc<RwLock<Option<SigningState>>>,
     condition: Arc<RwLock<Condition>>,
@@ -109,8 +110,8 @@ pub struct ScoreView {
     pub average: u64,
 }
 
-/// The published [`Condition`] expires if the driver stalls for this long.
-const CONDITION_TTL: Duration = Duration::from_secs(15);
+/// What the driver has published expires if it stalls for this long.
+pub(crate) const STALLED_AFTER: Duration = Duration::from_secs(15);
 /// Number of epochs kept in [`Snapshot::recent`].
 pub const RECENT: usize = 4;
 /// Number of epochs kept in [`Snapshot::latencies`].
@@ -175,6 +176,7 @@ impl View {
             notices: Notices::default(),
             lag: crate::lag::LagMeter::default(),
             suspicions: crate::rounds::ignored::Suspicions::default(),
+            outcomes: crate::outcomes::Outcomes::default(),
             prizes: crate::prizes::Prizes::default(),
             signing_state: Arc::default(),
             condition: Arc::default(),
@@ -197,7 +199,7 @@ impl View {
     #[must_use]
     pub fn condition(&self) -> Condition {
         let is_paused = |now: &Snapshot| now.storage.is_some() || now.halted.is_some();
-        if self.still() >= CONDITION_TTL || self.read(is_paused) {
+        if self.still() >= STALLED_AFTER || self.read(is_paused) {
             return Condition::default();
         }
         self.condition.read().unwrap_or_else(PoisonError::into_inner).clone()

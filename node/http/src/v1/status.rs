@@ -5,7 +5,7 @@ use axum::{Extension, Json};
 use ganglion_api::condition::StatusReport;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
-use ganglion_services::internal::{connectivity, own_track};
+use ganglion_services::internal::{connectivity, own_outcomes, own_track, stall_reason};
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::SyncProgress;
@@ -47,6 +47,14 @@ pub(super) fn status(app: &App, access: Access) -> StatusReport {
     report.notices = if access.is_public() { notices.list_public() } else { notices.list() };
     report.network = Some(connectivity(&app.context.view, &*app.context.network));
     report.track = own_track(&app.context.view);
+    report.outcomes = own_outcomes(&app.context.view);
+
+    if report.status.signing
+        && let Some(reason) = stall_reason(&app.context.view)
+    {
+        report.status.signing = false;
+        report.status.signing_reason = reason.into();
+    }
     report
 }
 

@@ -1,8 +1,9 @@
 //! Feeds the driver's inputs to the monitor that assesses the node's condition.
 
 use ganglion_subnet::close::progress::ClosingProgress;
-use ganglion_subnet::{Input, Now, Phase};
+use ganglion_subnet::{Channel, Input, Now, Phase};
 use ganglion_types::proto::response::Response;
+use ganglion_types::{AgreementMessage, Canonical as _, limits};
 
 use super::NodeHost;
 
@@ -22,6 +23,16 @@ impl NodeHost {
                 self.monitor.answered(now);
             }
             _ => {}
+        }
+    }
+
+    /// Tells the monitor the id of this node's inclusion list, by which a cut will cite it.
+    pub(super) fn monitor_published(&mut self, channel: Channel, bytes: &[u8]) {
+        if channel == Channel::Agreement
+            && let Ok(AgreementMessage::List(list)) =
+                AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES)
+        {
+            self.monitor.published_list(list.id());
         }
     }
 

@@ -11,7 +11,7 @@ use ganglion_config::settings::Config;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_services::anchors::{self, Anchors, Exchange};
-use ganglion_services::internal::limit_publishers;
+use ganglion_services::internal::{limit_publishers, store_outcomes};
 use ganglion_services::registry_watcher::{self, RegistryWatcher};
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
@@ -115,6 +115,7 @@ impl BackgroundTasks {
             Some(tokio::spawn(self.returning.run(must_restart))),
             Some(tokio::spawn(self.upkeep.run())),
             Some(tokio::spawn(self.prizes.run())),
+            Some(tokio::spawn(store_outcomes(self.view.clone()))),
             Some(tokio::spawn(super::resuming::watch(self.view.clone(), self.reader, self.driver))),
             Some(tokio::spawn(super::empty_start::await_proof(self.data_dir, self.view.clone()))),
             Some(tokio::spawn(watch_bootnodes(

@@ -287,7 +287,7 @@ async fn assemble(
     };
     let Some(StartingPoint { state, connected }) = starting_point else { return Ok(None) };
 
-    let view = View::new(me, state.clone());
+    let view = parts::view(&config, me, state.clone());
     let workers = parts::workers(&config, &manifest, &view, &network)?;
     let (driver, mailbox) = Driver::channel();
     let (job_sender, job_receiver) = mpsc::channel(jobs::JOBS_MAX);

@@ -6,17 +6,19 @@ use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{Config, Worker};
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::internal::tracks;
+use ganglion_consensus::ledger::State;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_packs::internal::with_references;
 use ganglion_persist::restart::Who;
+use ganglion_services::internal::load_outcomes;
 use ganglion_services::metrics::DriverMetrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::tasks::TaskClient;
 use ganglion_services::view::View;
 use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
-use ganglion_types::{Canonical as _, Item, Manifest, Role, SubnetId, limits};
+use ganglion_types::{Canonical as _, Hotkey, Item, Manifest, Role, SubnetId, limits};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::mpsc;
 
@@ -35,6 +37,12 @@ use crate::reports::Reports;
 use crate::sandbox::{check_sandbox, sandbox_of};
 use crate::submissions::{self, Submissions};
 use crate::workers::{Setup, Workers, conditions, server_options};
+
+pub(super) fn view(config: &Config, me: Hotkey, state: State) -> View {
+    let view = View::new(me, state);
+    load_outcomes(&view, config);
+    view
+}
 
 pub(super) fn host(
     config: &Config,

@@ -15,10 +15,11 @@ use ganglion_consensus::internal::tracks;
 use ganglion_project::internal::{
     Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache, unpack,
 };
+use ganglion_services::internal::set_unconsented_from;
 use ganglion_services::notices::Level;
 use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Digest, Role};
+use ganglion_types::{Digest, Epoch, Role};
 use serde::{Deserialize, Serialize};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
@@ -306,8 +307,10 @@ impl Packages {
         ];
 
         let next = policy.preload();
+        let unconsented_from = policy.unconsented_from().map(Epoch::new);
         let is_current = !self.is_syncing();
         drop(local);
+        set_unconsented_from(&self.0.view, if is_current { unconsented_from } else { None });
         for (code, notice) in all {
             self.0.view.notices().update(code, if is_current { notice } else { None });
         }

@@ -8,6 +8,7 @@
 pub(crate) mod bootnodes;
 mod ledger;
 mod mismatches;
+mod own_work;
 mod presence;
 mod revisions;
 mod scoring;
@@ -25,15 +26,19 @@ use ganglion_subnet::close::progress::ClosingProgress;
 use ganglion_subnet::internal::SigningState;
 use ganglion_subnet::{Certified, Now};
 use ganglion_types::internal::TrackId;
-use ganglion_types::{Hotkey, Item};
+use ganglion_types::{Hotkey, Item, ItemId};
 
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
+use self::own_work::OwnWork;
+pub(crate) use self::own_work::scoring_limit_epochs;
 use self::presence::PresenceTracker;
+pub(crate) use self::revisions::start_ms;
 use self::scoring::ScoringTracker;
 use self::scoring::by_track::TrackScorers;
 use crate::clock::is_clamped;
 use crate::lag::LAGGING;
 use crate::notices::Level;
+use crate::outcomes::{self, Observation, Work};
 use crate::quorum::{stake_to_certify, stake_to_halt};
 use crate::signing::signing_state;
 use crate::view::{Snapshot, View};
@@ -76,6 +81,7 @@ pub struct Monitor {
     tracker: PresenceTracker,
     scorers: ScoringTracker,
     track_scorers: TrackScorers,
+    own_work: OwnWork,
     /// When a peer last responded to a request, in monotonic milliseconds.
     answered_at: Option<u64>,
     /// When the node was last syncing or isolated, in monotonic milliseconds.
@@ -100,6 +106,7 @@ impl Monitor {
             me,
             scorers: ScoringTracker::new(&state),
             track_scorers: TrackScorers::default(),
+            own_work: OwnWork::default(),
             state,
             tracker,
             answered_at: None,
@@ -128,6 +135,15 @@ impl Monitor {
         for validator in &progress.deferring {
             self.scorers.defer(&self.state, validator);
         }
+        if progress.deferring.contains(&self.me) {
+            outcomes::record(&self.view, Work::Weights, &self.state, &self.me);
+        }
+    }
+
+    /// Records the id of the inclusion list that this node has published in the open epoch.
+    #[doc(hidden)]
+    pub const fn published_list(&mut self, id: ItemId) {
+        self.own_work.list = Some(id);
     }
 
     /// Records that a cut with these items was executed and produced `state`.
@@ -135,6 +151,7 @@ impl Monitor {
     pub fn executed(&mut self, state: &State, items: &[Item]) {
         self.scorers.record(state, items);
         self.track_scorers.record(state, items);
+        self.own_work.executed(&self.view, &self.me, state, items);
     }
 
     /// Records that the open epoch was certified, through agreement or by syncing.
@@ -146,6 +163,7 @@ impl Monitor {
         self.check_clock(now, certified);
         self.state = Arc::clone(&certified.state);
         self.tracker.open(&self.state);
+        self.own_work.certified(&self.view, &self.me, &self.state, &certified.cut.lists);
         self.view.notices().clear("halted");
     }
 
@@ -216,6 +234,7 @@ impl Monitor {
         self.view.notices().update("not_scoring", scoring.as_ref().and_then(notice));
         let track_scoring =
             if current { self.track_scorers.scoring(&self.state) } else { BTreeMap::new() };
+        self.update_outcomes(now, current, scoring.as_ref());
         self.view.set_condition(Condition { current, presence, scoring, track_scoring });
         self.view.notices().update("halted", halt);
 
@@ -225,6 +244,12 @@ impl Monitor {
         }
         crate::serving::report(self.view.notices(), &self.state, &self.me, current);
         self.announce(now, syncing);
+    }
+
+    fn update_outcomes(&self, now: Now, is_current: bool, scoring: Option<&Scoring>) {
+        let seen = Observation { state: &self.state, me: &self.me, is_current, wall_ms: now.wall };
+        outcomes::observe(&self.view, &seen);
+        own_work::check_scores(&self.view, &self.me, &self.state, scoring);
     }
 
     fn scoring_notice(

@@ -115,13 +115,18 @@ pub(super) fn join_truncated(all: &[String], limit: usize, separator: &str) -> S
     }
 }
 
-/// Formats the estimated start of `epoch`, assuming that the open epoch closes on time, or now if
-/// it is overdue.
-pub(super) fn estimate_start(state: &State, epoch: Epoch, wall: u64) -> String {
+/// Estimates the Unix time in milliseconds at which `epoch` starts, assuming that the open epoch
+/// closes on time, or now if it is overdue.
+pub(crate) fn start_ms(state: &State, epoch: Epoch, wall: u64) -> u64 {
     let length = state.timing().epoch_ms;
     let closes = state.chain().time.min(wall).saturating_add(length).max(wall);
     let between = epoch.get().saturating_sub(state.next_epoch().next().get());
-    let at = closes.saturating_add(between.saturating_mul(length));
+    closes.saturating_add(between.saturating_mul(length))
+}
+
+/// Formats the estimated start of `epoch`.
+pub(super) fn estimate_start(state: &State, epoch: Epoch, wall: u64) -> String {
+    let at = start_ms(state, epoch, wall);
     let seconds = |ms: u64| ms / 1_000 * 1_000;
     format!("in about {} ({})", show_ms(seconds(at - wall).max(1_000)), show_time(seconds(at)))
 }

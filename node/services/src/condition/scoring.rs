@@ -94,7 +94,7 @@ impl ScoringTracker {
 }
 
 /// Returns the epoch in which the oldest miner or contestant arrived, if there is one.
-fn work_since(state: &State) -> Option<Epoch> {
+pub(super) fn work_since(state: &State) -> Option<Epoch> {
     if state.hyperparameters().extensions.competition.is_some() {
         let entries = state.contestants().into_iter();
         let entries = entries.filter_map(|uid| state.submissions().get(&uid));
@@ -104,7 +104,7 @@ fn work_since(state: &State) -> Option<Epoch> {
     miners.map(|uid| scored_since(state, uid)).min()
 }
 
-fn idle_epochs(state: &State) -> u64 {
+pub(super) fn idle_epochs(state: &State) -> u64 {
     let rules = state.hyperparameters();
     // A subnet's own program sets weights at its own pace.
     let most = if rules.extensions.external_weights { u64::MAX } else { IDLE_EPOCHS.1 };
@@ -118,7 +118,7 @@ fn idle_epochs(state: &State) -> u64 {
 }
 
 /// Returns the signer of `item` if it has new scores, and does not just repeat or withdraw weights.
-fn scorer(item: &Item, state: &State) -> Option<Uid> {
+pub(super) fn scorer(item: &Item, state: &State) -> Option<Uid> {
     let (signer, _, freshness) = Freshness::of(item, state)?;
     let uid = state.uid_behind(&signer)?;
     let counts = match item.body() {
@@ -130,6 +130,11 @@ fn scorer(item: &Item, state: &State) -> Option<Uid> {
     (counts && freshness == Freshness::Scored).then_some(uid)
 }
 
+/// Returns whether so much stake has stopped scoring that pay no longer follows work.
+pub(super) const fn is_half_stopped(scoring: &Scoring) -> bool {
+    scoring.stopped_rao.0 >= scoring.total_rao.0.div_ceil(2)
+}
+
 /// Returns the notice `not_scoring`. It is never a problem, which would make `doctor` fail.
 pub(super) fn notice(
     state: &State,
@@ -139,7 +144,7 @@ pub(super) fn notice(
 ) -> Option<(Level, String)> {
     let stopped = &scoring.stopped_uids;
     let is_own = state.uid_of(me).is_some_and(|uid| stopped.contains(&uid.get()));
-    let is_half = scoring.stopped_rao.0 >= scoring.total_rao.0.div_ceil(2);
+    let is_half = is_half_stopped(scoring);
     let is_online = |uid: &u16| {
         presence.is_some_and(|presence| presence.missing.iter().all(|gone| gone.uid != *uid))
     };

@@ -9,7 +9,8 @@ use ganglion_worker::WorkerState;
 
 use super::float64;
 use super::text::{Text, label_value};
-use crate::notices::CODES;
+use crate::notices::{CODES, Level};
+use crate::rounds::own_scores::own_score;
 use crate::view::View;
 
 pub(super) fn write(text: &mut Text, view: &View) {
@@ -39,7 +40,7 @@ pub(super) fn write(text: &mut Text, view: &View) {
         let labels = format!("track=\"{}\"", track.name);
         text.sample("ganglion_track_scoring_stake_ratio", &labels, share);
     }
-    if let Some(score) = view.rounds().latest_scores().and_then(|latest| latest.median) {
+    if let Some(score) = own_score(view) {
         text.sample("ganglion_own_score", "", score);
     }
 
@@ -59,5 +60,14 @@ pub(super) fn write(text: &mut Text, view: &View) {
     let all: BTreeSet<&str> = CODES.iter().chain(&set).copied().collect();
     for code in all {
         text.sample("ganglion_notice", &format!("code=\"{code}\""), set.contains(code).into());
+    }
+    for notice in &notices {
+        let level = match notice.level {
+            Level::Info => "info",
+            Level::Warning => "warning",
+            Level::Problem => "problem",
+        };
+        let labels = format!("code=\"{}\",level=\"{level}\"", notice.code);
+        text.sample("ganglion_notice_level", &labels, 1.0);
     }
 }

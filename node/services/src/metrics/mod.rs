@@ -11,6 +11,7 @@ mod http;
 pub(crate) mod leaderboard;
 mod marking;
 mod node_status;
+mod outcomes;
 pub mod page;
 mod payout;
 pub(crate) mod prizes;
@@ -30,6 +31,7 @@ pub use tally::Tally;
 
 use self::table::Kind;
 use self::text::Text;
+use crate::lag::stall_reason;
 use crate::view::{Snapshot, View};
 
 const BUILD_INFO: &str = "ganglion_build_info";
@@ -60,7 +62,7 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
     Ok(handle)
 }
 
-fn builder() -> Result<PrometheusBuilder, BuildError> {
+pub(crate) fn builder() -> Result<PrometheusBuilder, BuildError> {
     PrometheusBuilder::new()
         .set_buckets_for_metric(Matcher::Suffix("_seconds".into()), &SECONDS)?
         .set_buckets_for_metric(Matcher::Full(driver::PHASE_SECONDS.into()), &PHASE_BUCKETS)?
@@ -118,15 +120,19 @@ pub fn scrape(
     text.into_string()
 }
 
-/// Renders all metrics like [`scrape`], and adds those for notices and the stake online.
+/// Renders all metrics like [`scrape`], and adds those for notices, outcomes and the stake online.
 pub fn scrape_view(
     handle: &PrometheusHandle,
     view: &View,
     ready: bool,
     libp2p_metrics: &str,
 ) -> String {
-    let mut text = Text::new(scrape(handle, (&view.now(), ready), libp2p_metrics));
+    let mut now = view.now();
+    now.signing &= stall_reason(view).is_none();
+
+    let mut text = Text::new(scrape(handle, (&now, ready), libp2p_metrics));
     condition::write(&mut text, view);
+    outcomes::write(&mut text, view);
     text.into_string()
 }
 

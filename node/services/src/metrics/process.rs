@@ -8,9 +8,9 @@ use metrics::gauge;
 
 use ganglion_base::files::read_system;
 
-use super::float;
 use super::text::Text;
-use crate::memory::Memory;
+use super::{float, float64};
+use crate::memory::{Memory, children_bytes};
 
 const MEMORY: &str = "ganglion_process_resident_memory_bytes";
 const CPU: &str = "ganglion_process_cpu_seconds_total";
@@ -18,6 +18,8 @@ const FDS: &str = "ganglion_process_open_fds";
 const FDS_MAX: &str = "ganglion_process_max_fds";
 const UPTIME: &str = "ganglion_process_uptime_seconds";
 const LIMIT: &str = "ganglion_process_memory_limit_bytes";
+const AVAILABLE: &str = "ganglion_memory_available_bytes";
+const CHILDREN: &str = "ganglion_worker_memory_bytes";
 const WORKERS: &str = "ganglion_runtime_workers";
 const TASKS: &str = "ganglion_runtime_tasks";
 const BUSY: &str = "ganglion_runtime_busy_seconds_total";
@@ -44,8 +46,10 @@ pub(super) fn record() {
     if let Some(soft) = files.and_then(|both| both.split_whitespace().next()?.parse::<u32>().ok()) {
         gauge!(FDS_MAX).set(soft);
     }
-    if let Some(bytes) = Memory::read().map(|memory| memory.limit as f64) {
-        gauge!(LIMIT).set(bytes);
+    if let Some(memory) = Memory::read() {
+        gauge!(LIMIT).set(float64(memory.limit));
+        gauge!(AVAILABLE).set(float64(memory.available));
+        gauge!(CHILDREN).set(float64(children_bytes()));
     }
     if let Ok(runtime) = tokio::runtime::Handle::try_current() {
         gauge!(WORKERS).set(float(runtime.metrics().num_workers()));
@@ -103,14 +107,28 @@ mod tests {
     #[cfg(target_os = "linux")]
     #[test]
     fn reports_memory_descriptors_and_cpu_time() {
+        use std::io::Read as _;
+        use std::process::Stdio;
+
         let recorder = super::super::builder().unwrap().build_recorder();
         let handle = recorder.handle();
+
+        // The shell stands for a worker. Its first line shows that it has started.
+        let mut worker = std::process::Command::new("sh");
+        worker.args(["-c", "echo; read line"]).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut worker = worker.spawn().unwrap();
+        worker.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
         let text = metrics::with_local_recorder(&recorder, || super::super::render(&handle, ""));
+        worker.wait().unwrap();
+
         let value = |name: &str| -> f64 {
             let line = text.lines().find_map(|line| line.strip_prefix(name)).expect(name);
             line.trim().parse().unwrap()
         };
         assert!(value("ganglion_process_resident_memory_bytes ") > 1e6);
+        assert!(value("ganglion_worker_memory_bytes ") > 0.0);
+        let limit = value("ganglion_process_memory_limit_bytes ");
+        assert!(value("ganglion_memory_available_bytes ") < limit);
         assert!(value("ganglion_process_open_fds ") >= 3.0);
         assert!(value("ganglion_process_cpu_seconds_total ") >= 0.0);
     }

@@ -71,6 +71,14 @@ impl RoundLog {
         own_scores::latest(&self.rounds())
     }
 
+    /// Returns whether no miner answered this validator's last finished round.
+    pub(crate) fn is_last_unanswered(&self) -> bool {
+        self.rounds().iter().rfind(|round| round.is_finished()).is_some_and(|round| {
+            round.causes().any(|cause| cause == Cause::NoAnswers)
+                && round.miners.values().all(|miner| miner.answered == 0)
+        })
+    }
+
     /// Returns the epoch and problems of the last finished round.
     pub fn last_problems(&self) -> Option<(Epoch, Vec<RoundProblem>)> {
         let rounds = self.rounds();

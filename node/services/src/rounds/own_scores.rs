@@ -7,8 +7,9 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use ganglion_api::rounds::{LatestScores, RoundProblem, ScoreReason, ValidatorScore};
-use ganglion_consensus::ledger::EpochResult;
-use ganglion_types::{Epoch, Hotkey, Role, TaskSpec, proto};
+use ganglion_consensus::internal::{TrackState, scored_since};
+use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_types::{Epoch, Hotkey, Role, TaskSpec, Uid, proto};
 use ganglion_worker::reasons::{REASONS_MAX, shortened};
 
 use super::Round;
@@ -116,6 +117,47 @@ pub fn own_medians(view: &View) -> Vec<(Epoch, f64)> {
     reported_rounds(&rounds).filter_map(|round| Some((round.epoch(), median(round)?))).collect()
 }
 
+/// Returns this miner's latest score. A competition's miner has no rounds, so its score comes from
+/// the ledger.
+pub(crate) fn own_score(view: &View) -> Option<f64> {
+    let certified = view.read(|now| entry_score(&now.state, now.uid()?));
+    let certified = certified.map(|millionths| f64::from(millionths) / 1e6);
+    certified.or_else(|| view.rounds().latest_scores()?.median)
+}
+
+/// Returns the leader's running score, or any other entry's score in its trial.
+fn entry_score(state: &State, uid: Uid) -> Option<u32> {
+    let track = TrackState::of_miner(state, uid);
+    let as_leader = if track.leader_uid() == Some(uid) { track.leader_score() } else { None };
+    let entry = state.submissions().get(&uid).filter(|entry| entry.epochs > 0);
+    as_leader.or_else(|| Some(entry?.scores?.own))
+}
+
+/// Returns whether validators give this miner a score that can earn pay. `is_subnet_idle` says that
+/// they score nobody, which the miner's operator cannot repair.
+///
+/// Their reports come first, because a weight takes many epochs to fall to 0.
+pub(crate) fn is_scored(view: &View, is_subnet_idle: bool) -> bool {
+    let (state, uid) = view.read(|now| (now.state.clone(), now.uid()));
+    let Some(uid) = uid else { return false };
+    if let Some((_, score)) = own_medians(view).first() {
+        let least = f64::from(TrackState::of_miner(&state, uid).least_score()) / 1e6;
+        return *score > 0.0 && *score >= least;
+    }
+
+    // Some subnets judge answers much later. Their newcomers are immune for that long.
+    let rules = state.hyperparameters();
+    let is_deferred = rules.extensions.external_weights || view.rounds().latest_scores().is_some();
+    let age = state.epoch().get().saturating_sub(scored_since(&state, uid).get());
+    if is_deferred && age < rules.immunity_period {
+        return true;
+    }
+
+    // After a restart, this also leaves time for the first reports.
+    let weights = recent_weights(view);
+    weights.len() == RECENT && (is_subnet_idle || !is_vanishing(&weights, &state.manifest().task))
+}
+
 /// Describes how many validators scored this miner 0 and why, if most of the reporting stake did.
 fn zero_text(round: &Round) -> Option<String> {
     median(round).filter(|median| *median == 0.0)?;
@@ -171,10 +213,8 @@ pub fn update_notice(view: &View) {
 }
 
 fn diagnose(view: &View) -> Option<(Level, String)> {
-    let (state, weights) = view.read(|now| {
-        let weights = now.recent.values().filter_map(|(_, result)| weight(result, &now.hotkey));
-        (now.state.clone(), weights.collect::<Vec<_>>())
-    });
+    let state = view.state();
+    let weights = recent_weights(view);
     let members = state.participants().filter(|(_, participant)| participant.is_member());
     let total: u128 = members.map(|(_, member)| u128::from(member.stake_weight())).sum();
     let rounds = view.rounds().rounds();
@@ -197,6 +237,12 @@ fn diagnose(view: &View) -> Option<(Level, String)> {
         let text = "this miner answers tasks, but its weight is 0 or falls as if it scored 0, and too \
                     few validators report scores to tell why";
         (Level::Warning, text.into())
+    })
+}
+
+fn recent_weights(view: &View) -> Vec<(u16, u16)> {
+    view.read(|now| {
+        now.recent.values().filter_map(|(_, result)| weight(result, &now.hotkey)).collect()
     })
 }
 

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::competition::show_percent;
 use ganglion_api::condition::{NoticeLevel, Scoring, StatusReport};
-use ganglion_api::internal::OwnTrack;
+use ganglion_api::internal::{IntendedRole, OwnOutcomes, OwnTrack};
 use ganglion_base::internal::counted;
 use ganglion_base::text;
 use ganglion_services::condition::missing_text;
@@ -119,6 +119,28 @@ fn track(own: &OwnTrack) -> String {
     format!("{}, with {} of the miners' pay{rank}", own.name, show_percent(own.share_ppm))
 }
 
+/// Describes the role that the node is meant to have, and how long ago its work last counted.
+fn duty(own: &OwnOutcomes, now: u64) -> String {
+    let role = match own.intended_role {
+        IntendedRole::Validator => "validate",
+        IntendedRole::Miner => "mine",
+        IntendedRole::Contestant => "compete",
+        IntendedRole::Standby => "stand by, until it has a uid to mine or a seat to validate",
+        IntendedRole::Retired => "observe, since its uid was rotated to another hotkey",
+        IntendedRole::Observer => "observe",
+    };
+    let times = [
+        ("list", own.list_certified_ms),
+        ("weights", own.weights_certified_ms),
+        ("scores", own.scored_ms),
+    ];
+    let ages = times.into_iter().filter_map(|(work, time)| {
+        let age = now.saturating_sub(time?).max(1).next_multiple_of(1_000);
+        Some(format!("; {work} up to date {} ago", show_ms(age)))
+    });
+    role.to_owned() + &ages.collect::<String>()
+}
+
 fn epoch(report: &StatusReport) -> String {
     let status = &report.status;
     if status.phase == "joining" {
@@ -223,6 +245,9 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     let subnet = short_hash(&status.subnet);
     line("subnet", format!("{} ({subnet}), task {}", status.name, status.task));
     line("node", format!("{role}, {}", status.hotkey));
+    if let Some(own) = &report.outcomes {
+        line("meant to", duty(own, now_ms()));
+    }
     if let Some(own) = &report.track {
         line("track", track(own));
     }

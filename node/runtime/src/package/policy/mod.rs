@@ -350,11 +350,26 @@ impl PolicyInputs<'_> {
         Some((level, text))
     }
 
-    pub(super) fn upgrade_needs_consent(&self) -> Notice {
-        let id = self.schedule.decided().find(|id| {
+    /// Returns the first package, in force or approved, that this node needs and may not run.
+    fn unconsented(&self) -> Option<PackageId> {
+        self.schedule.decided().find(|id| {
             (self.needs_confirmation(*id) && !self.is_arriving(*id))
                 || (self.runs_package() && !self.allows(&id.digest))
-        })?;
+        })
+    }
+
+    /// Returns the epoch from which that package applies, or the open epoch if it already does.
+    pub(super) fn unconsented_from(&self) -> Option<u64> {
+        let id = self.unconsented()?;
+        if self.schedule.current == Some(id) {
+            return Some(self.schedule.epoch);
+        }
+        let upgrade = self.schedule.upgrades.iter().find(|upgrade| upgrade.package == id)?;
+        Some(upgrade.from_epoch)
+    }
+
+    pub(super) fn upgrade_needs_consent(&self) -> Notice {
+        let id = self.unconsented()?;
 
         let (level, effect) = self.effect(id);
         let then = if self.needs_confirmation(id) {

@@ -103,6 +103,9 @@ fn without_consent_a_validator_stops_and_a_miner_keeps_its_old_program() {
     assert!(!before.prepares(&id(2).digest) && before.preload().is_none());
     assert_eq!(before.upgrade_needs_consent().unwrap().0, Level::Warning);
     assert_eq!((runs(&after), after.upgrade_needs_consent().unwrap().0), (None, Level::Problem));
+    assert_eq!(case.at(5, VALIDATOR).unconsented_from(), Some(10));
+    assert_eq!(case.at(12, VALIDATOR).unconsented_from(), Some(12));
+    assert_eq!(Case::new(&[Consent::All]).at(5, VALIDATOR).unconsented_from(), None);
     let miner = case.at(10, MINER);
     assert_eq!(runs(&miner).unwrap(), "m1");
     assert!(miner.upgrade_needs_consent().unwrap().1.starts_with("This miner runs outdated code"));

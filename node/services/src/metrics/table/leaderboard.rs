@@ -35,7 +35,7 @@ const METRICS: &[Metric] = &[
     )
     .by(&[TRACK])
     .since(Since::Where("first survey")),
-    gauge("ganglion_own_score", Unit::Ratio, "This miner's score in the last reported round")
+    gauge("ganglion_own_score", Unit::Ratio, "This miner's score in the last reported round; in a competition, the certified score of its entry")
         .since(Since::Where("first reported round")),
 ];
 

@@ -53,10 +53,57 @@ pub(super) const NODE: Section = Section {
             "1 while a notice applies; `ganglion status` shows its text",
         )
         .by(&[words("code", crate::notices::CODES)]),
+        gauge("ganglion_notice_level", Unit::Flag, "1 for each notice that applies, with its urgency")
+        .by(&[at_most("code", crate::notices::CODES.len(), "as in `ganglion_notice`"), words("level", &["info", "warning", "problem"])])
+        .since(Since::Where("while a notice applies")),
         gauge("ganglion_vote_newest", Unit::Of("id"), "The newest proposal's id, or candidate's uid, that awaits this validator's vote; -1 if none")
         .by(&[words("code", &["vote_wanted", "admission_wanted"])]),
         gauge("ganglion_role", Unit::Flag, "1 for the role of this node, 0 for the others")
             .by(&[words("role", &["validator", "miner", "observer"])]),
+        gauge(
+            "ganglion_role_intended",
+            Unit::Flag,
+            "1 for the role that this node is meant to have, 0 for the others; a lost uid or a wrong hotkey does not change it",
+        )
+        .by(&[words(
+            "role",
+            &["validator", "miner", "contestant", "standby", "retired", "observer"],
+        )])
+        .note("[Outcomes](operating/outcomes.md) defines the roles, and the timestamps below."),
+        gauge(
+            "ganglion_own_registered",
+            Unit::Flag,
+            "1 if this node's hotkey has a uid in the last certified state",
+        ),
+        gauge(
+            "ganglion_own_list_certified_timestamp_seconds",
+            Unit::Time,
+            "Time of the last cut that cited this validator's inclusion list",
+        )
+        .since(Since::Where("while meant to validate")),
+        gauge(
+            "ganglion_own_weights_certified_timestamp_seconds",
+            Unit::Time,
+            "Time of the last cut that had new weights of this validator, or in which none were due",
+        )
+        .since(Since::Where("while meant to validate")),
+        gauge(
+            "ganglion_own_scored_timestamp_seconds",
+            Unit::Time,
+            "Time of the last cut at which validators scored this miner above 0, or had stopped scoring anybody",
+        )
+        .since(Since::Where("while meant to mine")),
+        gauge(
+            "ganglion_scoring_limit_epochs",
+            Unit::Of("epochs"),
+            "Epochs for which a working validator of this subnet may publish no weights",
+        ),
+        gauge(
+            "ganglion_upgrade_applies_timestamp_seconds",
+            Unit::Time,
+            "Expected start of the approved package that lacks this node's consent; the last cut's time once it is in force",
+        )
+        .since(Since::Where("while consent is missing")),
         gauge(
             "ganglion_lag_seconds",
             Unit::Seconds,
@@ -122,6 +169,11 @@ pub(super) const STORE: Section = Section {
             "ganglion_store_set_aside",
             Unit::Of("parts"),
             "Damaged parts that were quarantined and are still in the data directory",
+        ),
+        gauge(
+            "ganglion_store_blocked_seconds",
+            Unit::Seconds,
+            "Time for which the write or sync that is now under way has lasted; 0 without one",
         ),
         histogram(
             "ganglion_store_commit_seconds",
@@ -276,6 +328,19 @@ pub(super) const PROCESS: Section = Section {
             "The lower of the process's cgroup memory limit and the machine's memory",
         )
         .since(LINUX),
+        gauge(
+            "ganglion_memory_available_bytes",
+            Unit::Bytes,
+            "Memory left for the node and its worker together, on the machine and within its cgroup's limits",
+        )
+        .since(LINUX),
+        gauge(
+            "ganglion_worker_memory_bytes",
+            Unit::Bytes,
+            "Memory of the processes that the node has started, without mapped files",
+        )
+        .since(LINUX)
+        .note("A model server behind `worker_url`, a remote worker and GPU memory do not count."),
         counter(
             "ganglion_process_cpu_seconds_total",
             Unit::Seconds,
