@@ -1,53 +1,8 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: GanglionGatewayFailing fires, however many requests list models or are unauthorized
-    interval: 1m
-    input_series:
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="ok"}'
-        values: '0+8x60'
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="failed"}'
-        values: '0+2x60'
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="models",result="ok"}'
-        values: '0+100x60'
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="unauthorized"}'
-        values: '0+100x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionGatewayFailing", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionGatewayFailing", alertstate="firing", job="ganglion", instance="v1",
-              severity="critical"}
-            value: 1
-  - name: GanglionGatewayFailing does not fire for a small share or for client errors
-    interval: 1m
-    input_series:
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="ok"}'
-        values: '0+50x60'
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="failed"}'
-        values: '0+2x60'
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="invalid"}'
-        values: '0+50x60'
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="cancelled"}'
-        values: '0+50x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionGatewayFailing", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
-  - name: GanglionGatewayFailing does not fire for two failures on an idle gateway
-    interval: 1m
-    input_series:
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="ok"}'
-        values: '0x60'
-      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="failed"}'
-        values: '0x22 2x37'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionGatewayFailing", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
   - name: GanglionGatewayBusy fires
     interval: 1m
     input_series:

@@ -1,5 +1,5 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
@@ -177,28 +177,6 @@ tests:
       - expr: ALERTS{alertname="GanglionFilesHigh", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
-  - name: GanglionClockSkew fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_clock_offset_seconds{job="ganglion",instance="v1"}'
-        values: '-3x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionClockSkew", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionClockSkew", alertstate="firing", job="ganglion", instance="v1",
-              severity="warning"}
-            value: 1
-  - name: GanglionClockSkew does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_clock_offset_seconds{job="ganglion",instance="v1"}'
-        values: '0.4x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionClockSkew", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
   - name: GanglionDiskLow fires
     interval: 1m
     input_series:
@@ -221,31 +199,6 @@ tests:
       - expr: ALERTS{alertname="GanglionDiskLow", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
-  - name: GanglionDiskSoonFull fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_store_free_bytes{job="ganglion",instance="v1"}'
-        values: '9000000000-60000000x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionDiskSoonFull"}
-        eval_time: 5m
-        exp_samples: []
-      - expr: ALERTS{alertname="GanglionDiskSoonFull", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionDiskSoonFull", alertstate="firing", job="ganglion", instance="v1",
-              severity="warning"}
-            value: 1
-  - name: GanglionDiskSoonFull does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_store_free_bytes{job="ganglion",instance="v1"}'
-        values: '9000000000-1000x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionDiskSoonFull", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
   - name: GanglionStoreDamaged fires
     interval: 1m
     input_series:
@@ -266,32 +219,6 @@ tests:
         values: '0x60'
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionStoreDamaged", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
-  - name: GanglionMemoryNearLimit fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_process_resident_memory_bytes{job="ganglion",instance="v1"}'
-        values: '490000000x60'
-      - series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="v1"}'
-        values: '536870912x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionMemoryNearLimit", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionMemoryNearLimit", alertstate="firing", job="ganglion", instance="v1",
-              severity="critical"}
-            value: 1
-  - name: GanglionMemoryNearLimit does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_process_resident_memory_bytes{job="ganglion",instance="v1"}'
-        values: '90000000x60'
-      - series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="v1"}'
-        values: '536870912x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionMemoryNearLimit", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
   - name: GanglionRuntimeBusy fires

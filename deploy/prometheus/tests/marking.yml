@@ -1,5 +1,5 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
@@ -25,28 +25,6 @@ tests:
         values: '0.6x60'
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionMarkingHeadroomLow", alertstate="firing"}
-        eval_time: 40m
-        exp_samples: []
-  - name: GanglionMarkingFactorLow fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_own_marking_factor{job="ganglion",instance="v1"}'
-        values: '1x20 0.98x40'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionMarkingFactorLow", alertstate="firing"}
-        eval_time: 40m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionMarkingFactorLow", alertstate="firing", job="ganglion",
-              instance="v1", severity="critical"}
-            value: 1
-  - name: GanglionMarkingFactorLow does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_own_marking_factor{job="ganglion",instance="v1"}'
-        values: '1x32 NaN NaN NaN NaN NaN NaN NaN NaN NaN'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionMarkingFactorLow", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
   - name: GanglionMarkingSuspended fires

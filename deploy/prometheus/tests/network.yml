@@ -1,5 +1,5 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:

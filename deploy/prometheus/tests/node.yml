@@ -1,30 +1,8 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: GanglionDown fires
-    interval: 1m
-    input_series:
-      - series: 'up{job="ganglion",instance="v1"}'
-        values: '0x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionDown", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionDown", alertstate="firing", job="ganglion", instance="v1",
-              severity="critical"}
-            value: 1
-  - name: GanglionDown does not fire
-    interval: 1m
-    input_series:
-      - series: 'up{job="ganglion",instance="v1"}'
-        values: '1x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionDown", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
   - name: GanglionGone fires
     interval: 1m
     input_series:
@@ -244,28 +222,6 @@ tests:
       - expr: ALERTS{alertname="GanglionHttpErrors", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
-  - name: GanglionNotReady fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_ready{job="ganglion",instance="v1"}'
-        values: '0x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionNotReady", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionNotReady", alertstate="firing", job="ganglion", instance="v1",
-              severity="warning"}
-            value: 1
-  - name: GanglionNotReady does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_ready{job="ganglion",instance="v1"}'
-        values: '0x5 1x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionNotReady", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
   - name: GanglionSigningStopped fires
     interval: 1m
     input_series:
@@ -295,40 +251,6 @@ tests:
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionSigningStopped", alertstate="firing"}
         eval_time: 30m
-        exp_samples: []
-  - name: GanglionNotEarning fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_role{job="ganglion",instance="v1",role="validator"}'
-        values: '1x90'
-      - series: 'ganglion_own_paid_rao_total{job="ganglion",instance="v1"}'
-        values: '700x90'
-      - series: 'ganglion_epochs_certified_total{job="ganglion",instance="v1"}'
-        values: '0+6x90'
-      - series: 'ganglion_emission_rao_total{job="ganglion",instance="v1"}'
-        values: '0+1000000x90'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionNotEarning", alertstate="firing"}
-        eval_time: 80m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionNotEarning", alertstate="firing", job="ganglion", instance="v1",
-              role="validator", severity="warning"}
-            value: 1
-  - name: GanglionNotEarning does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_role{job="ganglion",instance="v1",role="validator"}'
-        values: '1x90'
-      - series: 'ganglion_own_paid_rao_total{job="ganglion",instance="v1"}'
-        values: '0+10x90'
-      - series: 'ganglion_epochs_certified_total{job="ganglion",instance="v1"}'
-        values: '0+6x90'
-      - series: 'ganglion_emission_rao_total{job="ganglion",instance="v1"}'
-        values: '0+1000000x90'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionNotEarning", alertstate="firing"}
-        eval_time: 80m
         exp_samples: []
   - name: GanglionWeightsOld fires
     interval: 1m

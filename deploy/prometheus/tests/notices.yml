@@ -1,5 +1,5 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
@@ -97,30 +97,6 @@ tests:
         values: '1x60'
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionPackageFailed", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
-  - name: GanglionUpgradeNeedsConsent fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_notice{job="ganglion",instance="v1",code="upgrade_needs_consent"}'
-        values: '0x20 1x40'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionUpgradeNeedsConsent", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionUpgradeNeedsConsent", alertstate="firing", job="ganglion", instance="v1",
-              code="upgrade_needs_consent", severity="critical"}
-            value: 1
-  - name: GanglionUpgradeNeedsConsent does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_notice{job="ganglion",instance="v1",code="upgrade_needs_consent"}'
-        values: '1x20 0x40'
-      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
-        values: '1x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionUpgradeNeedsConsent", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
   - name: GanglionScoredZero fires
@@ -228,34 +204,6 @@ tests:
         values: '1x60'
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionSuccessor", alertstate="firing"}
-        eval_time: 40m
-        exp_samples: []
-  - name: GanglionVoteWanted fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_vote_newest{job="ganglion",instance="v1",code="vote_wanted"}'
-        values: '7x60'
-      - series: 'ganglion_notice{job="ganglion",instance="v1",code="vote_wanted"}'
-        values: '0x20 1x40'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionVoteWanted", alertstate="firing"}
-        eval_time: 40m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionVoteWanted", alertstate="firing", job="ganglion",
-              instance="v1", code="vote_wanted", newest="7", severity="warning"}
-            value: 1
-  - name: GanglionVoteWanted does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_vote_newest{job="ganglion",instance="v1",code="vote_wanted"}'
-        values: '7x60'
-      - series: 'ganglion_notice{job="ganglion",instance="v1",code="vote_wanted"}'
-        values: '1x20 0x40'
-      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
-        values: '1x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionVoteWanted", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
   - name: GanglionAdmissionWanted fires

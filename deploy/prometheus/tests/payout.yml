@@ -1,5 +1,5 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
@@ -41,21 +41,4 @@ tests:
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionContestStalled", alertstate="firing"}
         eval_time: 50m
-        exp_samples: []
-  - name: GanglionNotEarning does not fire for a miner that is not the leader
-    interval: 1m
-    input_series:
-      - series: 'ganglion_role{job="ganglion",instance="m1",role="miner"}'
-        values: '1x120'
-      - series: 'ganglion_own_paid_rao_total{job="ganglion",instance="m1"}'
-        values: '0x120'
-      - series: 'ganglion_epochs_certified_total{job="ganglion",instance="m1"}'
-        values: '0+6x120'
-      - series: 'ganglion_emission_rao_total{job="ganglion",instance="m1"}'
-        values: '0+600x120'
-      - series: 'ganglion_payout_own_leading{job="ganglion",instance="m1"}'
-        values: '0x120'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionNotEarning", alertstate="firing"}
-        eval_time: 100m
         exp_samples: []

@@ -1,6 +1,6 @@
 # Several subnets in one Prometheus.
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
@@ -101,17 +101,12 @@ tests:
       - {series: 'ganglion_subnet_info{job="ganglion",instance="v1",namespace="y",subnet="b"}', values: 1x20}
       - {series: 'ganglion_epoch_certified{job="ganglion",instance="v1",namespace="x"}', values: 900+1x20}
       - {series: 'ganglion_epoch_certified{job="ganglion",instance="v1",namespace="y"}', values: 0+1x20}
-      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="v1",namespace="x",result="failed"}', values: 0+1x20}
-      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="v1",namespace="y",result="ok"}', values: 0+99x20}
       - {series: 'ganglion_participants{job="ganglion",instance="v1",namespace="x",role="miner"}', values: 0x20}
       - {series: 'ganglion_current{job="ganglion",instance="v1",namespace="y"}', values: 0x20}
     promql_expr_test:
       - expr: count by (namespace, subnet, instance) (ALERTS{alertname="GanglionBehind", alertstate="firing"})
         eval_time: 20m
         exp_samples: []
-      - expr: count by (namespace, subnet, instance) (ALERTS{alertname="GanglionWorkerFailing", alertstate="firing"})
-        eval_time: 20m
-        exp_samples: [{labels: '{instance="v1",namespace="x"}', value: 1}]
       - expr: count by (namespace, subnet, instance) (ALERTS{alertname="GanglionNoMiners", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{labels: '{instance="v1",namespace="x"}', value: 1}]

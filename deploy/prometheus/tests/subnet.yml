@@ -1,27 +1,8 @@
 ---
-rule_files: [../rules/ganglion.yml]
+rule_files: [../rules/ganglion-extra.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: GanglionNoData fires
-    interval: 1m
-    input_series: []
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionNoData", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionNoData", alertstate="firing", job="ganglion", severity="critical"}
-            value: 1
-  - name: GanglionNoData does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_build_info{job="ganglion",instance="v1",version="0.1.0"}'
-        values: '1x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionNoData", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
   - name: GanglionEpochStalled fires
     interval: 1m
     input_series:
@@ -94,28 +75,6 @@ tests:
         values: '0.67x60'
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionStakeBelowQuorum", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
-  - name: GanglionStakeNearHalt fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_stake_online_ratio{job="ganglion",instance="v1"}'
-        values: '0.78x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionStakeNearHalt", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionStakeNearHalt", alertstate="firing", job="ganglion", instance="v1",
-              severity="warning"}
-            value: 1
-  - name: GanglionStakeNearHalt does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_stake_online_ratio{job="ganglion",instance="v1"}'
-        values: '0.8x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionStakeNearHalt", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
   - name: GanglionRoundsHigh fires
@@ -244,30 +203,6 @@ tests:
       - expr: ALERTS{alertname="GanglionNoMiners", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
-  - name: GanglionSubnetNotScoring fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="m1"}'
-        values: '0x20 0.5x10'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionSubnetNotScoring", alertstate="firing"}
-        eval_time: 24m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionSubnetNotScoring", alertstate="firing", job="ganglion",
-              instance="m1", severity="critical"}
-            value: 1
-  - name: GanglionSubnetNotScoring does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="minority"}'
-        values: '0.49x30'
-      - series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="brief"}'
-        values: '0x22 1 1 0x5'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionSubnetNotScoring", alertstate="firing"}
-        eval_time: 24m
-        exp_samples: []
   - name: GanglionRoundsVoid fires
     interval: 1m
     input_series:
@@ -288,50 +223,6 @@ tests:
         values: '0x20 1x40'
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionRoundsVoid", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
-  - name: GanglionEquivocation fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_equivocations_total{job="ganglion",instance="v1",kind="vote"}'
-        values: '0x20 1x40'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionEquivocation", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionEquivocation", alertstate="firing", job="ganglion", instance="v1",
-              kind="vote", severity="critical"}
-            value: 1
-  - name: GanglionEquivocation does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_equivocations_total{job="ganglion",instance="v1",kind="vote"}'
-        values: '1x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionEquivocation", alertstate="firing"}
-        eval_time: 30m
-        exp_samples: []
-  - name: GanglionForked fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_forks{job="ganglion",instance="v1"}'
-        values: '1x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionForked", alertstate="firing"}
-        eval_time: 30m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionForked", alertstate="firing", job="ganglion", instance="v1",
-              severity="critical"}
-            value: 1
-  - name: GanglionForked does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_forks{job="ganglion",instance="v1"}'
-        values: '0x60'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionForked", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
   - name: GanglionResultsDiffer fires
@@ -357,32 +248,6 @@ tests:
     promql_expr_test:
       - expr: ALERTS{alertname="GanglionResultsDiffer", alertstate="firing"}
         eval_time: 30m
-        exp_samples: []
-  - name: GanglionAnchorLag fires
-    interval: 1m
-    input_series:
-      - series: 'ganglion_anchor_lag_epochs{job="ganglion",instance="v1"}'
-        values: '90+2x90'
-      - series: 'ganglion_anchor_epochs_total{job="ganglion",instance="v1"}'
-        values: '7x90'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionAnchorLag", alertstate="firing"}
-        eval_time: 85m
-        exp_samples:
-          - labels: >-
-              ALERTS{alertname="GanglionAnchorLag", alertstate="firing", job="ganglion", instance="v1",
-              severity="warning"}
-            value: 1
-  - name: GanglionAnchorLag does not fire
-    interval: 1m
-    input_series:
-      - series: 'ganglion_anchor_lag_epochs{job="ganglion",instance="v1"}'
-        values: '120x90'
-      - series: 'ganglion_anchor_epochs_total{job="ganglion",instance="v1"}'
-        values: '7+1x90'
-    promql_expr_test:
-      - expr: ALERTS{alertname="GanglionAnchorLag", alertstate="firing"}
-        eval_time: 85m
         exp_samples: []
   - name: GanglionAnchorParked fires
     interval: 1m

@@ -1,4 +1,4 @@
-# Generated from deploy/prometheus/rules/ganglion.yml by scripts/deploy/kubernetes_rules.py. Do not edit.
+# Generated from deploy/prometheus/alerts/ by scripts/deploy/alert_rules.py. Do not edit.
 # yamllint disable rule:line-length
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -7,107 +7,625 @@ metadata:
   name: ganglion
 spec:
   groups:
-    - name: ganglion-subnet
+    - name: ganglion
       rules:
-        - {"alert": "GanglionNoData", "expr": "absent(ganglion_build_info{job=\"ganglion\"})", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "Prometheus scrapes no Ganglion node", "runbook": "Prometheus scrapes no node. Check its targets page, the firewall and the `metrics` setting, which is off by default. Other alerts depend on these metrics.", "runbook_url": "docs/ALERTS.md#ganglionnodata"}}
-        - {"alert": "GanglionEpochStalled", "expr": "(ganglion_epoch_phase{job=\"ganglion\",phase=~\"lists|agreement\"} == 1) and on (job, namespace, subnet, instance) (time() - ganglion_epoch_certified_timestamp_seconds{job=\"ganglion\"} > 300 + 2 * ganglion_epoch_length_seconds{job=\"ganglion\"} or min_over_time(ganglion_notice{job=\"ganglion\",code=\"halted\"}[5m]) == 1) unless on (job, namespace, subnet, instance) (ganglion_sync_epochs_left{job=\"ganglion\"} > 0)", "for": "2m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has certified no epoch for two epoch lengths plus five minutes", "runbook": "Epochs are not being certified. Compare `ganglion status` on two validators. If stake is missing, see GanglionStakeBelowQuorum. Otherwise check connections (GanglionPeersLow) and clocks (GanglionClockSkew).", "runbook_url": "docs/ALERTS.md#ganglionepochstalled"}}
-        - {"alert": "GanglionEpochsMissed", "expr": "increase(ganglion_epochs_missed_total{job=\"ganglion\"}[15m]) > 0", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} missed epochs in the last 15 minutes", "runbook": "A certificate was over two epoch lengths late. If one node reports this, check its peers, disk and CPU. If all do, see GanglionStakeNearHalt and GanglionRoundsHigh.", "runbook_url": "docs/ALERTS.md#ganglionepochsmissed"}}
-        - {"alert": "GanglionStakeBelowQuorum", "expr": "ganglion_stake_online_ratio{job=\"ganglion\"} <= 2 / 3", "for": "1m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online, too little to certify epochs. Missing: {{ range query (printf \"ganglion_validator_missing_ratio{job=%q,namespace=%q,subnet=%q,instance=%q} > 0\" $labels.job $labels.namespace $labels.subnet $labels.instance) | sortByLabel \"uid\" }}uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }}) {{ end }}", "runbook": "At most 2/3 of stake is online, so nothing is certified. The alert names the missing uids, and `ganglion status` their hotkeys: contact their operators. If only one node reports this, check its connections. If the stake is gone for good, continue with `ganglion subnet relaunch`.", "runbook_url": "docs/ALERTS.md#ganglionstakebelowquorum"}}
-        - {"alert": "GanglionStakeNearHalt", "expr": "ganglion_stake_online_ratio{job=\"ganglion\"} < 0.8", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} sees only {{ $value | humanizePercentage }} of stake online. Missing: {{ range query (printf \"ganglion_validator_missing_ratio{job=%q,namespace=%q,subnet=%q,instance=%q} > 0\" $labels.job $labels.namespace $labels.subnet $labels.instance) | sortByLabel \"uid\" }}uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }}) {{ end }}", "runbook": "Under 80% of stake is online. Losing another validator may halt the subnet. Check `ganglion status`, and postpone restarts until the missing validators return.", "runbook_url": "docs/ALERTS.md#ganglionstakenearhalt"}}
-        - {"alert": "GanglionValidatorMissing", "expr": "ganglion_validator_missing_ratio{job=\"ganglion\"} > 0", "for": "15m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} does not hear from uid {{ $labels.uid }}, which has {{ $value | humanizePercentage }} of the stake", "runbook": "A validator has signed nothing for 15 minutes, which brings the subnet closer to a halt. `ganglion status` shows its hotkey: contact its operator. If only one node reports this, check that node's connections.", "runbook_url": "docs/ALERTS.md#ganglionvalidatormissing"}}
-        - {"alert": "GanglionRoundsHigh", "expr": "(increase(ganglion_agreement_rounds_total{job=\"ganglion\"}[8h]) and ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600 or increase(ganglion_agreement_rounds_total{job=\"ganglion\"}[15m])) > 1.5 * (increase(ganglion_epochs_certified_total{job=\"ganglion\"}[8h]) and ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600 or increase(ganglion_epochs_certified_total{job=\"ganglion\"}[15m])) > 0", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} averages more than 1.5 agreement rounds per epoch", "runbook": "Agreement averages over 1.5 rounds. Check `ganglion epoch list`. Periodic extra rounds mean one validator is down or slow. Constant ones mean the manifest's `propose` and `vote` phases are too short.", "runbook_url": "docs/ALERTS.md#ganglionroundshigh"}}
-        - {"alert": "GanglionRoundStuck", "expr": "ganglion_agreement_round{job=\"ganglion\"} >= 4", "for": "1m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has reached agreement round {{ $value }} without a decision", "runbook": "Four consecutive rounds failed. Over 1/3 of stake is offline, partitioned or disagreeing. Compare `ganglion status` across validators. If one exited with code 4, see GanglionResultsDiffer.", "runbook_url": "docs/ALERTS.md#ganglionroundstuck"}}
-        - {"alert": "GanglionCertifySlow", "expr": "histogram_quantile(0.95, sum by (job, namespace, subnet, instance, le) (rate(ganglion_epoch_certify_seconds_bucket{job=\"ganglion\"}[8h]) and ignoring (le) ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600 or rate(ganglion_epoch_certify_seconds_bucket{job=\"ganglion\"}[15m]))) > 2", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} certifies epochs {{ $value | humanizeDuration }} (p95) after the deadline", "runbook": "Certification takes over 2 s (p95). Check GanglionStoreSlow, GanglionExecuteSlow and GanglionRoundsHigh. If none is firing, compare round-trip times between validators.", "runbook_url": "docs/ALERTS.md#ganglioncertifyslow"}}
-        - {"alert": "GanglionNothingPaid", "expr": "(increase(ganglion_emission_rao_total{job=\"ganglion\"}[30m]) == 0 and increase(ganglion_epochs_certified_total{job=\"ganglion\"}[30m]) > 2 or increase(ganglion_emission_rao_total{job=\"ganglion\"}[8h]) == 0 and increase(ganglion_epochs_certified_total{job=\"ganglion\"}[8h]) > 2 and ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600) unless on (job, namespace, subnet, instance) (ganglion_current{job=\"ganglion\"} == 0)", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} certifies epochs that pay no rewards", "runbook": "Epochs pay no rewards. Usually no active validator has set weights: check `ganglion epoch show` and `ganglion weights`. Remove this rule if `emission = 0`.", "runbook_url": "docs/ALERTS.md#ganglionnothingpaid"}}
-        - {"alert": "GanglionNoMiners", "expr": "ganglion_participants{job=\"ganglion\",role=\"miner\"} == 0 unless on (job, namespace, subnet, instance) (ganglion_current{job=\"ganglion\"} == 0)", "for": "15m", "labels": {"severity": "warning"}, "annotations": {"summary": "The subnet of {{ $labels.instance }} has no miners", "runbook": "The subnet has no miners. Check the registration cost with `ganglion register --dry-run`, and whether miners deregistered or were replaced.", "runbook_url": "docs/ALERTS.md#ganglionnominers"}}
-        - {"alert": "GanglionSubnetNotScoring", "expr": "ganglion_stake_not_scoring_ratio{job=\"ganglion\"} >= 0.5", "for": "2m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} sees {{ $value | humanizePercentage }} of stake not scoring", "runbook": "Half of the stake or more has stopped scoring, so pay does not follow work. `ganglion status` names the validators. On their nodes, `ganglion rounds` shows whether the scorer or the miners fail. If all stopped at once, suspect the last upgrade or revision.", "runbook_url": "docs/ALERTS.md#ganglionsubnetnotscoring"}}
-        - {"alert": "GanglionRoundsVoid", "expr": "increase(ganglion_rounds_void_total{job=\"ganglion\"}[30m]) >= 3 or increase(ganglion_rounds_void_total{job=\"ganglion\"}[8h]) >= 3 and ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} had void scoring rounds, in which no score changed", "runbook": "Scoring rounds changed no scores. `ganglion rounds` shows whether the miners or the scorer failed. If one validator reports this, check its connectivity. If all do, miners are down or missing `commit_deadline`.", "runbook_url": "docs/ALERTS.md#ganglionroundsvoid"}}
-        - {"alert": "GanglionEquivocation", "expr": "increase(ganglion_equivocations_total{job=\"ganglion\"}[15m]) > 0", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} saw evidence of double signing ({{ $labels.kind }})", "runbook": "A hotkey signed conflicting messages. `ganglion epoch show` names it. If it is yours, look for a second node with that key or a copied data directory, and stop it immediately. Otherwise no action is needed, because the ledger has already applied the evidence.", "runbook_url": "docs/ALERTS.md#ganglionequivocation"}}
-        - {"alert": "GanglionForked", "expr": "ganglion_forks{job=\"ganglion\"} > 0", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} is frozen because {{ $value }} epochs have two certified cuts", "runbook": "An epoch has two certified cuts, and the node is frozen. Over 1/3 of stake double-signed; `/v1/status` has the proof. Restart and delete nothing. The validators' operators must choose a branch and continue as a new subnet.", "runbook_url": "docs/ALERTS.md#ganglionforked"}}
-        - {"alert": "GanglionResultsDiffer", "expr": "increase(ganglion_root_disagreements_total{job=\"ganglion\",by=~\"proposed|certified\"}[15m]) > 0", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} computed a result that differs from a {{ $labels.by }} cut", "runbook": "The node's result differs from a cut. Compare versions first. If all nodes reject one proposer, that validator is faulty. A node that disagrees with a certified cut exits with code 4: keep its data directory and run `ganglion epoch diff`.", "runbook_url": "docs/ALERTS.md#ganglionresultsdiffer"}}
-        - {"alert": "GanglionAnchorLag", "expr": "(ganglion_anchor_lag_epochs{job=\"ganglion\"} > 100) and on (job, namespace, subnet, instance) (increase(ganglion_anchor_epochs_total{job=\"ganglion\"}[1h]) == 0)", "for": "15m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} has {{ $value }} unanchored epochs and finalized no anchor for an hour", "runbook": "Over 100 epochs await anchoring. The subnet is unaffected. `ganglion anchor status` shows whether the chain is unreachable, fees exceed the cap or the account is empty.", "runbook_url": "docs/ALERTS.md#ganglionanchorlag"}}
-        - {"alert": "GanglionAnchorParked", "expr": "ganglion_anchor_parked{job=\"ganglion\"} == 1 or ganglion_anchor_held{job=\"ganglion\"} == 1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "Anchoring on {{ $labels.instance }} needs operator action", "runbook": "Anchoring needs attention. Run `ganglion anchor status`. If anchoring is parked, fix the reported cause and run `ganglion anchor retry`. If it is held, fund the account or raise `anchor_fee_cap`.", "runbook_url": "docs/ALERTS.md#ganglionanchorparked"}}
-        - {"alert": "GanglionRegistryDiffers", "expr": "increase(ganglion_registry_differs_total{job=\"ganglion\"}[2h]) > 0", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} read a registry that differs from the subnet's snapshot of the same block", "runbook": "The node's registry differs from the subnet's. Either its RPC node is wrong or validators with over 1/3 of stake reported false data. Query another RPC node with `ganglion registry show --height`, using the block from `ganglion registry status`. If it matches the subnet, change `registry_rpc`. Otherwise send both digests to the other operators.", "runbook_url": "docs/ALERTS.md#ganglionregistrydiffers"}}
-        - {"alert": "GanglionRegistryUnread", "expr": "increase(ganglion_registry_reads_total{job=\"ganglion\",result=\"failed\"}[1h]) > 0 unless on (job, namespace, subnet, instance) increase(ganglion_registry_reads_total{job=\"ganglion\",result=\"read\"}[1h]) > 0", "for": "30m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} cannot read the registry chain", "runbook": "The registry chain is unreadable. The last snapshot stays in force, so stake and permits may become stale. `ganglion registry status` shows whether the `registry_rpc` node is down, serves another chain or has an outdated runtime.", "runbook_url": "docs/ALERTS.md#ganglionregistryunread"}}
-    - name: ganglion-node
-      rules:
-        - {"alert": "GanglionDown", "expr": "up{job=\"ganglion\"} == 0", "for": "2m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} is not responding", "runbook": "A node is not responding. Check the process and its log. Exit code 3 means a port, lock, permission or disk problem. After code 4, read RECOVERY.md before restarting.", "runbook_url": "docs/ALERTS.md#gangliondown"}}
-        - {"alert": "GanglionGone", "expr": "group by (job, namespace, subnet, instance) (max_over_time(up{job=\"ganglion\"}[1h])) unless on (job, namespace, subnet, instance) up{job=\"ganglion\"} unless group by (job, namespace, instance) (up{job=\"ganglion\"})", "for": "2m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has disappeared from service discovery", "runbook": "A node left service discovery. If you removed it deliberately, the alert clears after an hour. Otherwise see GanglionDown.", "runbook_url": "docs/ALERTS.md#gangliongone"}}
-        - {"alert": "GanglionRestarting", "expr": "resets(ganglion_process_uptime_seconds{job=\"ganglion\"}[30m]) >= 3", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes", "runbook": "A node keeps restarting. Read the last log lines before each restart, and check the kernel log for out-of-memory kills and disk errors. Worker crashes do not restart the node.", "runbook_url": "docs/ALERTS.md#ganglionrestarting"}}
-        - {"alert": "GanglionBehind", "expr": "max by (subnet) (\n  ganglion_epoch_certified{job=\"ganglion\",subnet!=\"\"} or ganglion_epoch_certified{job=\"ganglion\",subnet=\"\"}\n  * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job=\"ganglion\"})\n) - on (subnet) group_right () (\n  ganglion_epoch_certified{job=\"ganglion\",subnet!=\"\"} or ganglion_epoch_certified{job=\"ganglion\",subnet=\"\"}\n  * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job=\"ganglion\"})\n) > 3 or on (namespace, instance) (\n  scalar(max(ganglion_epoch_certified{job=\"ganglion\"})) - ganglion_epoch_certified{job=\"ganglion\"} > 3\n  and on () (ganglion_epoch_certified{job=\"ganglion\",subnet=\"\"} unless on (namespace, instance) ganglion_subnet_info{job=\"ganglion\"})\n  unless timestamp(ganglion_epoch_certified{job=\"ganglion\"}) - ganglion_epoch_certified_timestamp_seconds{job=\"ganglion\"}\n  < 3 * ganglion_epoch_length_seconds{job=\"ganglion\"}\n)", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} is {{ $value }} epochs behind the other nodes", "runbook": "A node lags by over three epochs. It normally catches up; `ganglion status` shows the rate. Otherwise see GanglionSyncStuck.", "runbook_url": "docs/ALERTS.md#ganglionbehind"}}
-        - {"alert": "GanglionSyncStuck", "expr": "ganglion_sync_epochs_left{job=\"ganglion\"} > 0 and on (job, namespace, subnet, instance) increase(ganglion_sync_epochs_total{job=\"ganglion\"}[10m]) == 0", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has {{ $value }} epochs to sync and is making no progress", "runbook": "Syncing has stopped. `ganglion status` shows whether peers have pruned the next epoch or are not responding. If they have pruned it, the node continues from a snapshot, or a notice says why it cannot.", "runbook_url": "docs/ALERTS.md#ganglionsyncstuck"}}
-        - {"alert": "GanglionPeersNone", "expr": "ganglion_p2p_peers_connected{job=\"ganglion\"} == 0 unless on (job, namespace, subnet, instance) (ganglion_notice{job=\"ganglion\",code=\"other_subnet\"} == 1)", "for": "2m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has no peers", "runbook": "A node has no peers. Check that its bootnodes are reachable and that `listen` is not on loopback. `ganglion status` also reports a bootnode address with a wrong peer id, and GanglionOtherSubnet a wrong manifest.", "runbook_url": "docs/ALERTS.md#ganglionpeersnone"}}
-        - {"alert": "GanglionPeersLow", "expr": "ganglion_p2p_peers_connected{job=\"ganglion\"} < 3", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} has only {{ $value }} peers", "runbook": "A node has under three peers. Others may be unable to dial it. Open TCP port 7800, set `external`, and check `ganglion_p2p_connections_total` for failures. Lower the threshold for very small subnets.", "runbook_url": "docs/ALERTS.md#ganglionpeerslow"}}
-        - {"alert": "GanglionUnreachable", "expr": "ganglion_p2p_reach{job=\"ganglion\",state=\"behind_nat\"} == 1 and on (job, namespace, subnet, instance) ganglion_p2p_relay_slots{job=\"ganglion\"} == 0", "for": "15m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} accepts no inbound connections, directly or through a relay", "runbook": "A node behind NAT has no relay. Forward TCP port 7800 and set `external`, or make sure that a public node has `relay` enabled and free slots.", "runbook_url": "docs/ALERTS.md#ganglionunreachable"}}
-        - {"alert": "GanglionVersionsDiffer", "expr": "count by (subnet) (count by (subnet, version) (\n  ganglion_build_info{job=\"ganglion\",subnet!=\"\"} or ganglion_build_info{job=\"ganglion\",subnet=\"\"}\n  * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job=\"ganglion\"})\n)) > 1 or count(count by (version) (ganglion_build_info{job=\"ganglion\"})) > 1 and on () (ganglion_build_info{job=\"ganglion\",subnet=\"\"} unless on (namespace, instance) ganglion_subnet_info{job=\"ganglion\"})", "for": "1h", "labels": {"severity": "info"}, "annotations": {"summary": "Nodes{{ with $labels.subnet }} in subnet {{ . }}{{ end }} run {{ $value }} different versions", "runbook": "Nodes run different versions. This is expected during an upgrade. Afterwards, find the outdated node with `ganglion status`.", "runbook_url": "docs/ALERTS.md#ganglionversionsdiffer"}}
-        - {"alert": "GanglionHttpErrors", "expr": "sum by (job, namespace, subnet, instance, route) (rate(ganglion_http_requests_total{job=\"ganglion\",status=~\"5..\",route!=\"/readyz\"}[10m])) > 0.1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} returns server errors on {{ $labels.route }}", "runbook": "The API returns server errors. Status 500 means unreadable data: stop the node and run `ganglion db verify`. Statuses 503 and 504 mean overload: add a cache or another observer.", "runbook_url": "docs/ALERTS.md#ganglionhttperrors"}}
-        - {"alert": "GanglionNotReady", "expr": "ganglion_ready{job=\"ganglion\"} == 0", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} has not been ready for 10 minutes", "runbook": "A node stays unready. `ganglion status --ready` gives each reason with a hint: syncing, no peers, a failing worker, a failing disk or a key that may not sign yet. A syncing node becomes ready without intervention.", "runbook_url": "docs/ALERTS.md#ganglionnotready"}}
-        - {"alert": "GanglionSigningStopped", "expr": "(ganglion_signing{job=\"ganglion\"} == 0) and on (job, namespace, subnet, instance) (ganglion_role{job=\"ganglion\",role=\"validator\"} == 1) and on (job, namespace, subnet, instance) (ganglion_own_stake_rao{job=\"ganglion\"} > 0)", "for": "10m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} is a staked validator but is not signing", "runbook": "A staked validator is not signing. `ganglion status` gives the reason. `listening` and `mute` clear within about two epochs. If the disk rejects writes, free some space. If the node is not in the committee, its stake is too low for a permit or has only just arrived: check `ganglion metagraph`.", "runbook_url": "docs/ALERTS.md#ganglionsigningstopped"}}
-        - {"alert": "GanglionNotEarning", "expr": "(ganglion_role{job=\"ganglion\",role!=\"observer\"} == 1) and on (job, namespace, subnet, instance) (\n  increase(ganglion_own_paid_rao_total{job=\"ganglion\"}[1h]) == 0\n  and increase(ganglion_epochs_certified_total{job=\"ganglion\"}[1h]) > 2\n  and increase(ganglion_emission_rao_total{job=\"ganglion\"}[1h]) > 0\n  or increase(ganglion_own_paid_rao_total{job=\"ganglion\"}[8h]) == 0\n  and increase(ganglion_epochs_certified_total{job=\"ganglion\"}[8h]) > 2\n  and increase(ganglion_emission_rao_total{job=\"ganglion\"}[8h]) > 0 and ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600\n) unless on (job, namespace, subnet, instance) ((ganglion_payout_own_leading{job=\"ganglion\"} == 0) and on (job, namespace, subnet, instance) (ganglion_role{job=\"ganglion\",role=\"miner\"} == 1)) unless on (job, namespace, subnet, instance) (ganglion_current{job=\"ganglion\"} == 0)", "for": "15m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} ({{ $labels.role }}) earned nothing for an hour while the subnet paid rewards", "runbook": "A participant earned nothing for an hour. Run `ganglion epoch show N --explain`. For a validator, check its permit, GanglionWeightsOld and its validator trust, which is near 0 when its weights are clipped. For a miner, run `ganglion rounds` and `ganglion worker check`. Under the leader rule, the only miner that raises it is the leader.", "runbook_url": "docs/ALERTS.md#ganglionnotearning"}}
-        - {"alert": "GanglionWeightsOld", "expr": "ganglion_own_weight_age_epochs{job=\"ganglion\"} > 0.5 * ganglion_activity_cutoff_epochs{job=\"ganglion\"} unless on (job, namespace, subnet, instance) (ganglion_current{job=\"ganglion\"} == 0)", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "The weights of {{ $labels.instance }} are {{ $value }} epochs old, more than half the activity cutoff", "runbook": "A validator's weights are going stale. At `activity_cutoff` it stops earning. Check whether scoring fails (GanglionWorkerFailing, GanglionRoundsVoid) or its weights are not being applied (`ganglion_reveals_total`, `ganglion weights`).", "runbook_url": "docs/ALERTS.md#ganglionweightsold"}}
-    - name: ganglion-notices
-      rules:
-        - {"alert": "GanglionOtherSubnet", "expr": "ganglion_notice{job=\"ganglion\",code=\"other_subnet\"} == 1", "for": "1m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} runs another subnet than its bootnode or peers", "runbook": "A bootnode or peer runs another subnet or protocol version. `ganglion status` names both ids. If this node's manifest is the wrong one, set up a new node with `ganglion join`. Otherwise correct `bootnodes`.", "runbook_url": "docs/ALERTS.md#ganglionothersubnet"}}
-        - {"alert": "GanglionUnseated", "expr": "ganglion_notice{job=\"ganglion\",code=\"unseated\"} == 1", "for": "1m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has lost its seat in the committee", "runbook": "A validator lost its seat because its heartbeats did not arrive. A running, synced node regains the seat by itself. If the alert lasts, check its peers and whether it signs with `ganglion status`.", "runbook_url": "docs/ALERTS.md#ganglionunseated"}}
-        - {"alert": "GanglionNeedsCheckpoint", "expr": "ganglion_notice{job=\"ganglion\",code=~\"needs_checkpoint|conflicting_history\"} == 1", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} needs a fresh invitation to catch up", "runbook": "Peers have pruned the epochs that the node missed, and it cannot skip them by itself. `ganglion status` gives the cause. Stop the node and run `ganglion join` with a fresh invitation from an operator whom you trust.", "runbook_url": "docs/ALERTS.md#ganglionneedscheckpoint"}}
-        - {"alert": "GanglionSuccessor", "expr": "ganglion_notice{job=\"ganglion\",code=\"successor\"} == 1", "labels": {"severity": "critical"}, "annotations": {"summary": "The subnet of {{ $labels.instance }} has a successor", "runbook": "A bootnode or validator has moved to a relaunched subnet, and this node earns nothing until it follows. Confirm the id in `ganglion status` with operators whom you trust, then run the command that it shows.", "runbook_url": "docs/ALERTS.md#ganglionsuccessor"}}
-        - {"alert": "GanglionPackageFailed", "expr": "ganglion_notice{job=\"ganglion\",code=\"package_failed\"} == 1", "for": "2m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} cannot prepare the subnet's package", "runbook": "The subnet's package cannot be fetched, unpacked or installed, so the node cannot run that version of the task. `ganglion status` gives the cause. Check disk space and access to the package index.", "runbook_url": "docs/ALERTS.md#ganglionpackagefailed"}}
-        - {"alert": "GanglionUpgradeNeedsConsent", "expr": "ganglion_notice{job=\"ganglion\",code=\"upgrade_needs_consent\"} == 1", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} needs its operator's consent to run the subnet's package", "runbook": "The node has no consent to run a version of the subnet's package. While that version is in force, a validator does not score, and a miner keeps its previous program. Inspect the package with `ganglion package show`, then run `ganglion package allow`.", "runbook_url": "docs/ALERTS.md#ganglionupgradeneedsconsent"}}
-        - {"alert": "GanglionScoredZero", "expr": "ganglion_notice{job=\"ganglion\",code=\"scored_zero\"} == 1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "Validators give {{ $labels.instance }} a score of 0", "runbook": "Validators score a miner 0. `ganglion rounds` shows their reasons. After an upgrade, check that the miner uses the current answer format; `ganglion worker check` tests it.", "runbook_url": "docs/ALERTS.md#ganglionscoredzero"}}
-        - {"alert": "GanglionVoteWanted", "expr": "count_values without () (\"newest\", ganglion_vote_newest{job=\"ganglion\"} and ganglion_notice{job=\"ganglion\",code=\"vote_wanted\"} == 1)", "labels": {"severity": "warning"}, "annotations": {"summary": "A proposal awaits the vote of {{ $labels.instance }}", "runbook": "Read the proposal with `ganglion subnet revisions`, and run `ganglion subnet approve` if you agree. There is no vote against: silence the alert with its label `newest`, so that the next proposal raises it again.", "runbook_url": "docs/ALERTS.md#ganglionvotewanted"}}
-        - {"alert": "GanglionAdmissionWanted", "expr": "count_values without () (\"newest\", ganglion_vote_newest{job=\"ganglion\"} and ganglion_notice{job=\"ganglion\",code=\"admission_wanted\"} == 1)", "labels": {"severity": "warning"}, "annotations": {"summary": "A new validator awaits admission by {{ $labels.instance }}", "runbook": "`ganglion seats` lists the candidates. Run `ganglion admit` for one whose operator you know. Anybody can apply, so otherwise silence the alert with its label `newest`.", "runbook_url": "docs/ALERTS.md#ganglionadmissionwanted"}}
-        - {"alert": "GanglionBootnodeUnreachable", "expr": "ganglion_notice{job=\"ganglion\",code=\"bootnode_unreachable\"} == 1", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} cannot reach a bootnode", "runbook": "`ganglion status` names the address and the cause. Check the network and the name servers. If the bootnode is gone for good, replace it in `bootnodes`.", "runbook_url": "docs/ALERTS.md#ganglionbootnodeunreachable"}}
-        - {"alert": "GanglionValidatorsNotScoring", "expr": "ganglion_notice{job=\"ganglion\",code=\"not_scoring\"} == 1", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} sees validators that do not score", "runbook": "`ganglion status` names the validators that vote but do not score. On their nodes, `ganglion rounds` shows the cause, such as missing consent or too few cores.", "runbook_url": "docs/ALERTS.md#ganglionvalidatorsnotscoring"}}
-        - {"alert": "GanglionSubmissionsReloading", "expr": "ganglion_notice{job=\"ganglion\",code=\"reloading\"} == 1", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} lacks the memory to keep submissions loaded", "runbook": "`ganglion status` shows the memory that is needed. Until the machine, service or container has it, all submissions load in every round and may slow the trials.", "runbook_url": "docs/ALERTS.md#ganglionsubmissionsreloading"}}
-        - {"alert": "GanglionStakeConcentrated", "expr": "ganglion_notice{job=\"ganglion\",code=\"stake_concentrated\"} == 1", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} sees a validator with over 30 % of the stake", "runbook": "`ganglion status` names the validator and its delegated part. With a third, its absence halts the subnet. Add stake to the others, or ask delegators to move.", "runbook_url": "docs/ALERTS.md#ganglionstakeconcentrated"}}
-        - {"alert": "GanglionDataDamaged", "expr": "ganglion_notice{job=\"ganglion\",code=\"damaged\"} == 1", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} has found damage in its history", "runbook": "`ganglion status` names the file. Stop the node, run `ganglion recover`, and start it again soon, while its peers still have what was lost. Check the disk too.", "runbook_url": "docs/ALERTS.md#gangliondatadamaged"}}
-        - {"alert": "GanglionStateLarge", "expr": "ganglion_notice{job=\"ganglion\",code=\"state_large\"} == 1", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} holds a ledger that is outgrowing its snapshot", "runbook": "`ganglion status` shows the size. At 256 MiB, snapshots and pruning stop. `ganglion subnet revise rules=5` ends the growth.", "runbook_url": "docs/ALERTS.md#ganglionstatelarge"}}
-        - {"alert": "GanglionRevisionPending", "expr": "ganglion_notice{job=\"ganglion\",code=\"revision_pending\"} == 1", "labels": {"severity": "warning"}, "annotations": {"summary": "An approved revision will change the rules of the subnet of {{ $labels.instance }}", "runbook": "A revision of the parameters or task params is approved. `ganglion status` shows what changes and when. Check that your node and worker suit the new values. The alert ends when the revision takes effect.", "runbook_url": "docs/ALERTS.md#ganglionrevisionpending"}}
-        - {"alert": "GanglionUpgradePending", "expr": "ganglion_notice{job=\"ganglion\",code=\"upgrade_pending\"} == 1", "labels": {"severity": "warning"}, "annotations": {"summary": "An approved upgrade will change the package of the subnet of {{ $labels.instance }}", "runbook": "An upgrade of the subnet's package is approved. `ganglion package show` gives its digest and first epoch. Miners with their own code must adapt it by then. The alert ends when the upgrade takes effect.", "runbook_url": "docs/ALERTS.md#ganglionupgradepending"}}
-        - {"alert": "GanglionPrizeMismatch", "expr": "ganglion_notice{job=\"ganglion\",code=\"prize_mismatch\"} == 1", "for": "1m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} sees a prize pay what its book does not explain", "runbook": "A quorum of referees may be lying. `ganglion status` names the prize and the amount. Compare with the other referees, and tell the sponsor, who can run `ganglion prize stop`.", "runbook_url": "docs/ALERTS.md#ganglionprizemismatch"}}
-        - {"alert": "GanglionPrizeLate", "expr": "ganglion_notice{job=\"ganglion\",code=\"prize_late\"} == 1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} sees a prize that is late in paying", "runbook": "Pay has been due for over half a slice. Check that a quorum of referees runs and has gas, and that the token is not frozen. `ganglion prize show` lists the referees.", "runbook_url": "docs/ALERTS.md#ganglionprizelate"}}
-        - {"alert": "GanglionPrizeGasLow", "expr": "ganglion_notice{job=\"ganglion\",code=\"prize_gas_low\"} == 1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "The referee of {{ $labels.instance }} is short of gas", "runbook": "A referee's balance or budget does not cover its next reports. Send coins to the account that `ganglion status` names, or raise the budget with `ganglion prize accept ADDRESS --budget COINS`.", "runbook_url": "docs/ALERTS.md#ganglionprizegaslow"}}
-        - {"alert": "GanglionPrizeFrozen", "expr": "ganglion_notice{job=\"ganglion\",code=\"prize_frozen\"} == 1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} sees a prize that waits for frozen trials", "runbook": "Pay waits for trials that have stopped advancing, and returns to the sponsor when the prize closes. Over half of the stake must evaluate. Run `ganglion rounds` on the validators.", "runbook_url": "docs/ALERTS.md#ganglionprizefrozen"}}
-        - {"alert": "GanglionPrizeStalled", "expr": "ganglion_notice{job=\"ganglion\",code=\"prize_stalled\"} == 1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "The referee of {{ $labels.instance }} cannot go on", "runbook": "A referee cannot read its files, the chain or a slice, or cannot send, so it may miss false payments too. `ganglion status` gives the cause. `ganglion prize referee --rpc URL` changes the chain's node.", "runbook_url": "docs/ALERTS.md#ganglionprizestalled"}}
-    - name: ganglion-machine
-      rules:
-        - {"alert": "GanglionStoreSuspended", "expr": "ganglion_store_suspended{job=\"ganglion\"} == 1", "for": "1m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} cannot write to its disk and has stopped signing", "runbook": "The disk rejects writes, so signing has stopped. Free some space or remount the disk writable; `/readyz` gives the reason. The node resumes within seconds.", "runbook_url": "docs/ALERTS.md#ganglionstoresuspended"}}
-        - {"alert": "GanglionStoreSlow", "expr": "histogram_quantile(0.95, sum by (job, namespace, subnet, instance, le) (rate(ganglion_store_sync_seconds_bucket{job=\"ganglion\"}[8h]) and ignoring (le) ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600 or rate(ganglion_store_sync_seconds_bucket{job=\"ganglion\"}[15m]))) > 0.25", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "Disk syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }} (p95)", "runbook": "Disk syncs take over 0.25 s (p95). Every vote waits for one. Use a local SSD, and check for competing writers or a failing disk.", "runbook_url": "docs/ALERTS.md#ganglionstoreslow"}}
-        - {"alert": "GanglionExecuteSlow", "expr": "histogram_quantile(0.95, sum by (job, namespace, subnet, instance, le) (rate(ganglion_execute_seconds_bucket{job=\"ganglion\"}[8h]) and ignoring (le) ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600 or rate(ganglion_execute_seconds_bucket{job=\"ganglion\"}[15m]))) > 1", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "Executing a cut on {{ $labels.instance }} takes {{ $value | humanizeDuration }} (p95)", "runbook": "Executing a cut takes over 1 s (p95). The CPU is busy, throttled by a container limit, or too slow for a subnet of this size.", "runbook_url": "docs/ALERTS.md#ganglionexecuteslow"}}
-        - {"alert": "GanglionOverloaded", "expr": "increase(ganglion_driver_mail_lost_total{job=\"ganglion\"}[10m]) > 0", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} is overloaded and drops internal events", "runbook": "The node drops internal events. Give it more CPU or move other work away. It fetches lost data again, but misses votes meanwhile.", "runbook_url": "docs/ALERTS.md#ganglionoverloaded"}}
-        - {"alert": "GanglionMemoryHigh", "expr": "ganglion_process_resident_memory_bytes{job=\"ganglion\"} > 512 * 1024 * 1024", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory", "runbook": "The node uses over 512 MiB. Compare its usage with MEASUREMENTS.md. If it keeps growing, save the graph and restart the node.", "runbook_url": "docs/ALERTS.md#ganglionmemoryhigh"}}
-        - {"alert": "GanglionFilesHigh", "expr": "ganglion_process_open_fds{job=\"ganglion\"} > 0.9 * (ganglion_process_max_fds{job=\"ganglion\"} or 0 * ganglion_process_open_fds{job=\"ganglion\"} + 1000)", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} has {{ $value }} open file descriptors", "runbook": "Over 90% of the open-file limit is in use. The usual limit is 1024; the supplied unit allows 16384. Raise the limit or lower `max_connections`.", "runbook_url": "docs/ALERTS.md#ganglionfileshigh"}}
-        - {"alert": "GanglionClockSkew", "expr": "abs(ganglion_clock_offset_seconds{job=\"ganglion\"}) > 2", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "The clock of {{ $labels.instance }} differs from the committee's by {{ $value | humanizeDuration }}", "runbook": "A clock is over 2 s off. Epochs continue, but peer records and genesis depend on it. Check `timedatectl`. If all nodes but one report this, check that one first.", "runbook_url": "docs/ALERTS.md#ganglionclockskew"}}
-        - {"alert": "GanglionDiskLow", "expr": "ganglion_store_free_bytes{job=\"ganglion\"} < 1024 * 1024 * 1024", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left", "runbook": "Under 1 GiB is free. A node with a full disk cannot sign. Check usage with `ganglion db info`, then free space or grow the volume. No restart is needed.", "runbook_url": "docs/ALERTS.md#gangliondisklow"}}
-        - {"alert": "GanglionDiskSoonFull", "expr": "predict_linear(ganglion_store_free_bytes{job=\"ganglion\"}[6h], 4 * 86400) < 0 and count_over_time(ganglion_store_free_bytes{job=\"ganglion\"}[6h] offset 10m)", "for": "15m", "labels": {"severity": "warning"}, "annotations": {"summary": "The disk of {{ $labels.instance }} will be full within four days at the current rate", "runbook": "The disk will fill within four days. Check `ganglion_store_bytes` and other users of the file system. Grow the volume, or set `archive = false` so that old items are pruned.", "runbook_url": "docs/ALERTS.md#gangliondisksoonfull"}}
-        - {"alert": "GanglionStoreDamaged", "expr": "ganglion_store_set_aside{job=\"ganglion\"} > 0", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} has quarantined {{ $value }} damaged parts of its data", "runbook": "The node quarantined damaged data. It continues with rebuilt tables, but the disk may fail again. Check the disk with `smartctl -a`, then stop the node and run `ganglion db verify`. Deleting `*.corrupt-*` from the data directory clears the alert.", "runbook_url": "docs/ALERTS.md#ganglionstoredamaged"}}
-        - {"alert": "GanglionMemoryNearLimit", "expr": "ganglion_process_resident_memory_bytes{job=\"ganglion\"} > 0.9 * ganglion_process_memory_limit_bytes{job=\"ganglion\"}", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "{{ $labels.instance }} uses {{ $value | humanize1024 }}B of memory, more than 90% of its limit", "runbook": "Memory use exceeds 90% of the limit. Raise the container's or unit's limit before the kernel kills the node. The worker counts towards the same limit.", "runbook_url": "docs/ALERTS.md#ganglionmemorynearlimit"}}
-        - {"alert": "GanglionRuntimeBusy", "expr": "rate(ganglion_runtime_busy_seconds_total{job=\"ganglion\"}[5m]) > 0.9 * ganglion_runtime_workers{job=\"ganglion\"}", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "The network and HTTP threads of {{ $labels.instance }} are saturated", "runbook": "Network and HTTP threads are saturated. Check `ganglion_http_requests_total` and `ganglion_libp2p_bandwidth_bytes_total` for the source of the load, or add CPUs.", "runbook_url": "docs/ALERTS.md#ganglionruntimebusy"}}
-    - name: ganglion-marking
-      rules:
-        - {"alert": "GanglionMarkingHeadroomLow", "expr": "ganglion_own_marking_headroom{job=\"ganglion\"} < 0.5", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "The cross-marking headroom of {{ $labels.instance }} is {{ $value | printf \"%.2f\" }}; at 0 its factor starts to fall", "runbook": "A validator's agreement or coverage is nearer to the floor than to the standard. Below the floor it loses dividends, once its warm-up is over and `enforce` is true. `ganglion status` names the measure. For agreement, compare the scorer's version, model and settings with the other validators'. For coverage, run `ganglion rounds` and look for `not_marked`, `scorer_slow` and missing rounds.", "runbook_url": "docs/ALERTS.md#ganglionmarkingheadroomlow"}}
-        - {"alert": "GanglionMarkingFactorLow", "expr": "ganglion_own_marking_factor{job=\"ganglion\"} < 1", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "Cross-marking multiplies the dividends of {{ $labels.instance }} by {{ $value | printf \"%.3f\" }}", "runbook": "A validator and its delegators are losing dividends to cross-marking. `ganglion epoch show --explain` gives the reason, and GanglionMarkingHeadroomLow lists the usual causes. The measures are moving averages, so the factor recovers only gradually after a fix.", "runbook_url": "docs/ALERTS.md#ganglionmarkingfactorlow"}}
-        - {"alert": "GanglionMarkingSuspended", "expr": "max by (job, subnet) (\n  ganglion_marking_suspended{job=\"ganglion\",subnet=\"\"}\n  * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job=\"ganglion\"})\n  or on (namespace, instance) ganglion_marking_suspended{job=\"ganglion\"}\n) == 1", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "Cross-marking is suspended{{ with $labels.subnet }} in subnet {{ . }}{{ end }}, so no factor is applied", "runbook": "Half of the active stake or more would have factor 0, so no factor is applied and copying weights pays again. `ganglion epoch show` shows which measure fails. Either the validators run different scorers, the task cannot be scored repeatably, or `least_agreement` is too high. Align the scorers, or revise the parameters with `ganglion subnet revise`.", "runbook_url": "docs/ALERTS.md#ganglionmarkingsuspended"}}
-    - name: ganglion-payout
-      rules:
-        - {"alert": "GanglionContestStalled", "expr": "min by (job, subnet) (\n  (\n    increase(ganglion_payout_uncounted_epochs_total{job=\"ganglion\",subnet=\"\"}[30m])\n    / (increase(ganglion_epochs_certified_total{job=\"ganglion\"}[30m]) > 2)\n    or increase(ganglion_payout_uncounted_epochs_total{job=\"ganglion\",subnet=\"\"}[8h])\n    / (increase(ganglion_epochs_certified_total{job=\"ganglion\"}[8h]) > 2) and ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600\n  ) * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job=\"ganglion\"})\n  or on (namespace, instance) (\n    increase(ganglion_payout_uncounted_epochs_total{job=\"ganglion\"}[30m])\n    / (increase(ganglion_epochs_certified_total{job=\"ganglion\"}[30m]) > 2)\n    or increase(ganglion_payout_uncounted_epochs_total{job=\"ganglion\"}[8h])\n    / (increase(ganglion_epochs_certified_total{job=\"ganglion\"}[8h]) > 2) and ganglion_epoch_length_seconds{job=\"ganglion\"} >= 600\n  )\n) > 0.5 unless on (subnet) (\n  ganglion_payout_queue_length{job=\"ganglion\",subnet=\"\"}\n  * on (namespace, instance) group_left (subnet) topk by (namespace, instance) (1, ganglion_subnet_info{job=\"ganglion\"})\n  or on (namespace, instance) ganglion_payout_queue_length{job=\"ganglion\"}\n) == 0", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "Most epochs{{ with $labels.subnet }} in subnet {{ . }}{{ end }} do not count, so challengers hardly advance", "runbook": "In most epochs, validators with half of the stake or more bring no new evaluation, so streaks and trials stand still. Run `ganglion rounds` on the validators to see why their rounds are void.", "runbook_url": "docs/ALERTS.md#ganglionconteststalled"}}
-    - name: ganglion-worker
-      rules:
-        - {"alert": "GanglionWorkerDown", "expr": "ganglion_worker_up{job=\"ganglion\"} == 0", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "The worker of {{ $labels.instance }} is down", "runbook": "The worker or its model server has been down or unhealthy for five minutes, so the node neither answers nor scores. `ganglion status` shows why, or that it is still loading. Read the server's log, or run `ganglion worker check -- COMMAND`.", "runbook_url": "docs/ALERTS.md#ganglionworkerdown"}}
-        - {"alert": "GanglionWorkerRestarts", "expr": "increase(ganglion_worker_restarts_total{job=\"ganglion\"}[30m]) >= 3", "labels": {"severity": "warning"}, "annotations": {"summary": "The worker of {{ $labels.instance }} restarted {{ $value }} times in 30 minutes", "runbook": "The worker keeps restarting. The node cannot answer or score tasks meanwhile. Run `ganglion worker check -- COMMAND` and read its output.", "runbook_url": "docs/ALERTS.md#ganglionworkerrestarts"}}
-        - {"alert": "GanglionWorkerFailing", "expr": "sum by (job, namespace, subnet, instance) (rate(ganglion_worker_calls_total{job=\"ganglion\",result!=\"ok\"}[15m])) > 0.2 * sum by (job, namespace, subnet, instance) (rate(ganglion_worker_calls_total{job=\"ganglion\"}[15m]))", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "More than 20% of worker calls on {{ $labels.instance }} fail", "runbook": "Over 20% of worker calls fail. In `ganglion_worker_calls_total`, `timeout` and `late` mean a slow model, and `malformed` means invalid replies. `ganglion worker check` tests both.", "runbook_url": "docs/ALERTS.md#ganglionworkerfailing"}}
-    - name: ganglion-gateway
-      rules:
-        - {"alert": "GanglionGatewayFailing", "expr": "(sum by (job, namespace, subnet, instance) (increase(ganglion_gateway_requests_total{job=\"ganglion\",route!=\"models\",result=\"failed\"}[10m])) >= 5) > 0.1 * sum by (job, namespace, subnet, instance) (increase(ganglion_gateway_requests_total{job=\"ganglion\",route!=\"models\",result=~\"ok|failed\"}[10m]))", "for": "5m", "labels": {"severity": "critical"}, "annotations": {"summary": "More than 10% of calls through the gateway {{ $labels.instance }} fail", "runbook": "Over 10% of calls fail. `ganglion_gateway_miner_failures_total` gives the reasons. For `unreachable`, check `ganglion peers`. Otherwise check `ganglion metagraph` and contact the miners' operators.", "runbook_url": "docs/ALERTS.md#gangliongatewayfailing"}}
-        - {"alert": "GanglionGatewayBusy", "expr": "(sum by (job, namespace, subnet, instance) (increase(ganglion_gateway_requests_total{job=\"ganglion\",route!=\"models\",result=\"busy\"}[10m])) >= 5) > 0.1 * sum by (job, namespace, subnet, instance) (increase(ganglion_gateway_requests_total{job=\"ganglion\",route!=\"models\",result=~\"ok|failed|busy\"}[10m]))", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "The gateway {{ $labels.instance }} has no capacity for more than 10% of calls", "runbook": "Over 10% of calls find no free capacity. Limit the heaviest users (`ganglion api-key list`), raise `gateway_queue_time` for short bursts, or add miners.", "runbook_url": "docs/ALERTS.md#gangliongatewaybusy"}}
-        - {"alert": "GanglionMinerCallsFailing", "expr": "(sum by (job, namespace, subnet, instance) (increase(ganglion_miner_calls_total{job=\"ganglion\",result=\"failed\"}[10m])) >= 5) > 0.2 * sum by (job, namespace, subnet, instance) (increase(ganglion_miner_calls_total{job=\"ganglion\",result=~\"ok|failed\"}[10m]))", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "More than 20% of calls to the miner {{ $labels.instance }} fail", "runbook": "Over 20% of this miner's calls fail, which risks its score. Check the model server's log and memory, and lower `worker_concurrency` if it is overloaded.", "runbook_url": "docs/ALERTS.md#ganglionminercallsfailing"}}
-        - {"alert": "GanglionProbesSkipped", "expr": "(sum by (job, namespace, subnet, instance, source) (increase(ganglion_probes_total{job=\"ganglion\",result=\"skipped\"}[1h])) >= 3) > 0.5 * sum by (job, namespace, subnet, instance, source) (increase(ganglion_probes_total{job=\"ganglion\"}[1h]))", "for": "15m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} skips most of its {{ $labels.source }} probes", "runbook": "Most probes give no result, so miners can cheat users unnoticed. Check the reference model. For source `audit`, also check that `audit_gateways` are reachable and share the validator's `audit_token_file`.", "runbook_url": "docs/ALERTS.md#ganglionprobesskipped"}}
-    - name: ganglion-network
-      rules:
-        - {"alert": "GanglionGossipUndelivered", "expr": "sum by (job, namespace, subnet, instance) (increase(ganglion_p2p_gossip_published_total{job=\"ganglion\",result=~\"no_peers|queues_full|failed\"}[10m])) > 3", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} failed to publish {{ $value }} gossip messages", "runbook": "Publishing gossip fails. In `ganglion_p2p_gossip_published_total`, `no_peers` means no subscribers and `queues_full` means insufficient bandwidth. Occasional failures are harmless, because peers request what they lack.", "runbook_url": "docs/ALERTS.md#gangliongossipundelivered"}}
-        - {"alert": "GanglionGossipRejected", "expr": "sum by (job, namespace, subnet, instance) (increase(ganglion_p2p_gossip_messages_total{job=\"ganglion\",verdict=~\"reject|flood\"}[10m])) > 20", "for": "5m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} received {{ $value }} invalid or flooding gossip messages", "runbook": "Peers send invalid or excessive gossip. The node bans the senders, so no action is needed while epochs are being certified.", "runbook_url": "docs/ALERTS.md#gangliongossiprejected"}}
-        - {"alert": "GanglionPeersBanned", "expr": "increase(ganglion_p2p_bans_total{job=\"ganglion\"}[15m]) >= 3", "labels": {"severity": "info"}, "annotations": {"summary": "{{ $labels.instance }} banned {{ $value }} peers in 15 minutes", "runbook": "Several peers were banned. Suspect an attack or an incompatible release. Find the addresses in the log, and block them at the firewall if they return.", "runbook_url": "docs/ALERTS.md#ganglionpeersbanned"}}
-        - {"alert": "GanglionEventsDropped", "expr": "increase(ganglion_p2p_events_dropped_total{job=\"ganglion\"}[10m]) > 0", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} drops network events because it cannot keep up with its peers", "runbook": "The node drops network events. It cannot keep up with its peers' traffic. Give it more CPU or lower `max_connections`.", "runbook_url": "docs/ALERTS.md#ganglioneventsdropped"}}
-        - {"alert": "GanglionRequestsFailing", "expr": "sum by (job, namespace, subnet, instance) (rate(ganglion_p2p_requests_total{job=\"ganglion\",result!=\"answered\"}[15m])) > 0.5 * sum by (job, namespace, subnet, instance) (rate(ganglion_p2p_requests_total{job=\"ganglion\"}[15m]))", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "More than half of the requests from {{ $labels.instance }} to its peers fail", "runbook": "Most requests to peers fail. In `ganglion_p2p_requests_total`, `unreachable` and `timed_out` suggest a local network problem; `refused` and `busy` suggest overloaded peers.", "runbook_url": "docs/ALERTS.md#ganglionrequestsfailing"}}
-        - {"alert": "GanglionMeshThin", "expr": "(ganglion_p2p_mesh_peers{job=\"ganglion\"} < 2) unless (ganglion_p2p_mesh_peers{job=\"ganglion\",topic=~\"outputs|weights|agreement\"} and on (job, namespace, subnet, instance) (ganglion_role{job=\"ganglion\",role=\"miner\"} == 1)) and on (job, namespace, subnet, instance) (ganglion_p2p_peers_connected{job=\"ganglion\"} >= 4)", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $labels.instance }} has only {{ $value }} peers in the gossip mesh of {{ $labels.topic }}", "runbook": "A gossip mesh has under two peers. Messages arrive late. Peers may score this node poorly or run another version: see GanglionPeerScores and GanglionVersionsDiffer.", "runbook_url": "docs/ALERTS.md#ganglionmeshthin"}}
-        - {"alert": "GanglionPeerScores", "expr": "ganglion_p2p_peers_below_zero{job=\"ganglion\"} > 0.25 * ganglion_p2p_peers_connected{job=\"ganglion\"}", "for": "10m", "labels": {"severity": "warning"}, "annotations": {"summary": "{{ $value }} peers of {{ $labels.instance }} have a negative gossip score", "runbook": "Many peers have negative gossip scores. Suspect an attack, many peers on one address, or this node rejecting valid messages. Compare versions and check `ganglion_p2p_gossip_messages_total` by verdict. Peers that score below -80 are ignored.", "runbook_url": "docs/ALERTS.md#ganglionpeerscores"}}
+        - alert: GanglionDown
+          expr: |-
+            (up{job="ganglion"} == 0
+            or (max_over_time(up{job="ganglion"}[1h]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
+              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))
+            or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          for: 2m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} is down, or keeps restarting"
+            runbook: |-
+              The node does not answer Prometheus, has left service discovery, or has restarted five times in 30 minutes. Run `ganglion status` on its machine. If that answers, and the node has not just restarted, check the network from Prometheus and the setting `metrics`.
+
+              Otherwise read the end of its log, which for a service is `sudo journalctl -eu ganglion-NAME`. The last error has a code in brackets, and `ganglion explain CODE` gives its remedy. `ganglion doctor` also checks a stopped node. If the log has no error, look for an out-of-memory kill in `dmesg`. Then start the node's service, or run `ganglion run`.
+
+              Do not simply start it again in two cases. If it stopped because another process signs with its hotkey, stop that process first. After exit code 4, keep its data directory, compare `ganglion --version` with the other operators, and find out why its result differs. If you removed the node on purpose, the alert ends an hour after its target is gone.
+            explain: "ganglion explain GanglionDown"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliondown{{ end }}
+        - alert: GanglionDiskFailing
+          expr: |-
+            (label_replace(ganglion_store_suspended{job="ganglion"} == 1, "cause", "full", "", "")
+            or on (job, namespace, subnet, instance) label_replace(ganglion_store_blocked_seconds{job="ganglion"} > 10, "cause", "hung", "", ""))
+            unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          for: 1m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: |-
+              The disk of {{ $labels.instance }} {{ if eq $labels.cause "hung" }}hangs{{ else }}is full or read-only{{ end }}, so the node cannot sign or store epochs
+            runbook: |-
+              The node cannot write to its data directory, so it signs nothing. `ganglion status` says why, and `ganglion doctor` names the directory.
+
+              If the disk is full or read-only, check it with `df -h`, `df -i` and `dmesg`. Then free some space, grow the volume, or remount it writable. In the data directory, delete only files with `.corrupt-` in their names. The node resumes within seconds, without a restart.
+
+              If the disk hangs, a write has not returned. Look for I/O errors in `dmesg`, and check the volume, its network storage, and whether a snapshot has frozen its file system. The node continues when the write returns. If the disk is broken, stop the node, copy its data directory and keys to a healthy disk at the same path, run `ganglion db verify`, and start it. Never start the old copy again, because it does not know what the key has signed since.
+            explain: "ganglion explain GanglionDiskFailing"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliondiskfailing{{ end }}
+        - alert: GanglionForked
+          expr: |-
+            ganglion_forks{job="ganglion"} > 0 unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} is frozen because {{ $value }} epochs have two certified cuts"
+            runbook: |-
+              An epoch has two certified cuts, so over a third of the stake has signed twice, and the node is frozen. Do not restart it, and delete nothing, because its data directory has the proof. Send the output of `ganglion status --json` to the other validators' operators, and stop any node that shares a hotkey with another or runs from an old copy of its data.
+
+              The operators must then agree on one history. The one who has most of it runs `ganglion subnet relaunch --force`, and everybody moves with `ganglion subnet switch successor.toml --force`.
+            explain: "ganglion explain GanglionForked"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionforked{{ end }}
+        - alert: GanglionNotRegistered
+          expr: |-
+            ganglion_own_registered{job="ganglion"} == 0
+            and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role=~"validator|miner"} == 1)
+            unless ganglion_current{job="ganglion"} == 0
+          for: 3m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: |-
+              {{ $labels.instance }} earns nothing, because {{ if query (printf "ganglion_notice{code='wrong_hotkey',namespace=%q,subnet=%q,instance=%q} == 1" $labels.namespace $labels.subnet $labels.instance) -}} it runs with the wrong hotkey, which has no uid{{ else }}its hotkey has lost its uid{{ end }}
+            runbook: |-
+              The node is meant to validate or mine, but its hotkey has no uid, so it only observes. `ganglion status` shows the hotkey in the line `node`, and says what happened.
+
+              If it runs with the wrong hotkey, do not register that one. `ganglion status` names the key that has your uid, and `ganglion keys list` has its name. Stop the node, run `ganglion keys use NAME`, and start it again. `ganglion config show` tells whether the environment overrides the setting `hotkey`, and a `--hotkey` in the node's command line does so too.
+
+              If none of your keys has a uid, you deregistered, a newcomer replaced you in a full subnet, or your validator was slashed for signing twice. A miner registers again with `ganglion register --hotkey NAME`, while its node runs. If it was replaced, improve the model first, because whoever earns least is replaced next. A validator must first stop any second node with its hotkey. It then repeats its `ganglion join` command, and needs admission and stake again. If you left on purpose, stop the node, and remove its target from Prometheus.
+            explain: "ganglion explain GanglionNotRegistered"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnotregistered{{ end }}
+        - alert: GanglionNodeProblem
+          expr: |-
+            (max without (level) (
+              ganglion_notice_level{job="ganglion",level="problem",code!~"halted|scored_zero|state_large|unseated|upgrade_needs_consent|worker_unhealthy"}
+              or ganglion_notice_level{job="ganglion",code="prize_mismatch"})
+            or ((ganglion_notice{job="ganglion",code="scored_zero"} == 1) and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="miner"} == 1) and on (job, namespace, subnet, instance) ((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_scored_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"})
+              or on (job, namespace, subnet, instance) (ganglion_participants{job="ganglion",role="miner"} == 1
+                and on (job, namespace, subnet, instance) ganglion_notice_level{job="ganglion",level="problem",code="scored_zero"}))))
+            unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          for: 3m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: |-
+              {{ $labels.instance }} {{ if eq $labels.code "key_in_use" }}does not sign, because another process signs with the same hotkey {{- else if eq $labels.code "scored_zero" }}earns nothing, because validators score its answers 0 or too low {{- else if eq $labels.code "successor" }}must move, because its subnet was relaunched {{- else if eq $labels.code "package_failed" }}cannot prepare the subnet's package {{- else if eq $labels.code "prize_mismatch" }}sees a prize pay what its book does not explain {{- else if match "needs_checkpoint|conflicting_history" $labels.code }}needs a fresh invitation to catch up {{- else if match "other_subnet|wrong_peer_id" $labels.code }}has no peers, because its bootnode is not the expected one {{- else }}reports a problem{{ end }} (notice {{ $labels.code }})
+            runbook: |-
+              The node reports an urgent notice, whose code is in the label `code`. `ganglion status` prints it with its remedy, and `ganglion explain CODE` describes it.
+
+              `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. Decide which node to keep, and stop the other for good, including its service. If you keep this one, it signs by itself a few epochs later. Never force it to resume while the other runs.
+
+              `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND starts your model, and then restart the node. If the row `package` scores 0 there too, tell the validators' operators, because their scorer may be at fault.
+            explain: "ganglion explain GanglionNodeProblem"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnodeproblem{{ end }}
+        - alert: GanglionCutOff
+          expr: |-
+            (ganglion_current{job="ganglion"} == 0
+            or (time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} > 120 + 4 * ganglion_epoch_length_seconds{job="ganglion"} unless on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0))
+            or (ganglion_p2p_peers_connected{job="ganglion"} == 0 and on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0)))
+            unless changes(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[2m]) > 0
+            unless ganglion_epoch_certified{job="ganglion"} == 0
+            unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+            or on (namespace, instance) (max without (code) ((
+              ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1))
+            )) and on (subnet) (
+              ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
+            unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1)) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
+            unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1))
+            ))
+          for: 4m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} is cut off from the network of its subnet, and gets no new epochs"
+            runbook: |-
+              The node gets no new epochs, because it reaches no peers or only some. `ganglion status` shows its peers and the validators to which it has no route, and `ganglion doctor` tests its bootnodes. Check the machine's network, name servers and firewall, which must let the node's TCP port through (7800 by default). The node catches up by itself once the network works.
+
+              If your network is fine, ask another operator for the line `epoch` of `ganglion status`. If theirs advances and their address has changed, stop your node, and run `ganglion join` with a fresh invitation from their `ganglion subnet invite`. If their nodes are down, they must start them. If your node has peers and still does not advance, save its log and restart it.
+            explain: "ganglion explain GanglionCutOff"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglioncutoff{{ end }}
+        - alert: GanglionSubnetHalted
+          expr: |-
+            group by (job, subnet) ((
+              (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1)) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1))
+            ))
+            unless on (subnet) (
+              ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
+            unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1)) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
+            unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1))
+            )
+            unless on (subnet) (
+              ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1))) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1)))
+            )
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: |-
+              Subnet {{ printf "%.12s" $labels.subnet }} is halted, and certifies no epochs. {{- range query (printf "max by (uid) (ganglion_validator_missing_ratio > 0 and on (namespace, instance) ganglion_subnet_info{subnet=%q})" $labels.subnet) | sortByLabel "uid" }} The validator with uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }} of the stake) is missing.{{ end }}
+            runbook: |-
+              The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost, and it continues by itself when enough validators return. This pages if you watch a validator. It is a warning for miners and observers, who can only wait.
+
+              Run `ganglion status`, whose line `missing` names the validators. Have their operators start them, or follow `ganglion status` and `ganglion doctor` on those nodes. Keep your own validator running, because it holds votes that the others may need. If another operator's epoch still advances, your node is on the smaller side of a network partition, so check your network and firewall. If no stake is missing, compare the validators' notices, clocks and versions.
+
+              Only if that stake is gone for good, the remaining operators continue without it, with `ganglion subnet relaunch`.
+            explain: "ganglion explain GanglionSubnetHalted"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionsubnethalted{{ end }}
+        - alert: GanglionSubnetHalted
+          expr: |-
+            group by (job, subnet) ((
+              ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0)) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0))
+            ))
+            unless on (subnet) (
+              ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
+            unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1)) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
+            unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1))
+            )
+            unless on (subnet) (
+              (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1)) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1))
+            )
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: |-
+              Subnet {{ printf "%.12s" $labels.subnet }} is halted, and certifies no epochs. {{- range query (printf "max by (uid) (ganglion_validator_missing_ratio > 0 and on (namespace, instance) ganglion_subnet_info{subnet=%q})" $labels.subnet) | sortByLabel "uid" }} The validator with uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }} of the stake) is missing.{{ end }}
+            runbook: |-
+              The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost, and it continues by itself when enough validators return. This pages if you watch a validator. It is a warning for miners and observers, who can only wait.
+
+              Run `ganglion status`, whose line `missing` names the validators. Have their operators start them, or follow `ganglion status` and `ganglion doctor` on those nodes. Keep your own validator running, because it holds votes that the others may need. If another operator's epoch still advances, your node is on the smaller side of a network partition, so check your network and firewall. If no stake is missing, compare the validators' notices, clocks and versions.
+
+              Only if that stake is gone for good, the remaining operators continue without it, with `ganglion subnet relaunch`.
+            explain: "ganglion explain GanglionSubnetHalted"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionsubnethalted{{ end }}
+        - alert: GanglionWorkerDown
+          expr: |-
+            ganglion_worker_up{job="ganglion"} == 0 unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          for: 5m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: "The worker or model server of {{ $labels.instance }} is down"
+            runbook: |-
+              The worker or its model server has been down or unhealthy for five minutes, so the node neither answers nor scores. `ganglion status` quotes the error, or says that the model is still loading, and `ganglion config show` has the `worker_command` or `worker_url`.
+
+              With a `worker_url`, start or repair the server at that address, and read its log. The node needs no restart. With a `worker_command`, correct the error, which often is a wrong path or a missing module. The node keeps starting that command, and needs a restart only if you change the setting.
+
+              While the node runs, `ganglion dev --once -- COMMAND` tests a miner's model on this subnet's tasks, where COMMAND starts the model. `ganglion dev --once --node NAME` tests the subnet's own scorer and miner, where NAME is `default` unless you named the node.
+            explain: "ganglion explain GanglionWorkerDown"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerdown{{ end }}
+        - alert: GanglionWorkerFailing
+          expr: |-
+            ((sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[2m])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[2m]) > 0)
+            or ((sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[20m])) > 0
+              or sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[8h])) > 0
+              and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"})
+              unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0))
+            and ignoring (result) ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"} > 0
+            unless on (job, namespace, subnet, instance) max_over_time(ganglion_worker_up{job="ganglion"}[3m]) == 0
+            unless on (job, namespace, subnet, instance) (max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m]) or group by (job, namespace, instance) (max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])))
+            unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          for: 3m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: |-
+              The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }} fails on every call of {{ $labels.method }}
+            runbook: |-
+              The worker runs, but its calls fail or come too late. This pages if all recent calls fail, and warns above 20%. `ganglion rounds` quotes the error, the node's log has the traceback, and `ganglion config show` has the `worker_command`, if you run your own.
+
+              On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node, because it does not reload the model.
+
+              On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
+            explain: "ganglion explain GanglionWorkerFailing"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}
+        - alert: GanglionWorkerFailing
+          expr: |-
+            sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[15m]))
+            > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh"}[15m]))
+            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[1m]) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[1m]) > 0)
+          for: 5m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "More than 20% of the calls of {{ $labels.method }} to the worker of {{ $labels.instance }} fail"
+            runbook: |-
+              The worker runs, but its calls fail or come too late. This pages if all recent calls fail, and warns above 20%. `ganglion rounds` quotes the error, the node's log has the traceback, and `ganglion config show` has the `worker_command`, if you run your own.
+
+              On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node, because it does not reload the model.
+
+              On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
+            explain: "ganglion explain GanglionWorkerFailing"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}
+        - alert: GanglionMemoryNearLimit
+          expr: |-
+            (1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9
+            or ganglion_process_resident_memory_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9)
+            unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          for: 5m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: "{{ $value | humanizePercentage }} of the memory for {{ $labels.instance }} and its worker is in use"
+            runbook: |-
+              Under 10% of the memory for the node and its worker is left, so the kernel may soon kill one of them. The limit is that of the container or service, or else the machine's memory. `ps -eo rss,args --sort=-rss` lists the largest processes first.
+
+              Stop other programs that share the memory, raise the limit, or use a smaller model. The limit is `MemoryMax` for a service, `mem_limit` in Compose, and `resources.limits.memory` in Kubernetes. If `ganglion_worker_memory_bytes` keeps growing, the worker leaks, and restarting the node buys time.
+            explain: "ganglion explain GanglionMemoryNearLimit"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmemorynearlimit{{ end }}
+        - alert: GanglionUpgradeNeedsConsent
+          expr: |-
+            (ganglion_upgrade_applies_timestamp_seconds{job="ganglion"} - time() < 3600
+            or max without (code, level) (ganglion_notice_level{job="ganglion",level="problem",code="upgrade_needs_consent"}))
+            and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role=~"validator|miner"} == 1)
+          for: 5m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} lacks consent for a package that is in force, or will be within an hour"
+            runbook: |-
+              The node has no consent to run a version of the subnet's package. While that version is in force, a validator does not score, and a miner keeps its previous program, whose answers may no longer fit. This warns at once, and pages from an hour before the upgrade applies.
+
+              Read the upgrade with `ganglion review`, or save its code with `ganglion package download DIGEST`. If you trust it, run `ganglion package allow DIGEST`. `ganglion status` prints that command with the digest, and `ganglion package show` lists every version. The node needs no restart.
+            explain: "ganglion explain GanglionUpgradeNeedsConsent"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionupgradeneedsconsent{{ end }}
+        - alert: GanglionUpgradeNeedsConsent
+          expr: |-
+            ganglion_notice{job="ganglion",code="upgrade_needs_consent"} == 1
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} needs its operator's consent to run the subnet's package"
+            runbook: |-
+              The node has no consent to run a version of the subnet's package. While that version is in force, a validator does not score, and a miner keeps its previous program, whose answers may no longer fit. This warns at once, and pages from an hour before the upgrade applies.
+
+              Read the upgrade with `ganglion review`, or save its code with `ganglion package download DIGEST`. If you trust it, run `ganglion package allow DIGEST`. `ganglion status` prints that command with the digest, and `ganglion package show` lists every version. The node needs no restart.
+            explain: "ganglion explain GanglionUpgradeNeedsConsent"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionupgradeneedsconsent{{ end }}
+        - alert: GanglionWorkNotCounted
+          expr: |-
+            (label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_list_certified_timestamp_seconds{job="ganglion"} > 4 * ganglion_epoch_length_seconds{job="ganglion"}), "work", "lists", "", "")
+            or on (job, namespace, subnet, instance) label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_weights_certified_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"}) and ganglion_stake_not_scoring_ratio{job="ganglion"} < 0.5, "work", "weights", "", "")
+            or on (job, namespace, subnet, instance) label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_scored_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"}) unless on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="scored_zero"} == 1), "work", "answers", "", ""))
+            and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role=~"validator|miner"} == 1)
+            unless on (job, namespace, subnet, instance) ganglion_current{job="ganglion"} == 0
+            unless on (job, namespace, subnet, instance) (time() - max_over_time(timestamp(
+              group by (job, namespace, subnet, instance) (ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"GanglionWorkNotCounted|GanglionMemoryNearLimit"})
+              or group by (job, namespace, instance) (ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"GanglionWorkNotCounted|GanglionMemoryNearLimit"})
+              or group by (job, namespace, subnet, instance) ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0))
+            )[8h:]) < on (job, namespace, subnet, instance) 8 * ganglion_epoch_length_seconds{job="ganglion"})
+          for: 10m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: |-
+              {{ $labels.instance }} is losing pay, because {{ if eq $labels.work "lists" }}certified epochs lack its inclusion lists, so it does not sign in time {{- else if eq $labels.work "weights" }}it has stopped scoring while the other validators score {{- else }}validators have stopped scoring its answers{{ end }}
+            runbook: |-
+              The subnet runs, but its certified epochs no longer have this node's work, and no other alert explains that. The label `work` says what is missing.
+
+              For `lists`, the validator does not sign, or signs too late. The line `signing` of `ganglion status` gives the reason, and `ganglion doctor` checks its peers, disk and clock. If it is not in the committee, check its hotkey, and whether `ganglion seats` shows that it lacks stake or admission.
+
+              For `weights`, the validator publishes no new scores. `ganglion rounds` says whether its scorer fails, is too slow, or gets no answers. `ganglion dev --once --node NAME` tests the subnet's scorer on this machine, and `ganglion peers` shows whether miners are connected.
+
+              For `answers`, validators do not score the miner. `ganglion rounds` names the cause. If they cannot fetch its answers, check its firewall and upload rate. If they reject them, test the model with `ganglion dev --once -- COMMAND`, where COMMAND starts it, and restart the node after a change.
+            explain: "ganglion explain GanglionWorkNotCounted"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworknotcounted{{ end }}
+        - alert: GanglionNoData
+          expr: |-
+            absent(ganglion_build_info{job="ganglion"})
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "Prometheus scrapes no Ganglion node"
+            runbook: |-
+              Prometheus scrapes no node, and the other alerts depend on those metrics. Check its targets page, the firewall, and that the job is named `ganglion`. `ganglion config show` has the node's setting `metrics`, which is off by default. `ganglion run --metrics 127.0.0.1:9780` turns it on.
+            explain: "ganglion explain GanglionNoData"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnodata{{ end }}
+        - alert: GanglionStandbyDown
+          expr: |-
+            (up{job="ganglion"} == 0
+            or (max_over_time(up{job="ganglion"}[1h]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
+              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))
+            or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)) and on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          for: 10m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }}, which is on standby or has a retired key, is down"
+            runbook: |-
+              A node without a seat is down: a standby, which now cannot take over, or one that waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is retired, remove its target from Prometheus instead. After a week its role is forgotten, and it pages as GanglionDown.
+            explain: "ganglion explain GanglionStandbyDown"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstandbydown{{ end }}
+        - alert: GanglionNotReady
+          expr: |-
+            ganglion_ready{job="ganglion"} == 0
+          for: 10m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} has not been ready for 10 minutes"
+            runbook: |-
+              The node stays unready. `ganglion status --ready` gives each reason with a hint: syncing, no peers, a failing worker, a failing disk or a key that may not sign yet. A syncing node becomes ready by itself.
+            explain: "ganglion explain GanglionNotReady"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnotready{{ end }}
+        - alert: GanglionNodeWarning
+          expr: |-
+            max without (level) (ganglion_notice_level{job="ganglion",level=~"warning|problem",
+              code!~"clock_wrong|disk_blocked|halted|not_scoring|revision_pending|stake_concentrated",
+              code!~"uid_lost|upgrade_needs_consent|vote_wanted|wrong_hotkey"})
+          for: 10m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} reports the notice {{ $labels.code }}"
+            runbook: |-
+              The node reports a notice, whose code is in the label `code`. `ganglion status` prints it with its remedy, and `ganglion explain CODE` describes it. For example, `disk_low` means that the disk needs more free space, and `lagging` that the disk or the processor is too slow.
+            explain: "ganglion explain GanglionNodeWarning"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnodewarning{{ end }}
+        - alert: GanglionVoteWanted
+          expr: |-
+            count_values without () ("newest", ganglion_vote_newest{job="ganglion"}
+            and ganglion_notice{job="ganglion",code="vote_wanted"} == 1)
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "A proposal awaits the vote of {{ $labels.instance }}"
+            runbook: |-
+              A proposal, or a vote to undo a revision, lacks this validator's vote. Run `ganglion review`, which shows it and asks. There is no vote against. If you disagree, silence the alert with its label `newest`, so that the next proposal raises it again.
+            explain: "ganglion explain GanglionVoteWanted"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionvotewanted{{ end }}
+        - alert: GanglionSubnetNotScoring
+          expr: |-
+            max by (job, subnet) ((
+              (ganglion_stake_not_scoring_ratio{job="ganglion"}) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) (ganglion_stake_not_scoring_ratio{job="ganglion"})
+            )) >= 0.5
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: |-
+              In subnet {{ printf "%.12s" $labels.subnet }}, {{ $value | humanizePercentage }} of the stake has stopped scoring
+            runbook: |-
+              Half of the stake or more has stopped scoring, so pay does not follow work. `ganglion status` names the validators. On their nodes, `ganglion rounds` shows whether the scorer fails or no miner answers. The operators of those scorers or miners get their own pages. If all stopped at an upgrade or revision, the validators can undo it with `ganglion review --undo REVISION`.
+            explain: "ganglion explain GanglionSubnetNotScoring"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionsubnetnotscoring{{ end }}
+        - alert: GanglionStakeNearHalt
+          expr: |-
+            max by (job, subnet) ((
+              (ganglion_stake_online_ratio{job="ganglion"}) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) (ganglion_stake_online_ratio{job="ganglion"})
+            )) < 0.8
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: |-
+              In subnet {{ printf "%.12s" $labels.subnet }}, only {{ $value | humanizePercentage }} of the stake is online
+            runbook: |-
+              Under 80% of the stake is online, so losing another validator may halt the subnet. The line `missing` of `ganglion status` names the validators. Contact their operators, and postpone restarts of your own until they return.
+            explain: "ganglion explain GanglionStakeNearHalt"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstakenearhalt{{ end }}
+        - alert: GanglionEquivocation
+          expr: |-
+            max by (job, subnet, kind) ((
+              (increase(ganglion_equivocations_total{job="ganglion"}[15m])) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) (increase(ganglion_equivocations_total{job="ganglion"}[15m]))
+            )) > 0
+          labels:
+            severity: warning
+          annotations:
+            summary: |-
+              In subnet {{ printf "%.12s" $labels.subnet }}, a hotkey has signed twice ({{ $labels.kind }})
+            runbook: |-
+              A hotkey signed conflicting messages, and `ganglion epoch show EPOCH` names it. If it is yours, look for a second node with that key or a copied data directory, and stop it immediately. Otherwise you need not act, because the ledger has already applied the evidence.
+            explain: "ganglion explain GanglionEquivocation"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionequivocation{{ end }}
+        - alert: GanglionDiskSoonFull
+          expr: |-
+            predict_linear(ganglion_store_free_bytes{job="ganglion"}[6h], 4 * 86400) < 0
+            and count_over_time(ganglion_store_free_bytes{job="ganglion"}[6h] offset 10m)
+          for: 15m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "The disk of {{ $labels.instance }} will be full within four days at the current rate"
+            runbook: |-
+              The disk will fill within four days, and a node with a full disk cannot sign. `ganglion db info` shows what the node uses, and `df -h` what is left. Remove other programs' files, grow the volume, or set `archive = false` so that old items are pruned.
+            explain: "ganglion explain GanglionDiskSoonFull"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliondisksoonfull{{ end }}
+        - alert: GanglionClockSkew
+          expr: |-
+            abs(ganglion_clock_offset_seconds{job="ganglion"}) > 2
+          for: 5m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "The clock of {{ $labels.instance }} differs from the committee's by {{ $value | humanizeDuration }}"
+            runbook: |-
+              The node's clock is over 2 s off. Epochs continue, but beyond five minutes it may fail to find peers. Check it with `timedatectl`, and turn on synchronisation with `sudo timedatectl set-ntp true`. If all nodes but one report this, check that one first.
+            explain: "ganglion explain GanglionClockSkew"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionclockskew{{ end }}
+        - alert: GanglionAnchorLag
+          expr: |-
+            ganglion_anchor_lag_epochs{job="ganglion"} > 100 and on (job, namespace, subnet, instance) increase(ganglion_anchor_epochs_total{job="ganglion"}[1h]) == 0
+          for: 15m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} has {{ $value }} unanchored epochs and finalized no anchor for an hour"
+            runbook: |-
+              Over 100 epochs await anchoring, which does not affect the subnet. `ganglion anchor status` shows whether the chain is unreachable, fees exceed `anchor_fee_cap` or the account is empty. If it says that anchoring is parked, fix the cause and run `ganglion anchor retry`.
+            explain: "ganglion explain GanglionAnchorLag"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionanchorlag{{ end }}
+        - alert: GanglionNotEarning
+          expr: |-
+            (ganglion_role{job="ganglion",role!="observer"} == 1)
+            and on (job, namespace, subnet, instance) (
+              increase(ganglion_own_paid_rao_total{job="ganglion"}[1h]) == 0
+              and increase(ganglion_epochs_certified_total{job="ganglion"}[1h]) > 2
+              and increase(ganglion_emission_rao_total{job="ganglion"}[1h]) > 0
+              or increase(ganglion_own_paid_rao_total{job="ganglion"}[8h]) == 0
+              and increase(ganglion_epochs_certified_total{job="ganglion"}[8h]) > 2
+              and increase(ganglion_emission_rao_total{job="ganglion"}[8h]) > 0 and ganglion_epoch_length_seconds{job="ganglion"} >= 600
+            )
+            unless on (job, namespace, subnet, instance) (ganglion_payout_own_leading{job="ganglion"} == 0 and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="miner"} == 1)
+            unless on (job, namespace, subnet, instance) ganglion_current{job="ganglion"} == 0
+          for: 15m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} ({{ $labels.role }}) earned nothing for an hour while the subnet paid rewards"
+            runbook: |-
+              The participant earned nothing for an hour. On a miner, `ganglion status` and `ganglion rounds` name the cause, and `ganglion dev --once -- COMMAND` compares its model with the subnet's own. Under the leader rule, the only miner that raises this alert is the leader.
+
+              On a validator, run `ganglion epoch show EPOCH --explain` with the last epoch. Check its permit, the age of its weights and its validator trust, which is near 0 when its weights are far from the others'.
+            explain: "ganglion explain GanglionNotEarning"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnotearning{{ end }}
+        - alert: GanglionMarkingFactorLow
+          expr: |-
+            ganglion_own_marking_factor{job="ganglion"} < 1
+          for: 5m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: |-
+              Cross-marking multiplies the dividends of {{ $labels.instance }} by {{ $value | printf "%.3f" }}
+            runbook: |-
+              The validator and its delegators are losing dividends to cross-marking, and `ganglion status` names the measure. For agreement, compare the scorer's version, model and settings with the other validators'. For coverage, run `ganglion rounds`, and look for `not_marked`, `scorer_slow` and missing rounds. The measures are moving averages, so the factor recovers only gradually after a fix.
+            explain: "ganglion explain GanglionMarkingFactorLow"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmarkingfactorlow{{ end }}
+        - alert: GanglionGatewayFailing
+          expr: |-
+            (sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="failed"}[10m])) >= 5)
+            > 0.1 * sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed"}[10m]))
+          for: 5m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "More than 10% of calls through the gateway {{ $labels.instance }} fail"
+            runbook: |-
+              Over 10% of the gateway's calls fail, and `ganglion_gateway_miner_failures_total` gives the reasons. For `unreachable`, check `ganglion peers`. Otherwise check `ganglion metagraph`, and contact the miners' operators.
+            explain: "ganglion explain GanglionGatewayFailing"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliongatewayfailing{{ end }}

@@ -1,0 +1,56 @@
+# Pieces of PromQL that several rules share. `$name` in an expression stands for the piece of that name.
+# `$in_subnet(X)` is X with the label `subnet`: the target's own, or else the id that its node reports.
+---
+# Nodes may share an `instance` if their targets differ in the optional labels `namespace` or `subnet`.
+node: on (job, namespace, subnet, instance)
+
+# The last known role still counts while a node is down.
+is_spare: (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+is_validator: (ganglion_role_intended{job="ganglion",role="validator"} == 1)
+is_miner: (ganglion_role_intended{job="ganglion",role="miner"} == 1)
+is_participant: (ganglion_role_intended{job="ganglion",role=~"validator|miner"} == 1)
+
+epoch_length: ganglion_epoch_length_seconds{job="ganglion"}
+last_cut: ganglion_epoch_certified_timestamp_seconds{job="ganglion"}
+
+# Both times come from certified cuts, so a halt or a wrong clock adds nothing to these ages.
+scoring_limit: (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * $epoch_length
+lacks_lists: ($last_cut - ganglion_own_list_certified_timestamp_seconds{job="ganglion"} > 4 * $epoch_length)
+lacks_weights: ($last_cut - ganglion_own_weights_certified_timestamp_seconds{job="ganglion"} > $scoring_limit)
+lacks_scores: ($last_cut - ganglion_own_scored_timestamp_seconds{job="ganglion"} > $scoring_limit)
+scores_zero: (ganglion_notice{job="ganglion",code="scored_zero"} == 1)
+
+# A stopped container or pod leaves service discovery, so its `up` disappears instead of becoming 0.
+# The last `unless` excludes a target whose only change is a new `subnet` label. The last line finds a crash loop.
+is_down: |-
+  (up{job="ganglion"} == 0
+  or (max_over_time(up{job="ganglion"}[1h]) unless $node up{job="ganglion"}
+    unless $node group by (job, namespace, instance) (up{job="ganglion"}))
+  or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300))
+
+# Before the first epoch, founders wait for each other, which is no halt.
+is_halted: (ganglion_notice{job="ganglion",code="halted"} == 1 unless $node ganglion_epoch_certified{job="ganglion"} == 0)
+is_halted_validator: ($is_halted and $node ganglion_role{job="ganglion",role="validator"} == 1)
+is_starting_validator: (ganglion_process_uptime_seconds{job="ganglion"} < 3 * $epoch_length and $node $is_validator)
+gets_epochs: |-
+  (ganglion_current{job="ganglion"} == 1 and time() - $last_cut < 3 * $epoch_length
+  unless $node ganglion_notice{job="ganglion",code="halted"} == 1)
+
+# The calls that earn pay. A worker that is down fails with `not_ready` or `stopped`, and has its own alert.
+work: job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh"
+failed_calls: ganglion_worker_calls_total{$work,result!~"ok|not_ready|stopped"}
+good_calls: ganglion_worker_calls_total{$work,result="ok"}
+
+# Alerts always have the label `subnet`, and a node's series may lack it, so each is matched in both forms.
+worker_pages: max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])
+cause_pages: |-
+  ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"GanglionWorkNotCounted|GanglionMemoryNearLimit"}
+# When something last explained why a node's work does not count: another page, or a halt.
+last_explained: |-
+  max_over_time(timestamp(
+    group by (job, namespace, subnet, instance) ($cause_pages)
+    or group by (job, namespace, instance) ($cause_pages)
+    or group by (job, namespace, subnet, instance) ($is_halted)
+  )[8h:])
+
+new_offences: increase(ganglion_equivocations_total{job="ganglion"}[15m])
