@@ -223,6 +223,7 @@ step_scenarios() {
 # Checks deploy/ and runs it in containers.
 step_operators() {
     need promtool prometheus
+    need prometheus-alertmanager prometheus-alertmanager
     need kubectl kubernetes-client
     need systemd-analyze systemd
     need dockerd docker.io

@@ -3,7 +3,7 @@
 #
 # Usage: scripts/check-deploy.sh [FOLDER FOR TOOLS]    needs promtool (Debian: prometheus), kubectl, docker-compose,
 #                                                      systemd-analyze, yamllint, shellcheck, bubblewrap, python3-venv;
-#                                                      caddy is optional
+#                                                      prometheus-alertmanager; caddy is optional
 # Runs all checks, then exits with code 1 if any failed.
 set -uo pipefail
 
@@ -116,7 +116,7 @@ if ! install_linters >"$work/out" 2>&1; then
     echo "cannot install the Python linters into $tools" >&2
     exit 1
 fi
-for program in promtool kubectl systemd-analyze yamllint shellcheck; do
+for program in promtool prometheus-alertmanager kubectl systemd-analyze yamllint shellcheck; do
     command -v "$program" >/dev/null || { echo "$program is missing" >&2; exit 1; }
 done
 
@@ -127,6 +127,7 @@ check 'rules and runbooks are up to date' "$tools/bin/python3" scripts/deploy/al
 for file in deploy/prometheus/tests/*.yml; do
     check "alerts of ${file##*/} fire and do not fire" promtool test rules "$file"
 done
+check 'texts, routes and inhibitions of alerts' "$tools/bin/python3" tests/deploy/notifications.py
 check 'the tests of alerts can fail' "$tools/bin/python3" scripts/deploy/mutate_rules.py
 check 'dashboards, rules and documents are consistent' "$tools/bin/python3" scripts/deploy/lint.py
 check 'LLM deployment: isolation, limits and setting names' "$tools/bin/python3" scripts/deploy/lint_llm.py

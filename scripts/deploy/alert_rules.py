@@ -150,6 +150,10 @@ def manual(pages: list[Alert], warnings: list[Alert], extra: list[Alert]) -> str
 def render() -> dict[str, str]:
     """Returns the text of each generated file, by its path."""
     pages, warnings, extra = load("pages"), load("warnings"), load("extra")
+    names = [alert["alert"] for alert in pages + warnings + extra]
+    if repeated := {name for name in names if names.count(name) > 1}:
+        sys.exit(f"these alerts stand twice: {sorted(repeated)}")
+
     default = group("ganglion", pages + warnings, is_default=True)
     optional = group("ganglion-extra", extra, is_default=False)
     resource = RESOURCE + textwrap.indent(default, "  ")

@@ -45,26 +45,24 @@ def lint_rules(root, known):
         for test in yaml.safe_load(path.read_text())["tests"]:
             for case in test.get("promql_expr_test", []):
                 name = re.search(r'alertname="(\w+)"', case["expr"]).group(1)
-                tested.setdefault(name, set()).add(bool(case["exp_samples"]))
-    page = root / "docs/ALERTS.md"
-    text = page.read_text() if page.exists() else ""
-    headings = {line.strip("# ").lower() for line in text.splitlines() if line.startswith("#")}
-    names = set()
+                severity = re.search(r'severity="(\w+)"', case["expr"])
+                key = (name, severity and severity.group(1))
+                tested.setdefault(key, set()).add(bool(case["exp_samples"]))
+    seen = set()
     for rule in rules(root):
         name = rule["alert"]
-        if name in names:
+        severity = rule["labels"]["severity"]
+        if (name, severity) in seen:
             yield f"{name} stands twice"
-        names.add(name)
-        if tested.pop(name, set()) != {True, False}:
+        seen.add((name, severity))
+        if tested.pop((name, severity), set()) | tested.pop((name, None), set()) != {True, False}:
             yield f"{name} needs a test in which it fires and one in which it does not"
-        notes = rule.get("annotations", {})
-        if len(notes.get("runbook", "")) < 80 or not notes.get("summary"):
+        notes = rule["annotations"]
+        if len(notes["runbook"]) < 80 or not notes["summary"]:
             yield f"{name} needs a summary and a runbook that helps"
-        if notes.get("runbook_url") != f"docs/ALERTS.md#{name.lower()}":
-            yield f"{name} has another runbook_url than its section of ALERTS.md"
-        if name.lower() not in headings:
-            yield f"docs/ALERTS.md has no section {name}"
-        if rule.get("labels", {}).get("severity") not in ("critical", "warning", "info"):
+        if "ganglion worker check" in notes["runbook"]:
+            yield f"{name} names `worker check`, which does not play the node's own subnet"
+        if severity not in ("critical", "warning", "info"):
             yield f"{name} has no severity"
         for metric in METRIC.findall(rule["expr"]):
             if metric not in known:
@@ -73,7 +71,7 @@ def lint_rules(root, known):
             yield f"{name} selects {bare} of every job"
         if "(job, instance" in rule["expr"]:
             yield f"{name} confuses nodes of the same name: use (job, namespace, subnet, instance)"
-    for name in tested:
+    for name, _ in tested:
         yield f"a test is about {name}, and no rule is"
 
 

@@ -3,6 +3,7 @@
 
 Panels over counters that move once per epoch must show the true value at every point, and alerts
 over such counters must fire without a break, with epochs of 2 s, 112 s and 72 minutes.
+With the same epochs, a fault gives one unbroken page, and none follows its repair.
 The panels of tracks and quality must show the right series, and a dead track is not healthy.
 
 Usage: synthetic_series.py    needs promtool on PATH
@@ -24,7 +25,7 @@ from tests.harness import REPOSITORY
 from tests.harness.checks import expect
 
 DASHBOARDS = REPOSITORY / "deploy/grafana/dashboards"
-RULES = REPOSITORY / "deploy/prometheus/rules/ganglion.yml"
+RULES = REPOSITORY / "deploy/prometheus/rules"
 UNIT = 10**9
 # The points of each graph that are checked. A prime, so that they fall on all parts of an epoch.
 POINTS = 37
@@ -117,16 +118,15 @@ def stays(claim: str, expr: str, truth: float, error: float, start: int, end: in
     return gives(claim, right_points, end, {"{}": POINTS})
 
 
-def check(claim: str, timing: Timing, series: Any, cases: list[Case], rules: str = "") -> None:
+def check(claim: str, timing: Timing, series: Any, cases: list[Case], *rules: str) -> None:
     interval = f"{timing.scrape}s"
     tests = {
-        "rule_files": ["rules.yml"],
+        "rule_files": [str(RULES / name) for name in rules],
         "evaluation_interval": f"{max(60, timing.epoch // 15)}s",
         "tests": [{"interval": interval, "input_series": series, "promql_expr_test": cases}],
     }
     with tempfile.TemporaryDirectory() as directory:
         Path(directory, "tests.json").write_text(json.dumps(tests))
-        Path(directory, "rules.yml").write_text(rules)
         command = ["promtool", "test", "rules", "tests.json"]
         done = subprocess.run(command, cwd=directory, capture_output=True, text=True)
     expect(f"{claim} ({len(cases)} cases)", done.returncode == 0, done.stdout + done.stderr)
@@ -278,7 +278,56 @@ def alerts(timing: Timing) -> None:
         elsewhere = f"count_over_time({firing}{label.replace('=', '!=')}}}[{end}s])"
         cases.append(stays(f"{name} fires", f"{firing}{label}}}", 1, 0, start, end))
         cases.append(gives(f"{name} fires nowhere else", elsewhere, end, {}))
-    check(f"alerts hold with epochs of {timing.epoch} s", timing, series, cases, RULES.read_text())
+    claim = f"alerts hold with epochs of {timing.epoch} s"
+    check(claim, timing, series, cases, "ganglion.yml", "ganglion-extra.yml")
+
+
+def pages(timing: Timing) -> None:
+    """Two validators break in the second epoch: one's scorer fails, and the other's disk hangs."""
+    epoch, steps = timing.epoch, timing.steps
+    repair = max(1500, 12 * epoch)
+    end = repair + max(900, 6 * epoch)
+
+    def certified(delay: int) -> Curve:
+        """Stands still from the fault until `delay` epochs after the repair."""
+        resumes = repair + delay * epoch
+        return lambda time: steps(epoch)(time if time >= resumes else min(time, epoch))
+
+    def failures(time: int) -> float:
+        return max(0, steps(8)(min(time, repair)) - 8)
+
+    healthy: Node = {
+        **ledger(timing),
+        'role_intended{role="validator"}': 1,
+        "scoring_limit_epochs": 6,
+        "stake_not_scoring_ratio": 0.25,
+        "own_list_certified_timestamp_seconds": steps(epoch),
+        "own_weights_certified_timestamp_seconds": steps(epoch),
+    }
+    scorer: Node = {
+        **healthy,
+        "own_weights_certified_timestamp_seconds": certified(4),
+        'worker_calls_total{method="score",result="refused"}': failures,
+        'worker_calls_total{method="score",result="ok"}': lambda at: steps(8)(at) - failures(at),
+    }
+    disk: Node = {
+        **healthy,
+        "own_list_certified_timestamp_seconds": certified(2),
+        "store_blocked_seconds": lambda time: time - epoch if epoch < time < repair else 0,
+    }
+    nodes = {"healthy": healthy, "scorer": scorer, "disk": disk}
+    series = [one for name, node in nodes.items() for one in inputs(node, timing, end, name)]
+
+    firing = 'ALERTS{severity="critical",alertstate="firing"}'
+    wanted = {"scorer": "GanglionWorkerFailing", "disk": "GanglionDiskFailing"}
+    causes = {f'{{instance="{node}",alertname="{name}"}}': 1.0 for node, name in wanted.items()}
+    ever = f"group by (instance, alertname) (count_over_time({firing}[{end}s]))"
+    cases = [
+        gives("only the causes page", ever, end, causes),
+        stays("both page without a break", f"count({firing})", 2, 0, max(600, 3 * epoch), repair),
+        gives("the repair ends them", firing, repair + max(120, 2 * epoch), {}),
+    ]
+    check(f"pages hold with epochs of {epoch} s", timing, series, cases, "ganglion.yml")
 
 
 def tracks() -> None:
@@ -326,6 +375,6 @@ def tracks() -> None:
 
 if __name__ == "__main__":
     for each in TIMINGS:
-        for test in (rates, windows, start_and_halt, alerts):
+        for test in (rates, windows, start_and_halt, alerts, pages):
             test(each)
     tracks()

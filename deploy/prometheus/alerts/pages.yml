@@ -7,19 +7,21 @@
   rules:
     - severity: critical
       for: 2m
-      expr: $is_down unless $node $is_spare
+      expr: ($is_stopped unless $node $is_duplicate or $is_crashing) unless $node $is_spare
       summary: '{{ $labels.instance }} is down, or keeps restarting'
   runbook: |
-    The node does not answer Prometheus, has left service discovery, or has restarted five times in 30 minutes. Run `ganglion status` on its machine.
-    If that answers, and the node has not just restarted, check the network from Prometheus and the setting `metrics`.
+    The node does not answer Prometheus, has left service discovery, or has restarted five times in 30 minutes. Run `ganglion
+    status` on its machine. If that answers, and the node has not just restarted, check the network from Prometheus and the
+    setting `metrics`.
 
-    Otherwise read the end of its log, which for a service is `sudo journalctl -eu ganglion-NAME`. The last error has a code in brackets, and
-    `ganglion explain CODE` gives its remedy. `ganglion doctor` also checks a stopped node. If the log has no error, look for an out-of-memory kill in `dmesg`.
-    Then start the node's service, or run `ganglion run`.
+    Otherwise read the end of its log, which for a service is `sudo journalctl -eu ganglion-NAME`. The last error has a code in
+    brackets, and `ganglion explain CODE` gives its remedy. `ganglion doctor` also checks a stopped node. If the log has no error,
+    look for an out-of-memory kill in `dmesg`. Then start the node's service, or run `ganglion run`.
 
-    Do not simply start it again in two cases. If it stopped because another process signs with its hotkey, stop that process first. After exit code 4,
-    keep its data directory, compare `ganglion --version` with the other operators, and [find out why its result differs](recovery/different-results.md#exit-code-4).
-    If you removed the node on purpose, the alert ends an hour after its target is gone.
+    Do not simply start it again in two cases. If it stopped because another process signs with its hotkey, stop that process
+    first. After exit code 4, keep its data directory, compare `ganglion --version` with the other operators, and [find out why
+    its result differs](recovery/different-results.md#exit-code-4). If you removed the node on purpose, the alert ends an hour
+    after its target is gone.
 
 - alert: GanglionDiskFailing
   rules:
@@ -33,15 +35,18 @@
         The disk of {{ $labels.instance }} {{ if eq $labels.cause "hung" }}hangs{{ else }}is full or read-only{{ end }},
         so the node cannot sign or store epochs
   runbook: |
-    The node cannot write to its data directory, so it signs nothing. `ganglion status` says why, and `ganglion doctor` names the directory.
+    The node cannot write to its data directory, so it signs nothing. `ganglion status` says why, and `ganglion doctor` names the
+    directory.
 
-    If the disk is full or read-only, check it with `df -h`, `df -i` and `dmesg`. Then free some space, grow the volume, or remount it writable.
-    In the data directory, delete only files with `.corrupt-` in their names. The node resumes within seconds, without a restart.
+    If the disk is full or read-only, check it with `df -h`, `df -i` and `dmesg`. Then free some space, grow the volume, or
+    remount it writable. In the data directory, delete only files with `.corrupt-` in their names. The node resumes within
+    seconds, without a restart.
 
-    If the disk hangs, a write has not returned. Look for I/O errors in `dmesg`, and check the volume, its network storage, and whether a snapshot has
-    frozen its file system. The node continues when the write returns. If [the disk is broken](recovery/disk-errors.md#failing-disk), stop the node, copy its
-    data directory and keys to a healthy disk at the same path, run `ganglion db verify`, and start it. Never start the old copy again,
-    because it does not know what the key has signed since.
+    If the disk hangs, a write has not returned. Look for I/O errors in `dmesg`, and check the volume, its network storage, and
+    whether a snapshot has frozen its file system. The node continues when the write returns. If [the disk is
+    broken](recovery/disk-errors.md#failing-disk), stop the node, copy its data directory and keys to a healthy disk at the same
+    path, run `ganglion db verify`, and start it. Never start the old copy again, because it does not know what the key has signed
+    since.
 
 - alert: GanglionForked
   rules:
@@ -49,12 +54,12 @@
       expr: ganglion_forks{job="ganglion"} > 0 unless $node $is_spare
       summary: '{{ $labels.instance }} is frozen because {{ $value }} epochs have two certified cuts'
   runbook: |
-    An epoch has two certified cuts, so over a third of the stake has signed twice, and the node is frozen. Do not restart it, and delete nothing,
-    because its data directory has the proof. Send the output of `ganglion status --json` to the other validators' operators, and stop any node
-    that shares a hotkey with another or runs from an old copy of its data.
+    An epoch has two certified cuts, so over a third of the stake has signed twice, and the node is frozen. Do not restart it, and
+    delete nothing, because its data directory has the proof. Send the output of `ganglion status --json` to the other validators'
+    operators, and stop any node that shares a hotkey with another or runs from an old copy of its data.
 
-    The operators must then [agree on one history](recovery/different-results.md#a-fork). The one who has most of it runs `ganglion subnet relaunch --force`,
-    and everybody moves with `ganglion subnet switch successor.toml --force`.
+    The operators must then [agree on one history](recovery/different-results.md#a-fork). The one who has most of it runs
+    `ganglion subnet relaunch --force`, and everybody moves with `ganglion subnet switch successor.toml --force`.
 
 - alert: GanglionNotRegistered
   rules:
@@ -67,19 +72,22 @@
         unless ganglion_current{job="ganglion"} == 0
       summary: >-
         {{ $labels.instance }} earns nothing, because
-        {{ if query (printf "ganglion_notice{code='wrong_hotkey',namespace=%q,subnet=%q,instance=%q} == 1" $labels.namespace $labels.subnet $labels.instance) -}}
+        {{ if query (printf "ganglion_notice{code='wrong_hotkey',namespace=%q,subnet=%q,instance=%q} == 1"
+        $labels.namespace $labels.subnet $labels.instance) -}}
         it runs with the wrong hotkey, which has no uid{{ else }}its hotkey has lost its uid{{ end }}
   runbook: |
-    The node is meant to validate or mine, but its hotkey has no uid, so it only observes. `ganglion status` shows the hotkey in the line `node`, and says what happened.
+    The node is meant to validate or mine, but its hotkey has no uid, so it only observes. `ganglion status` shows the hotkey in
+    the line `node`, and says what happened.
 
-    If it runs with the wrong hotkey, do not register that one. `ganglion status` names the key that has your uid, and `ganglion keys list` has its name.
-    Stop the node, run `ganglion keys use NAME`, and start it again. `ganglion config show` tells whether the environment overrides the setting `hotkey`,
-    and a `--hotkey` in the node's command line does so too.
+    If it runs with the wrong hotkey, do not register that one. `ganglion status` names the key that has your uid, and `ganglion
+    keys list` has its name. Stop the node, run `ganglion keys use NAME`, and start it again. `ganglion config show` tells whether
+    the environment overrides the setting `hotkey`, and a `--hotkey` in the node's command line does so too.
 
-    If none of your keys has a uid, you deregistered, a newcomer replaced you in a full subnet, or your validator was slashed for signing twice.
-    A miner registers again with `ganglion register --hotkey NAME`, while its node runs. If it was replaced, improve the model first, because whoever earns least is replaced next.
-    A validator must first stop any second node with its hotkey. It then repeats its `ganglion join` command, and needs admission and stake again.
-    If you left on purpose, stop the node, and remove its target from Prometheus.
+    If none of your keys has a uid, you deregistered, a newcomer replaced you in a full subnet, or your validator was slashed for
+    signing twice. A miner registers again with `ganglion register --hotkey NAME`, while its node runs. If it was replaced,
+    improve the model first, because whoever earns least is replaced next. A validator must first stop any second node with its
+    hotkey. It then repeats its `ganglion join` command, and needs admission and stake again. If you left on purpose, stop the
+    node, and remove its target from Prometheus.
 
 - alert: GanglionNodeProblem
   rules:
@@ -91,7 +99,8 @@
       for: 3m
       expr: |-
         (max without (level) (
-          ganglion_notice_level{job="ganglion",level="problem",code!~"halted|scored_zero|state_large|unseated|upgrade_needs_consent|worker_unhealthy"}
+          ganglion_notice_level{job="ganglion",level="problem",
+            code!~"halted|scored_zero|state_large|unseated|upgrade_needs_consent|worker_unhealthy"}
           or ganglion_notice_level{job="ganglion",code="prize_mismatch"})
         or ($scores_zero and $node $is_miner and $node ($lacks_scores
           or $node (ganglion_participants{job="ganglion",role="miner"} == 1
@@ -108,14 +117,17 @@
         {{- else if match "other_subnet|wrong_peer_id" $labels.code }}has no peers, because its bootnode is not the expected one
         {{- else }}reports a problem{{ end }} (notice {{ $labels.code }})
   runbook: |
-    The node reports an urgent notice, whose code is in the label `code`. `ganglion status` prints it with its remedy, and `ganglion explain CODE` describes it.
+    The node reports an urgent notice, whose code is in the label `code`. `ganglion status` prints it with its remedy, and
+    `ganglion explain CODE` describes it.
 
-    `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. Decide which node to keep,
-    and stop the other for good, including its service. If you keep this one, it signs by itself a few epochs later. Never force it to resume while the other runs.
+    `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other
+    signs. Decide which node to keep, and stop the other for good, including its service and its target in Prometheus. If you keep
+    this one, it signs by itself a few epochs later. Never force it to resume while the other runs.
 
-    `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config show` has your `worker_command`.
-    Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND starts your model, and then restart the node.
-    If the row `package` scores 0 there too, tell the validators' operators, because their scorer may be at fault.
+    `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config
+    show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND
+    starts your model, and then restart the node. If the row `package` scores 0 there too, tell the validators' operators, because
+    their scorer may be at fault.
 
 - alert: GanglionCutOff
   rules:
@@ -133,13 +145,13 @@
         or on (namespace, instance) (max without (code) ($in_subnet($is_halted unless $node $is_spare)) and on (subnet) $in_subnet($gets_epochs))
       summary: '{{ $labels.instance }} is cut off from the network of its subnet, and gets no new epochs'
   runbook: |
-    The node gets no new epochs, because it reaches no peers or only some. `ganglion status` shows its peers and the validators to which it has no route,
-    and `ganglion doctor` tests its bootnodes. Check the machine's network, name servers and firewall, which must let the node's TCP port through (7800 by default).
-    The node catches up by itself once the network works.
+    The node gets no new epochs, because it reaches no peers or only some. `ganglion status` shows its peers and the validators to
+    which it has no route, and `ganglion doctor` tests its bootnodes. Check the machine's network, name servers and firewall,
+    which must let the node's TCP port through (7800 by default). The node catches up by itself once the network works.
 
-    If your network is fine, ask another operator for the line `epoch` of `ganglion status`. If theirs advances and their address has changed, stop your node,
-    and run `ganglion join` with a fresh invitation from their `ganglion subnet invite`. If their nodes are down, they must start them.
-    If your node has peers and still does not advance, save its log and restart it.
+    If your network is fine, ask another operator for the line `epoch` of `ganglion status`. If theirs advances and their address
+    has changed, stop your node, and run `ganglion join` with a fresh invitation from their `ganglion subnet invite`. If their
+    nodes are down, they must start them. If your node has peers and still does not advance, save its log and restart it.
 
 - alert: GanglionSubnetHalted
   rules:
@@ -153,8 +165,9 @@
         unless on (subnet) $in_subnet($is_starting_validator)
       summary: &halted >-
         Subnet {{ printf "%.12s" $labels.subnet }} is halted, and certifies no epochs.
-        {{- range query (printf "max by (uid) (ganglion_validator_missing_ratio > 0 and on (namespace, instance) ganglion_subnet_info{subnet=%q})" $labels.subnet)
-        | sortByLabel "uid" }} The validator with uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }} of the stake) is missing.{{ end }}
+        {{- range query (printf "max by (uid) (ganglion_validator_missing_ratio > 0 and on (namespace, instance) ganglion_subnet_info{subnet=%q})"
+        $labels.subnet) | sortByLabel "uid" }}
+        The validator with uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }} of the stake) is missing.{{ end }}
     - severity: warning
       for: 5m
       per_subnet: true
@@ -164,14 +177,17 @@
         unless on (subnet) $in_subnet($is_halted_validator)
       summary: *halted
   runbook: |
-    The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost, and it continues by itself
-    when enough validators return. This pages if you watch a validator. It is a warning for miners and observers, who can only wait.
+    The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost,
+    and it continues by itself when enough validators return. This pages if you watch a validator. It is a warning for miners and
+    observers, who can only wait.
 
-    Run `ganglion status`, whose line `missing` names the validators. Have their operators start them, or follow `ganglion status` and `ganglion doctor` on those nodes.
-    Keep your own validator running, because it holds votes that the others may need. If another operator's epoch still advances, your node is on the smaller side of a
-    network partition, so check your network and firewall. If no stake is missing, compare the validators' notices, clocks and versions.
+    Run `ganglion status`, whose line `missing` names the validators. Have their operators start them, or follow `ganglion status`
+    and `ganglion doctor` on those nodes. Keep your own validator running, because it holds votes that the others may need. If
+    another operator's epoch still advances, your node is on the smaller side of a network partition, so check your network and
+    firewall. If no stake is missing, compare the validators' notices, clocks and versions.
 
-    Only if that stake is gone for good, the remaining operators [continue without it](recovery/halt.md#5-if-they-cannot-return), with `ganglion subnet relaunch`.
+    Only if that stake is gone for good, the remaining operators [continue without it](recovery/halt.md#5-if-they-cannot-return),
+    with `ganglion subnet relaunch`.
 
 - alert: GanglionWorkerDown
   rules:
@@ -180,14 +196,17 @@
       expr: ganglion_worker_up{job="ganglion"} == 0 unless $node $is_spare
       summary: 'The worker or model server of {{ $labels.instance }} is down'
   runbook: |
-    The worker or its model server has been down or unhealthy for five minutes, so the node neither answers nor scores. `ganglion status` quotes the error,
-    or says that the model is still loading, and `ganglion config show` has the `worker_command` or `worker_url`.
+    The worker or its model server has been down or unhealthy for five minutes, so the node neither answers nor scores. `ganglion
+    status` quotes the error, or says that the model is still loading, and `ganglion config show` has the `worker_command` or
+    `worker_url`.
 
-    With a `worker_url`, start or repair the server at that address, and read its log. The node needs no restart. With a `worker_command`, correct the error,
-    which often is a wrong path or a missing module. The node keeps starting that command, and needs a restart only if you change the setting.
+    With a `worker_url`, start or repair the server at that address, and read its log. The node needs no restart. With a
+    `worker_command`, correct the error, which often is a wrong path or a missing module. The node keeps starting that command,
+    and needs a restart only if you change the setting.
 
-    While the node runs, `ganglion dev --once -- COMMAND` tests a miner's model on this subnet's tasks, where COMMAND starts the model.
-    `ganglion dev --once --node NAME` tests the subnet's own scorer and miner, where NAME is `default` unless you named the node.
+    While the node runs, `ganglion dev --once -- COMMAND` tests a miner's model on this subnet's tasks, where COMMAND starts the
+    model. `ganglion dev --once --node NAME` tests the subnet's own scorer and miner, where NAME is `default` unless you named the
+    node.
 
 - alert: GanglionWorkerFailing
   rules:
@@ -213,18 +232,22 @@
       expr: |-
         sum without (result) (increase(ganglion_worker_calls_total{$work,result!="ok"}[15m]))
         > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{$work}[15m]))
-        unless ignoring (result) (increase($good_calls[1m]) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{$work,result!="ok"}[1m]) > 0)
+        unless ignoring (result) (increase($good_calls[1m]) > 0
+          unless ignoring (result) increase(ganglion_worker_calls_total{$work,result!="ok"}[1m]) > 0)
       summary: 'More than 20% of the calls of {{ $labels.method }} to the worker of {{ $labels.instance }} fail'
   runbook: |
-    The worker runs, but its calls fail or come too late. This pages if all recent calls fail, and warns above 20%. `ganglion rounds` quotes the error,
-    the node's log has the traceback, and `ganglion config show` has the `worker_command`, if you run your own.
+    The worker runs, but its calls fail or come too late. This pages if all recent calls fail, and warns above 20%. `ganglion
+    rounds` quotes the error, the node's log has the traceback, and `ganglion config show` has the `worker_command`, if you run
+    your own.
 
-    On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks with `ganglion dev --once -- COMMAND`,
-    where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node, because it does not reload the model.
+    On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks
+    with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node,
+    because it does not reload the model.
 
-    On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node.
-    If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails for every validator since an upgrade,
-    vote to [undo the upgrade](guides/repair-an-upgrade.md) with `ganglion review --undo REVISION`.
+    On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default`
+    unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and
+    restart the node. If it fails for every validator since an upgrade, vote to [undo the upgrade](guides/repair-an-upgrade.md)
+    with `ganglion review --undo REVISION`.
 
 - alert: GanglionMemoryNearLimit
   rules:
@@ -237,11 +260,12 @@
         unless $node $is_spare
       summary: '{{ $value | humanizePercentage }} of the memory for {{ $labels.instance }} and its worker is in use'
   runbook: |
-    Under 10% of the memory for the node and its worker is left, so the kernel may soon kill one of them. The limit is that of the container or service,
-    or else the machine's memory. `ps -eo rss,args --sort=-rss` lists the largest processes first.
+    Under 10% of the memory for the node and its worker is left, so the kernel may soon kill one of them. The limit is that of the
+    container or service, or else the machine's memory. `ps -eo rss,args --sort=-rss` lists the largest processes first.
 
-    Stop other programs that share the memory, raise the limit, or use a smaller model. The limit is `MemoryMax` for a service, `mem_limit` in Compose, and
-    `resources.limits.memory` in Kubernetes. If `ganglion_worker_memory_bytes` keeps growing, the worker leaks, and restarting the node buys time.
+    Stop other programs that share the memory, raise the limit, or use a smaller model. The limit is `MemoryMax` for a service,
+    `mem_limit` in Compose, and `resources.limits.memory` in Kubernetes. If `ganglion_worker_memory_bytes` keeps growing, the
+    worker leaks, and restarting the node buys time.
 
 - alert: GanglionUpgradeNeedsConsent
   rules:
@@ -256,11 +280,13 @@
       expr: ganglion_notice{job="ganglion",code="upgrade_needs_consent"} == 1
       summary: "{{ $labels.instance }} needs its operator's consent to run the subnet's package"
   runbook: |
-    The node has no consent to run a version of the subnet's package. While that version is in force, a validator does not score, and a miner keeps
-    its previous program, whose answers may no longer fit. This warns at once, and pages from an hour before the upgrade applies.
+    The node has no consent to run a version of the subnet's package. While that version is in force, a validator does not score,
+    and a miner keeps its previous program, whose answers may no longer fit. This warns at once, and pages from an hour before the
+    upgrade applies.
 
-    Read the upgrade with `ganglion review`, or save its code with `ganglion package download DIGEST`. If you trust it, run `ganglion package allow DIGEST`.
-    `ganglion status` prints that command with the digest, and `ganglion package show` lists every version. The node needs no restart.
+    Read the upgrade with `ganglion review`, or save its code with `ganglion package download DIGEST`. If you trust it, run
+    `ganglion package allow DIGEST`. `ganglion status` prints that command with the digest, and `ganglion package show` lists
+    every version. The node needs no restart.
 
 - alert: GanglionWorkNotCounted
   rules:
@@ -281,13 +307,17 @@
         {{- else if eq $labels.work "weights" }}it has stopped scoring while the other validators score
         {{- else }}validators have stopped scoring its answers{{ end }}
   runbook: |
-    The subnet runs, but its certified epochs no longer have this node's work, and no other alert explains that. The label `work` says what is missing.
+    The subnet runs, but its certified epochs no longer have this node's work, and no other alert explains that. The label `work`
+    says what is missing.
 
-    For `lists`, the validator does not sign, or signs too late. The line `signing` of `ganglion status` gives [the reason](recovery/signing.md), and `ganglion doctor` checks
-    its peers, disk and clock. If it is not in the committee, check its hotkey, and whether `ganglion seats` shows that it lacks stake or admission.
+    For `lists`, the validator does not sign, or signs too late. The line `signing` of `ganglion status` gives [the
+    reason](recovery/signing.md), and `ganglion doctor` checks its peers, disk and clock. If it is not in the committee, check its
+    hotkey, and whether `ganglion seats` shows that it lacks stake or admission.
 
-    For `weights`, the validator publishes no new scores. `ganglion rounds` says whether its scorer fails, is too slow, or gets no answers.
-    `ganglion dev --once --node NAME` tests the subnet's scorer on this machine, and `ganglion peers` shows whether miners are connected.
+    For `weights`, the validator publishes no new scores. `ganglion rounds` says whether its scorer fails, is too slow, or gets no
+    answers. `ganglion dev --once --node NAME` tests the subnet's scorer on this machine, and `ganglion peers` shows whether
+    miners are connected.
 
-    For `answers`, validators do not score the miner. `ganglion rounds` names [the cause](guides/unpaid.md). If they cannot fetch its answers, check its firewall and
-    upload rate. If they reject them, test the model with `ganglion dev --once -- COMMAND`, where COMMAND starts it, and restart the node after a change.
+    For `answers`, validators do not score the miner. `ganglion rounds` names [the cause](guides/unpaid.md). If they cannot fetch
+    its answers, check its firewall and upload rate. If they reject them, test the model with `ganglion dev --once -- COMMAND`,
+    where COMMAND starts it, and restart the node after a change.

@@ -21,12 +21,14 @@ lacks_scores: ($last_cut - ganglion_own_scored_timestamp_seconds{job="ganglion"}
 scores_zero: (ganglion_notice{job="ganglion",code="scored_zero"} == 1)
 
 # A stopped container or pod leaves service discovery, so its `up` disappears instead of becoming 0.
-# The last `unless` excludes a target whose only change is a new `subnet` label. The last line finds a crash loop.
-is_down: |-
+# The last `unless` excludes a target whose only change is a new `subnet` label.
+is_stopped: |-
   (up{job="ganglion"} == 0
   or (max_over_time(up{job="ganglion"}[1h]) unless $node up{job="ganglion"}
-    unless $node group by (job, namespace, instance) (up{job="ganglion"}))
-  or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300))
+    unless $node group by (job, namespace, instance) (up{job="ganglion"})))
+is_crashing: (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)
+# Its key signed elsewhere when it was last seen, so stopping it was the repair.
+is_duplicate: (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1)
 
 # Before the first epoch, founders wait for each other, which is no halt.
 is_halted: (ganglion_notice{job="ganglion",code="halted"} == 1 unless $node ganglion_epoch_certified{job="ganglion"} == 0)

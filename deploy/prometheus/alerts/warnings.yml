@@ -10,19 +10,21 @@
       expr: absent(ganglion_build_info{job="ganglion"})
       summary: Prometheus scrapes no Ganglion node
   runbook: |
-    Prometheus scrapes no node, and the other alerts depend on those metrics. Check its targets page, the firewall, and that the job is named `ganglion`.
-    `ganglion config show` has the node's setting `metrics`, which is off by default. `ganglion run --metrics 127.0.0.1:9780` turns it on.
+    Prometheus scrapes no node, and the other alerts depend on those metrics. Check its targets page, the firewall, and that the
+    job is named `ganglion`. `ganglion config show` has the node's setting `metrics`, which is off by default. `ganglion run
+    --metrics 127.0.0.1:9780` turns it on.
 
 - alert: GanglionStandbyDown
   rules:
     - severity: warning
       for: 10m
-      expr: $is_down and $node $is_spare
-      summary: '{{ $labels.instance }}, which is on standby or has a retired key, is down'
+      expr: $is_stopped and $node ($is_spare or $is_duplicate)
+      summary: '{{ $labels.instance }}, which is on standby or has a retired or duplicate key, is down'
   runbook: |
-    A node without a seat is down: a [standby](guides/standby.md), which now cannot take over, or one that waits for registration, admission or stake.
-    Read the end of its log, run `ganglion doctor` on its machine, and start it again.
-    If the node's key is retired, remove its target from Prometheus instead. After a week its role is forgotten, and it pages as GanglionDown.
+    A node without a seat is down: a [standby](guides/standby.md), which now cannot take over, or one that waits for registration,
+    admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is
+    retired, or runs on another node, leave it stopped, and remove its target from Prometheus instead. After a week its role is
+    forgotten, and it pages as GanglionDown.
 
 - alert: GanglionNotReady
   rules:
@@ -31,8 +33,8 @@
       expr: ganglion_ready{job="ganglion"} == 0
       summary: '{{ $labels.instance }} has not been ready for 10 minutes'
   runbook: |
-    The node stays unready. `ganglion status --ready` gives each reason with a hint: syncing, no peers, a failing worker, a failing disk or a key that
-    may not sign yet. A syncing node becomes ready by itself.
+    The node stays unready. `ganglion status --ready` gives each reason with a hint: syncing, no peers, a failing worker, a
+    failing disk or a key that may not sign yet. A syncing node becomes ready by itself.
 
 - alert: GanglionNodeWarning
   rules:
@@ -45,8 +47,9 @@
           code!~"uid_lost|upgrade_needs_consent|vote_wanted|wrong_hotkey"})
       summary: '{{ $labels.instance }} reports the notice {{ $labels.code }}'
   runbook: |
-    The node reports a [notice](operating/notices.md), whose code is in the label `code`. `ganglion status` prints it with its remedy, and
-    `ganglion explain CODE` describes it. For example, `disk_low` means that the disk needs more free space, and `lagging` that the disk or the processor is too slow.
+    The node reports a [notice](operating/notices.md), whose code is in the label `code`. `ganglion status` prints it with its
+    remedy, and `ganglion explain CODE` describes it. For example, `disk_low` means that the disk needs more free space, and
+    `lagging` that the disk or the processor is too slow.
 
 - alert: GanglionVoteWanted
   rules:
@@ -56,8 +59,9 @@
         and ganglion_notice{job="ganglion",code="vote_wanted"} == 1)
       summary: 'A proposal awaits the vote of {{ $labels.instance }}'
   runbook: |
-    A proposal, or a vote to undo a revision, lacks this validator's vote. Run [`ganglion review`](guides/upgrade.md#review), which shows it and asks.
-    There is no vote against. If you disagree, silence the alert with its label `newest`, so that the next proposal raises it again.
+    A proposal, or a vote to undo a revision, lacks this validator's vote. Run [`ganglion review`](guides/upgrade.md#review),
+    which shows it and asks. There is no vote against. If you disagree, silence the alert with its label `newest`, so that the
+    next proposal raises it again.
 
 - alert: GanglionSubnetNotScoring
   rules:
@@ -67,9 +71,10 @@
       expr: max by (job, subnet) ($in_subnet(ganglion_stake_not_scoring_ratio{job="ganglion"})) >= 0.5
       summary: 'In subnet {{ printf "%.12s" $labels.subnet }}, {{ $value | humanizePercentage }} of the stake has stopped scoring'
   runbook: |
-    Half of the stake or more has stopped scoring, so pay does not follow work. `ganglion status` names the validators. On their nodes, `ganglion rounds` shows
-    whether the scorer fails or no miner answers. The operators of those scorers or miners get their own pages. If all stopped at an upgrade or revision,
-    the validators can [undo it](guides/repair-an-upgrade.md) with `ganglion review --undo REVISION`.
+    Half of the stake or more has stopped scoring, so pay does not follow work. `ganglion status` names the validators. On their
+    nodes, `ganglion rounds` shows whether the scorer fails or no miner answers. The operators of those scorers or miners get
+    their own pages. If all stopped at an upgrade or revision, the validators can [undo it](guides/repair-an-upgrade.md) with
+    `ganglion review --undo REVISION`.
 
 - alert: GanglionStakeNearHalt
   rules:
@@ -80,8 +85,8 @@
       expr: max by (job, subnet) ($in_subnet(ganglion_stake_online_ratio{job="ganglion"})) < 0.8
       summary: 'In subnet {{ printf "%.12s" $labels.subnet }}, only {{ $value | humanizePercentage }} of the stake is online'
   runbook: |
-    Under 80% of the stake is online, so losing another validator may halt the subnet. The line `missing` of `ganglion status` names the validators.
-    Contact their operators, and postpone restarts of your own until they return.
+    Under 80% of the stake is online, so losing another validator may halt the subnet. The line `missing` of `ganglion status`
+    names the validators. Contact their operators, and postpone restarts of your own until they return.
 
 - alert: GanglionEquivocation
   rules:
@@ -90,8 +95,9 @@
       expr: max by (job, subnet, kind) ($in_subnet($new_offences)) > 0
       summary: 'In subnet {{ printf "%.12s" $labels.subnet }}, a hotkey has signed twice ({{ $labels.kind }})'
   runbook: |
-    A hotkey signed conflicting messages, and `ganglion epoch show EPOCH` names it. If it is yours, look for a second node with that key or a copied data directory,
-    and stop it immediately. Otherwise you need not act, because the ledger has already applied the evidence.
+    A hotkey signed conflicting messages, and `ganglion epoch show EPOCH` names it. If it is yours, look for a second node with
+    that key or a copied data directory, and stop it immediately. Otherwise you need not act, because the ledger has already
+    applied the evidence.
 
 - alert: GanglionDiskSoonFull
   rules:
@@ -103,8 +109,9 @@
         and count_over_time(ganglion_store_free_bytes{job="ganglion"}[6h] offset 10m)
       summary: 'The disk of {{ $labels.instance }} will be full within four days at the current rate'
   runbook: |
-    The disk will fill within four days, and a node with a full disk cannot sign. `ganglion db info` shows what the node uses, and `df -h` what is left.
-    Remove other programs' files, grow the volume, or set `archive = false` so that [old items are pruned](operating/disk.md).
+    The disk will fill within four days, and a node with a full disk cannot sign. `ganglion db info` shows what the node uses, and
+    `df -h` what is left. Remove other programs' files, grow the volume, or set `archive = false` so that [old items are
+    pruned](operating/disk.md).
 
 - alert: GanglionClockSkew
   rules:
@@ -113,8 +120,9 @@
       expr: abs(ganglion_clock_offset_seconds{job="ganglion"}) > 2
       summary: "The clock of {{ $labels.instance }} differs from the committee's by {{ $value | humanizeDuration }}"
   runbook: |
-    The node's clock is over 2 s off. Epochs continue, but beyond five minutes it may fail to find peers. Check it with `timedatectl`, and turn on
-    synchronisation with `sudo timedatectl set-ntp true`. If all nodes but one report this, check that one first.
+    The node's clock is over 2 s off. Epochs continue, but beyond five minutes it may fail to find peers. Check it with
+    `timedatectl`, and turn on synchronisation with `sudo timedatectl set-ntp true`. If all nodes but one report this, check that
+    one first.
 
 - alert: GanglionAnchorLag
   rules:
@@ -123,8 +131,9 @@
       expr: ganglion_anchor_lag_epochs{job="ganglion"} > 100 and $node increase(ganglion_anchor_epochs_total{job="ganglion"}[1h]) == 0
       summary: '{{ $labels.instance }} has {{ $value }} unanchored epochs and finalized no anchor for an hour'
   runbook: |
-    Over 100 epochs await anchoring, which does not affect the subnet. `ganglion anchor status` shows whether the chain is unreachable, fees exceed
-    `anchor_fee_cap` or the account is empty. If it says that anchoring is parked, fix the cause and run `ganglion anchor retry`.
+    Over 100 epochs await anchoring, which does not affect the subnet. `ganglion anchor status` shows whether the chain is
+    unreachable, fees exceed `anchor_fee_cap` or the account is empty. If it says that anchoring is parked, fix the cause and run
+    `ganglion anchor retry`.
 
 - alert: GanglionNotEarning
   rules:
@@ -144,11 +153,12 @@
         unless $node ganglion_current{job="ganglion"} == 0
       summary: '{{ $labels.instance }} ({{ $labels.role }}) earned nothing for an hour while the subnet paid rewards'
   runbook: |
-    The participant earned nothing for an hour. On a miner, `ganglion status` and `ganglion rounds` name [the cause](guides/unpaid.md), and
-    `ganglion dev --once -- COMMAND` compares its model with the subnet's own. Under the leader rule, the only miner that raises this alert is the leader.
+    The participant earned nothing for an hour. On a miner, `ganglion status` and `ganglion rounds` name [the
+    cause](guides/unpaid.md), and `ganglion dev --once -- COMMAND` compares its model with the subnet's own. Under the leader
+    rule, the only miner that raises this alert is the leader.
 
-    On a validator, run `ganglion epoch show EPOCH --explain` with the last epoch. Check its permit, the age of its weights and its validator trust,
-    which is near 0 when its weights are far from the others'.
+    On a validator, run `ganglion epoch show EPOCH --explain` with the last epoch. Check its permit, the age of its weights and
+    its validator trust, which is near 0 when its weights are far from the others'.
 
 - alert: GanglionMarkingFactorLow
   rules:
@@ -157,9 +167,10 @@
       expr: ganglion_own_marking_factor{job="ganglion"} < 1
       summary: 'Cross-marking multiplies the dividends of {{ $labels.instance }} by {{ $value | printf "%.3f" }}'
   runbook: |
-    The validator and its delegators are losing dividends to cross-marking, and `ganglion status` names the measure. For agreement, compare the scorer's version,
-    model and settings with the other validators'. For coverage, run `ganglion rounds`, and look for `not_marked`, `scorer_slow` and missing rounds.
-    The measures are moving averages, so the factor recovers only gradually after a fix.
+    The validator and its delegators are losing dividends to cross-marking, and `ganglion status` names the measure. For
+    agreement, compare the scorer's version, model and settings with the other validators'. For coverage, run `ganglion rounds`,
+    and look for `not_marked`, `scorer_slow` and missing rounds. The measures are moving averages, so the factor recovers only
+    gradually after a fix.
 
 - alert: GanglionGatewayFailing
   rules:
@@ -170,5 +181,5 @@
         > 0.1 * sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed"}[10m]))
       summary: 'More than 10% of calls through the gateway {{ $labels.instance }} fail'
   runbook: |
-    Over 10% of the gateway's calls fail, and `ganglion_gateway_miner_failures_total` gives the reasons. For `unreachable`, check `ganglion peers`.
-    Otherwise check `ganglion metagraph`, and contact the miners' operators.
+    Over 10% of the gateway's calls fail, and `ganglion_gateway_miner_failures_total` gives the reasons. For `unreachable`, check
+    `ganglion peers`. Otherwise check `ganglion metagraph`, and contact the miners' operators.

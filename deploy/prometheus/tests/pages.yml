@@ -10,6 +10,8 @@ tests:
       - {series: 'up{job="ganglion",instance="down"}', values: 1x5 0x24}
       - {series: 'up{job="ganglion",instance="standby"}', values: 1x5 0x24}
       - {series: 'up{job="ganglion",instance="retired"}', values: 1x5 0x24}
+      - {series: 'up{job="ganglion",instance="twin"}', values: 1x5 0x24}
+      - {series: 'ganglion_notice{job="ganglion",instance="twin",code="key_in_use"}', values: 1x5 stale}
       - {series: 'up{job="ganglion",instance="gone"}', values: 1x5 stale}
       - {series: 'up{job="ganglion",instance="restart"}', values: 1x5 0 1x23}
       - {series: 'up{job="ganglion",instance="loop"}', values: 1x30}

@@ -155,20 +155,3 @@ tests:
       - expr: count by (namespace, subnet, instance) (ALERTS{alertname="GanglionContestStalled", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{labels: '{subnet="a"}', value: 1}, {labels: '{}', value: 1}]
-  - name: A summary names only the uids of its own subnet
-    interval: 1m
-    input_series:
-      - {series: 'ganglion_stake_online_ratio{job="ganglion",instance="v1",namespace="x"}', values: 0.75x10}
-      - {series: 'ganglion_validator_missing_ratio{job="ganglion",instance="v1",namespace="x",uid="1"}', values: 0.25x10}
-      - {series: 'ganglion_validator_missing_ratio{job="ganglion",instance="v1",namespace="y",uid="2"}', values: 0.1x10}
-    alert_rule_test:
-      - alertname: GanglionStakeNearHalt
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: {job: ganglion, namespace: x, instance: v1, severity: warning}
-            exp_annotations:
-              summary: 'v1 sees only 75% of stake online. Missing: uid 1 (25%) '
-              runbook: >-
-                Under 80% of stake is online. Losing another validator may halt the subnet. Check
-                `ganglion status`, and postpone restarts until the missing validators return.
-              runbook_url: docs/ALERTS.md#ganglionstakenearhalt

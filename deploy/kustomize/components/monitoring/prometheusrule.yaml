@@ -11,10 +11,9 @@ spec:
       rules:
         - alert: GanglionDown
           expr: |-
-            (up{job="ganglion"} == 0
+            ((up{job="ganglion"} == 0
             or (max_over_time(up{job="ganglion"}[1h]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
-              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))
-            or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1) or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
           for: 2m
           labels:
             severity: critical
@@ -102,7 +101,8 @@ spec:
         - alert: GanglionNodeProblem
           expr: |-
             (max without (level) (
-              ganglion_notice_level{job="ganglion",level="problem",code!~"halted|scored_zero|state_large|unseated|upgrade_needs_consent|worker_unhealthy"}
+              ganglion_notice_level{job="ganglion",level="problem",
+                code!~"halted|scored_zero|state_large|unseated|upgrade_needs_consent|worker_unhealthy"}
               or ganglion_notice_level{job="ganglion",code="prize_mismatch"})
             or ((ganglion_notice{job="ganglion",code="scored_zero"} == 1) and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="miner"} == 1) and on (job, namespace, subnet, instance) ((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_scored_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"})
               or on (job, namespace, subnet, instance) (ganglion_participants{job="ganglion",role="miner"} == 1
@@ -121,7 +121,7 @@ spec:
             runbook: |-
               The node reports an urgent notice, whose code is in the label `code`. `ganglion status` prints it with its remedy, and `ganglion explain CODE` describes it.
 
-              `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. Decide which node to keep, and stop the other for good, including its service. If you keep this one, it signs by itself a few epochs later. Never force it to resume while the other runs.
+              `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. Decide which node to keep, and stop the other for good, including its service and its target in Prometheus. If you keep this one, it signs by itself a few epochs later. Never force it to resume while the other runs.
 
               `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND starts your model, and then restart the node. If the row `package` scores 0 there too, tell the validators' operators, because their scorer may be at fault.
             explain: "ganglion explain GanglionNodeProblem"
@@ -285,7 +285,8 @@ spec:
           expr: |-
             sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[15m]))
             > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh"}[15m]))
-            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[1m]) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[1m]) > 0)
+            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[1m]) > 0
+              unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[1m]) > 0)
           for: 5m
           labels:
             severity: warning
@@ -410,17 +411,16 @@ spec:
           expr: |-
             (up{job="ganglion"} == 0
             or (max_over_time(up{job="ganglion"}[1h]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
-              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))
-            or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)) and on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))) and on (job, namespace, subnet, instance) ((last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1) or (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1))
           for: 10m
           labels:
             severity: warning
             subnet: |-
               {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
           annotations:
-            summary: "{{ $labels.instance }}, which is on standby or has a retired key, is down"
+            summary: "{{ $labels.instance }}, which is on standby or has a retired or duplicate key, is down"
             runbook: |-
-              A node without a seat is down: a standby, which now cannot take over, or one that waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is retired, remove its target from Prometheus instead. After a week its role is forgotten, and it pages as GanglionDown.
+              A node without a seat is down: a standby, which now cannot take over, or one that waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is retired, or runs on another node, leave it stopped, and remove its target from Prometheus instead. After a week its role is forgotten, and it pages as GanglionDown.
             explain: "ganglion explain GanglionStandbyDown"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstandbydown{{ end }}
