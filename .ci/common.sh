@@ -25,6 +25,7 @@ background=""
 lanes=()
 scratch=""
 binary=""
+evm_binary=""
 apt_updated=""
 
 # Prints a command and runs it.

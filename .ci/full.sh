@@ -87,20 +87,24 @@ step_anchors() {
     slow "${CHAIN_TESTS[@]}"
 }
 
+# Sets `evm_binary` to a program with the feature `evm`, which GANGLION_BINARY must have if it is set.
+need_evm_binary() {
+    evm_binary=${GANGLION_BINARY:-}
+    [[ -z $evm_binary ]] || return 0
+    # Other steps share the build without this feature.
+    run env CARGO_TARGET_DIR="$OUT/target-evm" cargo build --release --locked --bin ganglion --features evm
+    evm_binary=$OUT/target-evm/release/ganglion
+}
+
 # Real nodes pay prizes on anvil: docs/TESTING.md.
 step_prizes() {
-    local program=${GANGLION_BINARY:-}
     need_anvil
     need_fashion
     need_release df9ba83b GANGLION_RELEASE_DF9BA83B
-    if [[ -z $program ]]; then
-        # Other steps share the build without this feature.
-        run env CARGO_TARGET_DIR="$OUT/target-evm" cargo build --release --locked --bin ganglion --features evm
-        program=$OUT/target-evm/release/ganglion
-    fi
+    need_evm_binary
     limited 3600 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_DOWNLOADS="$scratch/downloads" \
         GANGLION_RELEASE_DF9BA83B="${GANGLION_RELEASE_DF9BA83B:-$OUT/ganglion-df9ba83b}" \
-        python3 tests/prizes/run.py "$program"
+        python3 tests/prizes/run.py "$evm_binary"
 }
 
 step_slow() {
@@ -324,6 +328,18 @@ step_alerts() {
     need_binary
     limited 900 python3 tests/deploy/live_alerts.py "$binary"
     limited 600 python3 tests/deploy/two_subnets.py "$binary"
+}
+
+# Incidents on a launched subnet page the right operator, and routine pages nobody: docs/TESTING.md.
+step_drill() {
+    need ip iproute2
+    need prometheus prometheus
+    need prometheus-alertmanager prometheus-alertmanager
+    [[ -x /usr/bin/python3 ]] || apt_install python3
+    need_anvil
+    need_evm_binary
+    limited 6000 env PATH="${GANGLION_ANVIL%/*}:$PATH" \
+        python3 tests/deploy/drill/run.py "$evm_binary" --output "$OUT/drill"
 }
 
 # Sets `sdk_path` to a PATH whose Python has the SDK and nothing else.
