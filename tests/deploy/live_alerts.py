@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Checks the shipped alert rules against real failures of real nodes.
+"""Checks the optional alert rules, and those on a dead worker, against failures of real nodes.
 
 Runs a subnet and a Prometheus on loopback, with the rules' waits and windows shortened. It causes a
 dead worker, a revision, a wrong manifest, a halt and a stranded node, and checks that the right
-alerts fire on the right nodes, name the right things, and resolve.
+alerts fire on the right nodes, name the right things, and resolve. drill/run.py checks whom the
+default rules page.
 
 Usage: live_alerts.py PATH_OF_GANGLION    needs prometheus on PATH; takes about three minutes
 """
@@ -26,7 +27,7 @@ from tests.harness.node import LocalNode
 from tests.harness.processes import Cli, Process, environment, stop
 from tests.harness.script import binary_argument, workspace
 
-RULES = REPOSITORY / "deploy/prometheus/rules/ganglion.yml"
+RULE_FILES = ("ganglion.yml", "ganglion-extra.yml")
 VALIDATORS = ("v0", "v1", "v2")
 NODES = (*VALIDATORS, "observer", "stranded", "foreign")
 # Longest wait for one condition, in seconds. An idle machine needs a third of it.
@@ -51,6 +52,13 @@ for line in sys.stdin:
     if "id" in call:
         print(json.dumps({"jsonrpc": "2.0", "id": call["id"], "result": result}), flush=True)
 """
+
+
+def shipped_rules() -> dict[str, str]:
+    """The text of the default and the optional rules, by file name."""
+    return {
+        name: (REPOSITORY / "deploy/prometheus/rules" / name).read_text() for name in RULE_FILES
+    }
 
 
 def shortened(rules: str) -> str:
@@ -95,15 +103,16 @@ class Lab:
     def bootnode(self, name: str) -> str:
         return f"--bootnode {self.status(name)['listen'][0]}"
 
-    def start_prometheus(self, rules: str, ports: dict[str, int]) -> None:
-        (self.home / "rules.yml").write_text(rules)
+    def start_prometheus(self, rules: dict[str, str], ports: dict[str, int]) -> None:
+        for name, text in rules.items():
+            (self.home / name).write_text(text)
         targets = [
             {"targets": [f"127.0.0.1:{port}"], "labels": {"instance": name}}
             for name, port in ports.items()
         ]
         config = {
             "global": {"scrape_interval": "2s", "evaluation_interval": "2s"},
-            "rule_files": ["rules.yml"],
+            "rule_files": list(rules),
             "scrape_configs": [{"job_name": "ganglion", "static_configs": targets}],
         }
         (self.home / "prometheus.yml").write_text(json.dumps(config))
@@ -158,7 +167,8 @@ def launch(lab: Lab) -> None:
         bootnode = "" if name == "v0" else lab.bootnode("v0")
         lab.init(name, f"--worker-command {worker} {bootnode}")
         lab.start(name)
-    lab.start_prometheus(shortened(RULES.read_text()), lab.api)
+    rules = {name: shortened(text) for name, text in shipped_rules().items()}
+    lab.start_prometheus(rules, lab.api)
     lab.until("epoch 5 is certified", lambda: bool(lab.status("v0")["epoch"] >= 5))
     head = lab.status("v0")
     # It joins from a snapshot, so it cannot give the first epochs to anybody.

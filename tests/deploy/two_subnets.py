@@ -23,7 +23,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from tests.deploy.live_alerts import RULES, Lab, main
+from tests.deploy.live_alerts import Lab, main, shipped_rules
 from tests.harness import REPOSITORY
 from tests.harness.checks import require
 
@@ -96,7 +96,7 @@ def launch(lab: Lab) -> None:
     for nodes in (OLD, YOUNG):
         launch_subnet(lab, nodes)
         wait_for_epoch(lab, nodes, 5)
-    lab.start_prometheus(RULES.read_text(), lab.metrics)
+    lab.start_prometheus(shipped_rules(), lab.metrics)
     # Ratios per epoch mean little until several epochs are scraped.
     wait_for_epoch(lab, YOUNG, lab.status(YOUNG[0])["epoch"] + 8)
 
