@@ -137,7 +137,7 @@ def manual(pages: list[Alert], warnings: list[Alert], extra: list[Alert]) -> str
     )
     return "".join(
         [
-            (SOURCES / "introduction.md").read_text(),
+            (SOURCES / "introduction.md.in").read_text(),
             f"\n<!-- {NOTE} -->\n",
             sections("Critical", pages),
             sections("Warning", warnings),

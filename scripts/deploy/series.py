@@ -26,6 +26,8 @@ SELECTOR = re.compile(r"\b(?:ganglion_[a-z0-9_]+|up)\{[^}]*\}")
 NEEDS_CALLS = re.compile("ganglion_gateway_first_token_seconds|ganglion_miner_call_capacity")
 # Absent in a subnet without cross-marking, [payout], tracks or named metrics, such as that testnet.
 NEEDS_RULE = re.compile("_marking_|_payout_|_leaderboard_metric|^[^{]*_track_")
+# Absent while all is well.
+NEEDS_FAULT = re.compile("ganglion_notice_level|ganglion_upgrade_applies_timestamp_seconds")
 
 
 def ask(url, path, **query):
@@ -81,7 +83,7 @@ def look(url):
             wrong.append(f"{alert}: no selector found in it")
             continue
         data, error = ask(url, "/api/v1/query", query=selector)
-        if error or not (data["result"] or NEEDS_RULE.search(selector)):
+        if error or not (data["result"] or NEEDS_RULE.search(selector) or NEEDS_FAULT.search(selector)):
             wrong.append(f"{alert}: {error or 'no series'}: {selector}")
     data, error = ask(url, "/api/v1/rules")
     rules = [rule for group in (data or {"groups": []})["groups"] for rule in group["rules"]]

@@ -21,7 +21,7 @@ groups:
           runbook: |-
             The node does not answer Prometheus, has left service discovery, or has restarted five times in 30 minutes. Run `ganglion status` on its machine. If that answers, and the node has not just restarted, check the network from Prometheus and the setting `metrics`.
 
-            Otherwise read the end of its log, which for a service is `sudo journalctl -eu ganglion-NAME`. The last error has a code in brackets, and `ganglion explain CODE` gives its remedy. `ganglion doctor` also checks a stopped node. If the log has no error, look for an out-of-memory kill in `dmesg`. Then start the node's service, or run `ganglion run`.
+            Otherwise read the end of its log, which for a service is `sudo journalctl -eu ganglion-default`, or the node's name in place of `default`. The last error has a code in brackets, and `ganglion explain CODE` gives its remedy. `ganglion doctor` also checks a stopped node. If the log has no error, look for an out-of-memory kill in `dmesg`. Then start the node's service, or run `ganglion run`.
 
             Do not simply start it again in two cases. If it stopped because another process signs with its hotkey, stop that process first. After exit code 4, keep its data directory, compare `ganglion --version` with the other operators, and find out why its result differs. If you removed the node on purpose, the alert ends an hour after its target is gone.
           explain: "ganglion explain GanglionDown"

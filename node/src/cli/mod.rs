@@ -216,7 +216,7 @@ enum Command {
     Recover(operate::recover::RecoverArgs),
     /// Diagnose node problems and suggest fixes
     Doctor(Box<operate::doctor::DoctorArgs>),
-    /// Explain an error code and how to fix the error
+    /// Explain an error, a notice or an alert, and how to fix it
     Explain(help::explain::ExplainArgs),
     /// List a node's peers
     Peers(inspect::peers::PeersArgs),

@@ -56,6 +56,20 @@ fn explain_prints_one_code_or_all() {
 }
 
 #[test]
+fn explain_prints_the_runbooks_of_default_and_optional_alerts() {
+    let home = Ganglion::new();
+    for name in ["GanglionDown", "GanglionMeshThin"] {
+        let text = home.ok(&["explain", &name.to_lowercase()]);
+        let json = home.json(&["explain", name]);
+        let runbook = json["alerts"][0]["runbook"].as_str().unwrap();
+
+        let expected = format!("alert[{name}] {runbook}");
+        assert!(text.split_whitespace().eq(expected.split_whitespace()), "{text}");
+        assert_eq!(json["alerts"][0]["name"], name);
+    }
+}
+
+#[test]
 fn a_mistyped_node_is_reported_with_the_nodes_that_exist() {
     let home = Ganglion::new();
     let closed = format!("127.0.0.1:{}", free_port());

@@ -1,4 +1,5 @@
-//! `ganglion explain`: prints the meaning and the hint of error codes and notices.
+//! `ganglion explain`: prints the meaning and the hint of error codes and notices, and the runbooks
+//! of alerts.
 
 use std::ffi::OsStr;
 use std::fmt::Write as _;
@@ -9,6 +10,7 @@ use clap::{Arg, Args, Command};
 use ganglion_base::internal::most_similar;
 use serde_json::{Value, json};
 
+use super::alerts::{self, Alert};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -16,18 +18,20 @@ use crate::diagnostics::Code;
 /// The manual's table of notices, which is their only description.
 const NOTICES: &str = include_str!("../../../../docs/operating/notices.md");
 
-/// Explain an error code or a notice, and suggest a fix.
+/// Explain an error code, a notice or an alert, and suggest a fix.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Every error prints its code in brackets, and docs/ERRORS.md lists them all. Without a code, this
-command prints every code and its meaning.
+command prints every code and its meaning. For the name of a Prometheus alert, it prints the runbook.
 
 Examples:
   ganglion explain data-locked
   ganglion explain awaiting_history
+  ganglion explain GanglionDown
   ganglion explain --json | jq -r '.codes[].code'")]
 pub(crate) struct ExplainArgs {
-    /// The code of an error or a notice, as printed by a command or returned by the API
+    /// The code of an error or a notice, as printed by a command or returned by the API, or the
+    /// name of an alert
     #[arg(value_parser = CodeParser, hide_possible_values = true)]
     code: Option<Named>,
 }
@@ -37,6 +41,7 @@ pub(crate) struct ExplainArgs {
 struct Named {
     error: Option<Code>,
     notice: Option<Notice>,
+    alert: Option<Alert>,
 }
 
 #[derive(Clone, Debug, serde::Serialize)]
@@ -84,10 +89,11 @@ impl TypedValueParser for CodeParser {
         let text = value.to_string_lossy();
         let error = Code::named(&text).or_else(|| Code::named(&format!("rule-{text}")));
         let notice = notices().find(|notice| notice.code == text.replace('-', "_"));
-        if error.is_none() && notice.is_none() {
+        let alert = Alert::named(&text);
+        if error.is_none() && notice.is_none() && alert.is_none() {
             return Err(unknown_code(command, arg, &text));
         }
-        Ok(Named { error, notice })
+        Ok(Named { error, notice, alert })
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
@@ -97,12 +103,16 @@ impl TypedValueParser for CodeParser {
 
 /// Builds an error that suggests the nearest codes. clap's own error would list all of them.
 fn unknown_code(command: &Command, arg: Option<&Arg>, text: &str) -> clap::Error {
-    let spelling = text.to_lowercase().replace('_', "-");
-    let nearest = most_similar(&spelling, Code::all().map(Code::name), 3).join(", ");
-    let tips = vec![
-        format!("the nearest codes are {nearest}").into(),
-        "`ganglion explain` lists all codes".into(),
-    ];
+    let tips = if let Some(nearest) = alerts::suggestions(text) {
+        vec![format!("the nearest alerts are {}", nearest.join(", ")).into()]
+    } else {
+        let spelling = text.to_lowercase().replace('_', "-");
+        let nearest = most_similar(&spelling, Code::all().map(Code::name), 3).join(", ");
+        vec![
+            format!("the nearest codes are {nearest}").into(),
+            "`ganglion explain` lists all codes".into(),
+        ]
+    };
     let arg = arg.map(ToString::to_string).unwrap_or_default();
     let mut error = clap::Error::new(ErrorKind::InvalidValue).with_cmd(command);
     error.insert(ContextKind::InvalidArg, ContextValue::String(arg));
@@ -121,11 +131,18 @@ pub(crate) fn run(global: &Global, args: &ExplainArgs) -> Result<(), Failure> {
             .map(|(area, listed)| value(area, listed))
             .collect();
         let notices = named.map_or(notices().collect(), |it| Vec::from_iter(it.notice.clone()));
+        let alerts = named.map_or(Alert::all().collect(), |it| Vec::from_iter(it.alert.clone()));
         let schema = "ganglion/explain/1";
-        return output::print_json(&json!({"schema": schema, "codes": codes, "notices": notices}));
+        return output::print_json(
+            &json!({"schema": schema, "codes": codes, "notices": notices, "alerts": alerts}),
+        );
     }
 
-    let Some(Named { error, notice }) = named else { return output::print(&list()) };
+    let Some(Named { error, notice, alert }) = named else { return output::print(&list()) };
+    if let Some(alert) = alert {
+        return output::print(&alert.describe());
+    }
+
     let notice = notice.iter().map(|Notice { code, meaning, cure }| {
         format!("notice[{code}]\n{meaning}\n  help: {cure}\n")
     });
@@ -222,6 +239,7 @@ mod tests {
         program.build();
         let mut texts: Vec<(String, String)> =
             Code::all().map(|code| (code.name().into(), code.hint().into())).collect();
+        texts.extend(Alert::all().map(|alert| (alert.name.into(), alert.runbook)));
         for part in [
             "src",
             "api/src",
@@ -292,6 +310,7 @@ mod tests {
             ("nope", "the nearest codes are "),
             ("PORT_TAKN", "are port-taken, "),
             ("locked", "data-locked"),
+            ("GanglionDwon", "the nearest alerts are GanglionDown, "),
         ] {
             let error = Cli::try_parse_from(["ganglion", "explain", word]).unwrap_err().to_string();
             assert!(error.contains(expected) && error.len() < 300, "{error}");

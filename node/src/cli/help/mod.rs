@@ -1,5 +1,6 @@
 //! Commands that document the program itself.
 
+mod alerts;
 mod command_page;
 pub(crate) mod completions;
 pub(crate) mod explain;
