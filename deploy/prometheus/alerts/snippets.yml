@@ -17,7 +17,10 @@ last_cut: ganglion_epoch_certified_timestamp_seconds{job="ganglion"}
 scoring_limit: (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * $epoch_length
 lacks_lists: ($last_cut - ganglion_own_list_certified_timestamp_seconds{job="ganglion"} > 4 * $epoch_length)
 lacks_weights: ($last_cut - ganglion_own_weights_certified_timestamp_seconds{job="ganglion"} > $scoring_limit)
-lacks_scores: ($last_cut - ganglion_own_scored_timestamp_seconds{job="ganglion"} > $scoring_limit)
+# While most of the stake does not score, validators also report 0 to miners that are not at fault.
+lacks_scores: |-
+  ($last_cut - ganglion_own_scored_timestamp_seconds{job="ganglion"} > $scoring_limit
+  unless max_over_time(ganglion_stake_not_scoring_ratio{job="ganglion"}[5m]) >= 0.5)
 scores_zero: (ganglion_notice{job="ganglion",code="scored_zero"} == 1)
 
 # A stopped container or pod leaves service discovery, so its `up` disappears instead of becoming 0.

@@ -142,7 +142,8 @@ tests:
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="bad"}', values: 0+60x20}
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="innocent"}', values: 0+60x20}
       - {series: 'ganglion_own_scored_timestamp_seconds{job="ganglion",instance="bad"}', values: 0x20}
-      - {series: 'ganglion_own_scored_timestamp_seconds{job="ganglion",instance="innocent"}', values: 0x6 420+60x13}
+      - {series: 'ganglion_own_scored_timestamp_seconds{job="ganglion",instance="innocent"}', values: 0x20}
+      - {series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="innocent"}', values: 0x6 1x13}
       - {series: 'ganglion_participants{job="ganglion",instance="bad",role="miner"}', values: 2x20}
       - {series: 'ganglion_participants{job="ganglion",instance="innocent",role="miner"}', values: 2x20}
       - {series: 'ganglion_participants{job="ganglion",instance="sole",role="miner"}', values: 1x20}

@@ -104,7 +104,8 @@ spec:
               ganglion_notice_level{job="ganglion",level="problem",
                 code!~"halted|scored_zero|state_large|unseated|upgrade_needs_consent|worker_unhealthy"}
               or ganglion_notice_level{job="ganglion",code="prize_mismatch"})
-            or ((ganglion_notice{job="ganglion",code="scored_zero"} == 1) and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="miner"} == 1) and on (job, namespace, subnet, instance) ((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_scored_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"})
+            or ((ganglion_notice{job="ganglion",code="scored_zero"} == 1) and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="miner"} == 1) and on (job, namespace, subnet, instance) ((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_scored_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"}
+            unless max_over_time(ganglion_stake_not_scoring_ratio{job="ganglion"}[5m]) >= 0.5)
               or on (job, namespace, subnet, instance) (ganglion_participants{job="ganglion",role="miner"} == 1
                 and on (job, namespace, subnet, instance) ganglion_notice_level{job="ganglion",level="problem",code="scored_zero"}))))
             unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
@@ -365,7 +366,8 @@ spec:
           expr: |-
             (label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_list_certified_timestamp_seconds{job="ganglion"} > 4 * ganglion_epoch_length_seconds{job="ganglion"}), "work", "lists", "", "")
             or on (job, namespace, subnet, instance) label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_weights_certified_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"}) and ganglion_stake_not_scoring_ratio{job="ganglion"} < 0.5, "work", "weights", "", "")
-            or on (job, namespace, subnet, instance) label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_scored_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"}) unless on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="scored_zero"} == 1), "work", "answers", "", ""))
+            or on (job, namespace, subnet, instance) label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_scored_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"}
+            unless max_over_time(ganglion_stake_not_scoring_ratio{job="ganglion"}[5m]) >= 0.5) unless on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="scored_zero"} == 1), "work", "answers", "", ""))
             and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role=~"validator|miner"} == 1)
             unless on (job, namespace, subnet, instance) ganglion_current{job="ganglion"} == 0
             unless on (job, namespace, subnet, instance) (time() - max_over_time(timestamp(
