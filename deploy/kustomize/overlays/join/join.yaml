@@ -15,7 +15,10 @@ spec:
           envFrom:
             - secretRef: {name: ganglion-join}
           # Set these for the subnet's worker. For a GPU, add the limit nvidia.com/gpu or amd.com/gpu.
+          # Keep the memory request equal to the limit: when a machine runs short of memory, Kubernetes first evicts
+          # the pods that use more than they request.
           resources:
+            requests: {memory: 4Gi}
             limits: {memory: 4Gi}
           volumeMounts:
             - {mountPath: /etc/ganglion, $patch: delete}
