@@ -224,11 +224,16 @@ impl Fleet {
         killed
     }
 
-    /// Writes the state file for users and scripts. Only the directory lock reliably shows whether
-    /// the testnet is running.
+    /// Writes the state file for users and scripts, and Prometheus's targets. Only the directory
+    /// lock reliably shows whether the testnet is running.
     pub fn save(&self) {
         if let Err(error) = self.state().write(&self.layout) {
             tracing::warn!(target: LOG, %error, "cannot update the testnet state file");
+        }
+
+        let targets = crate::prometheus::targets(&self.seen());
+        if let Err(error) = crate::prometheus::write_targets(&self.layout, &targets) {
+            tracing::warn!(target: LOG, %error, "cannot update Prometheus's targets");
         }
     }
 

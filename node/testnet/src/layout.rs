@@ -10,6 +10,7 @@
 //! ├── keys/{hotkeys,coldkeys}/NAME.json
 //! ├── chain-state.json with `[chain]`, its blocks; its keys are keys/anchors/NAME.key
 //! ├── operations/      the journal of commands that sent operations
+//! ├── prometheus/      a Prometheus configuration for the nodes, with the default alert rules
 //! ├── wallets/NAME/    a neuron's Bittensor wallet
 //! └── nodes/NAME/      node.toml, subnet.toml, log, the node's own data; with neurons also
 //!                      neuron.log, neuron-PROCESS.log, neuron/, .home/, subtensor.{log,url}
@@ -121,6 +122,10 @@ impl Layout {
         self.0.join("keys/anchors")
     }
 
+    pub(crate) fn prometheus(&self) -> PathBuf {
+        self.0.join("prometheus")
+    }
+
     /// Returns the directory of the neurons' Bittensor wallets.
     #[must_use]
     pub fn wallets(&self) -> PathBuf {
@@ -175,6 +180,11 @@ impl Layout {
             remove(&dir, |path| std::fs::remove_dir_all(path))?;
         }
         let _ = std::fs::remove_dir(self.0.join("projects"));
+        // The user may keep rules or Prometheus's data beside the configuration.
+        for path in crate::prometheus::paths(self).filter(|path| path.is_file()) {
+            remove(&path, |path| std::fs::remove_file(path))?;
+        }
+        let _ = std::fs::remove_dir(self.prometheus());
         for path in [self.manifest(), self.chain_state(), self.socket(), self.state(), self.lock()]
         {
             remove(&path, |path| std::fs::remove_file(path))?;

@@ -47,6 +47,7 @@ pub mod ports;
 pub mod problems;
 pub mod process;
 mod project;
+mod prometheus;
 mod rankings;
 pub mod report;
 pub mod screen;

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::container::{Container, METRICS_PORT, Profile};
 use super::output::Output;
 use super::yaml;
+use crate::prometheus::ALERTING_FILES;
 
 macro_rules! shipped {
     ($path:literal) => {
@@ -14,8 +15,7 @@ macro_rules! shipped {
 }
 
 /// Each file's directory in `config/`, its name and its contents.
-const FILES: [(&str, &str, &str); 7] = [
-    ("prometheus", "rules.yml", shipped!("prometheus/rules/ganglion.yml")),
+const GRAFANA_FILES: [(&str, &str, &str); 6] = [
     ("datasources", "prometheus.yml", shipped!("grafana/provisioning/datasources/prometheus.yml")),
     ("providers", "ganglion.yml", shipped!("grafana/provisioning/dashboards/ganglion.yml")),
     ("dashboards", "network.json", shipped!("grafana/dashboards/network.json")),
@@ -29,7 +29,12 @@ const FILES: [(&str, &str, &str); 7] = [
 const JOINED_HOSTS: [&str; 2] = ["ganglion", "node"];
 
 pub(super) fn containers(out: &Output, nodes: &[Container]) -> Result<[Container; 2], Failure> {
-    for (group, name, text) in FILES {
+    // No container runs Alertmanager: its host name may already be a node's, and scripts rely on
+    // the list of containers. Its configuration is there for an operator who adds one.
+    for (name, text) in ALERTING_FILES {
+        out.config("prometheus", name, text)?;
+    }
+    for (group, name, text) in GRAFANA_FILES {
         // Minify JSON, because `kubectl apply` copies a ConfigMap into an annotation of at most 256
         // KiB.
         let compact = serde_json::from_str::<Value>(text).map(|json| json.to_string());

@@ -152,6 +152,25 @@ fn only_a_kubernetes_invitation_names_the_namespace() {
 }
 
 #[test]
+fn prometheus_gets_the_default_rules_and_the_alertmanager_configuration() {
+    let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy");
+    for target in [Target::Compose, Target::Kubernetes] {
+        let dir = tempfile::tempdir().unwrap();
+        let exported = export(dir.path(), "command = [\"m\"]", target).unwrap();
+        let config = dir.path().join("out/config/prometheus");
+        for (name, source) in [
+            ("rules.yml", "prometheus/rules/ganglion.yml"),
+            ("alertmanager.yml", "alertmanager/alertmanager.yml"),
+        ] {
+            let shipped = fs::read(deploy.join(source)).unwrap();
+            assert!(fs::read(config.join(name)).unwrap() == shipped, "{name} is not {source}");
+        }
+        assert_eq!(fs::read_dir(config).unwrap().count(), 3);
+        assert!(exported.containers.ends_with(&["prometheus".into(), "grafana".into()]));
+    }
+}
+
+#[test]
 fn a_missing_file_gets_a_warning() {
     let dir = tempfile::tempdir().unwrap();
     let rest =

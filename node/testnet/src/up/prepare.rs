@@ -30,6 +30,7 @@ use crate::layout::Layout;
 use crate::observe::{NodeView, Observation};
 use crate::ports::Ports;
 use crate::project::Programs;
+use crate::prometheus;
 use crate::screen::Screen;
 use crate::services::Services;
 use crate::serving::Audit;
@@ -90,6 +91,7 @@ impl Run {
             describe_chain(scope, &base, screen);
         }
         show_urls(&base, &made, screen);
+        configure_prometheus(&layout, screen);
 
         // Release the ports only now, so that no other process could take them during setup.
         drop(ports);
@@ -352,6 +354,15 @@ fn show_urls(manifest: &Manifest, made: &[Made], screen: &mut Screen) {
     let explorer = explorer_url(made.iter().map(|node| &node.record));
     for note in [explorer, base_url(manifest, made)].into_iter().flatten() {
         screen.note(&note);
+    }
+}
+
+/// Writes the Prometheus configuration and shows its path. The testnet works without it, so a
+/// failure is only a warning.
+fn configure_prometheus(layout: &Layout, screen: &mut Screen) {
+    match prometheus::write_configuration(layout) {
+        Ok(path) => screen.note(&format!("Prometheus configuration: {}", path.display())),
+        Err(error) => screen.warn(&format!("there is no Prometheus configuration: {error}")),
     }
 }
 
