@@ -373,8 +373,55 @@ def tracks() -> None:
     check("panels show tracks and quality", timing, series, cases)
 
 
+def outcomes() -> None:
+    """A validator whose disk hangs at 150 s, and which has lost its uid at 200 s."""
+    timing = Timing(10, 5, 120)
+    node: Node = {
+        "epoch_length_seconds": timing.epoch,
+        'build_info{version="1"}': 1,
+        'role{role="observer"}': 1,
+        'role_intended{role="validator"}': 1,
+        'role_intended{role="observer"}': 0,
+        "own_registered": lambda time: int(time < 200),
+        "own_list_certified_timestamp_seconds": lambda time: min(time, 150),
+        "anchor_balance_units": 2.5,
+        'prize_tokens{prize="p",part="owed"}': 7,
+    }
+    observer: Node = {'role_intended{role="observer"}': 1, "own_registered": 0}
+    series = inputs(node, timing, 250) + inputs(observer, timing, 250, "observer")
+    # A second referee reads the same prize, which must not be counted twice.
+    series += inputs({'prize_tokens{prize="p",part="owed"}': 7}, timing, 250, "referee")
+    of_node = 'job="ganglion",instance="n"'
+    blocked = f'ganglion_notice_level{{{of_node},code="disk_blocked",level="warning"}}'
+    series.append({"series": blocked, "values": "_x30 1x9 stale"})
+    # The default rules add the label `subnet`, which the node's own series lack.
+    page = f'ALERTS{{{of_node},subnet="s",alertname="A",alertstate="firing",severity="critical"}}'
+    series.append({"series": page, "values": "_x22 1x3 stale"})
+
+    [mapping] = board("overview")["panels"][0]["fieldConfig"]["defaults"]["mappings"]
+    codes = {option["text"]: int(code) for code, option in mapping["options"].items()}
+    target = f"{{{of_node}}}"
+    wanted: list[tuple[str, int, dict[str, float]]] = [
+        ("overview/Health/A", 60, {target: codes["Healthy"]}),
+        ("overview/Health/A", 120, {target: codes["Critical alert"]}),
+        ("overview/Health/A", 180, {target: codes["Disk blocked"]}),
+        ("overview/Health/A", 240, {target: codes["Not registered"]}),
+        ("overview/Node/A", 240, {f'{{{of_node},role="validator",version="1"}}': 1}),
+        ("overview/Work counted, epochs ago/A", 60, {target: 0}),
+        ("overview/Work counted, epochs ago/A", 240, {target: 9}),
+        ("node/Epochs since work was counted/A", 240, {target: 9}),
+        ("node/Registered/A", 240, {f"ganglion_own_registered{target}": 0}),
+        ("node/Warnings and problems/A", 180, {blocked: 1}),
+        ("subnet/Anchor account balance/A", 60, {f"ganglion_anchor_balance_units{target}": 2.5}),
+        ("subnet/Prize tokens/A", 60, {'{prize="p",part="owed"}': 7}),
+    ]
+    cases = [gives(path, panel(path, timing), time, samples) for path, time, samples in wanted]
+    check("panels show outcomes, anchors and prizes", timing, series, cases)
+
+
 if __name__ == "__main__":
     for each in TIMINGS:
         for test in (rates, windows, start_and_halt, alerts, pages):
             test(each)
     tracks()
+    outcomes()
