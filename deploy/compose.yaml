@@ -1,5 +1,5 @@
-# A complete testnet with Prometheus and Grafana. The file works with both docker-compose 1.29 and `docker compose`.
-# See docs/DEPLOYING.md.
+# A complete testnet with Prometheus, Alertmanager and Grafana. The file works with both docker-compose 1.29 and
+# `docker compose`. See docs/DEPLOYING.md.
 #
 #   docker build -f deploy/Dockerfile -t ganglion:local .
 #   docker run --rm -u "$(id -u)" -v "$PWD:$PWD" -w "$PWD" ganglion:local testnet keys --out net --miners 3
@@ -163,6 +163,22 @@ services:
       - ./prometheus:/etc/prometheus:ro
       - prometheus:/prometheus
 
+  alertmanager:
+    <<: *hardened
+    image: ${ALERTMANAGER_IMAGE:-docker.io/prom/alertmanager:v0.28.1}
+    command:
+      - --config.file=/etc/alertmanager/alertmanager.yml
+      - --storage.path=/alertmanager
+      # An empty address turns clustering off, which a single Alertmanager does not need.
+      - --cluster.listen-address=
+    mem_limit: 128m
+    # By default the engine chooses a free port, because this host may run an Alertmanager of its own on 9093.
+    # `docker compose port alertmanager 9093` prints it.
+    ports: ["127.0.0.1:${ALERTMANAGER_PORT:-0}:9093"]
+    volumes:
+      - ./alertmanager:/etc/alertmanager:ro
+      - alertmanager:/alertmanager
+
   grafana:
     <<: *hardened
     image: ${GRAFANA_IMAGE:-docker.io/grafana/grafana-oss:11.6.0}
@@ -203,4 +219,5 @@ volumes:
   miner-3:
   observer:
   prometheus:
+  alertmanager:
   grafana:

@@ -123,6 +123,7 @@ done
 check 'prometheus.yml' promtool check config deploy/prometheus/prometheus.yml
 check 'hosts.yml' promtool check config deploy/prometheus/hosts.yml
 check 'alert rules' promtool check rules deploy/prometheus/rules/*.yml
+check 'alertmanager.yml' amtool check-config deploy/alertmanager/alertmanager.yml
 check 'rules and runbooks are up to date' "$tools/bin/python3" scripts/deploy/alert_rules.py --check
 for file in deploy/prometheus/tests/*.yml; do
     check "alerts of ${file##*/} fire and do not fire" promtool test rules "$file"

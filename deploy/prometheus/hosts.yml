@@ -6,12 +6,14 @@ global:
 
 rule_files:
   - rules/ganglion.yml
+  # Further alerts about single mechanisms, such as gossip and latency. Several of them fire for one cause.
+  # - rules/ganglion-extra.yml
 
-# Uncomment to send alerts to an Alertmanager:
-# alerting:
-#   alertmanagers:
-#     - static_configs:
-#         - targets: [127.0.0.1:9093]
+# Prometheus notifies nobody by itself. Start an Alertmanager with deploy/alertmanager/alertmanager.yml at this address.
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: [127.0.0.1:9093]
 
 scrape_configs:
   - job_name: ganglion

@@ -7,6 +7,11 @@ global:
 rule_files:
   - rules/ganglion.yml
 
+alerting:
+  alertmanagers:
+    - static_configs:
+        - targets: ["alertmanager:9093"]
+
 scrape_configs:
   - job_name: ganglion
     # A node rejects every host name except `localhost`, so Prometheus resolves the names and scrapes the IP

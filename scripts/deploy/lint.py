@@ -19,6 +19,8 @@ IN_SUBNET = 'and on (namespace, instance) (ganglion_subnet_info{job="ganglion",s
 ON_NODE = '{job="ganglion",instance="$node"'
 # Grid rows of 38 pixels that fit on a laptop's screen.
 SCREEN_ROWS = 16
+# A dashboard repeats the queries of its open panels at every refresh.
+OPENING_QUERIES = 20
 METRIC = re.compile(r"\b(ganglion_[a-z0-9_]+)")
 
 
@@ -75,6 +77,14 @@ def lint_rules(root, known):
         yield f"a test is about {name}, and no rule is"
 
 
+def panels_with_rows(board):
+    """Yields every panel, with the id of the collapsed row that contains it, or else None."""
+    for top in board["panels"]:
+        yield None, top
+        for panel in top.get("panels", []):
+            yield top["id"], panel
+
+
 def lint_dashboard(path, known):
     board = json.loads(path.read_text())
     name = path.name
@@ -90,8 +100,17 @@ def lint_dashboard(path, known):
     is_overview = path.stem == "overview"
     if not is_overview and board["panels"][0]["type"] != "row":
         yield f"{name} has panels outside a row"
+    for row in [one for one in board["panels"] if one["type"] == "row"]:
+        is_first = row is board["panels"][0]
+        if row["collapsed"] == is_first:
+            yield f"{name}, row {row['title']!r}: the first row must be open, and the others collapsed"
+        if bool(row["panels"]) != row["collapsed"]:
+            yield f"{name}, row {row['title']!r}: Grafana needs panels inside a row if, and only if, it is collapsed"
+    queries = sum(len(panel.get("targets", [])) for panel in board["panels"])
+    if queries > OPENING_QUERIES:
+        yield f"{name} runs {queries} queries when it opens: move panels into a collapsed row"
     ids, places = set(), set()
-    for panel in board["panels"]:
+    for row_id, panel in panels_with_rows(board):
         at = f"{name}, panel {panel.get('title')!r}"
         if panel["id"] in ids:
             yield f"{at} has an id that another has"
@@ -101,13 +120,12 @@ def lint_dashboard(path, known):
             yield f"{at} is wider than the page"
         if is_overview and grid["y"] + grid["h"] > SCREEN_ROWS:
             yield f"{at} is below the first screen"
-        cells = {(grid["x"] + x, grid["y"] + y) for x in range(grid["w"]) for y in range(grid["h"])}
+        # A collapsed row pushes the later rows down when it opens, so its panels can only overlap each other.
+        cells = {(row_id, grid["x"] + x, grid["y"] + y) for x in range(grid["w"]) for y in range(grid["h"])}
         if cells & places:
             yield f"{at} lies over another"
         places |= cells
         if panel["type"] == "row":
-            if panel["panels"]:
-                yield f"{at} is collapsed, which hides its panels from these checks"
             continue
         if panel["type"] not in PANELS:
             yield f"{at} is of type {panel['type']}"
@@ -181,6 +199,22 @@ def lint_compose(root):
                 yield f"service {name} opens port {port} to the world"
 
 
+def lint_scraping(root):
+    for name in ("prometheus.yml", "hosts.yml"):
+        config = yaml.safe_load((root / "deploy/prometheus" / name).read_text())
+        if config["rule_files"] != ["rules/ganglion.yml"]:
+            yield f"{name} loads {config['rule_files']}, and not only the default rules"
+        if not config.get("alerting", {}).get("alertmanagers"):
+            yield f"{name} sends its alerts to no Alertmanager"
+
+
+def lint_join(root):
+    patch = yaml.safe_load((root / "deploy/kustomize/overlays/join/join.yaml").read_text())
+    resources = patch["spec"]["template"]["spec"]["containers"][0]["resources"]
+    if resources.get("requests", {}).get("memory") != resources["limits"]["memory"]:
+        yield "the overlay join must request as much memory as it may use, or it is evicted early"
+
+
 def lint_no_keys(root):
     for path in sorted((root / "deploy").rglob("*")):
         if path.is_file() and '"crypto"' in path.read_text(errors="replace"):
@@ -194,6 +228,8 @@ def main():
         *lint_rules(root, known),
         *lint_grafana(root, known),
         *lint_compose(root),
+        *lint_scraping(root),
+        *lint_join(root),
         *lint_no_keys(root),
     ]
     for problem in problems:

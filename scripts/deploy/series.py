@@ -26,8 +26,8 @@ SELECTOR = re.compile(r"\b(?:ganglion_[a-z0-9_]+|up)\{[^}]*\}")
 NEEDS_CALLS = re.compile("ganglion_gateway_first_token_seconds|ganglion_miner_call_capacity")
 # Absent in a subnet without cross-marking, [payout], tracks or named metrics, such as that testnet.
 NEEDS_RULE = re.compile("_marking_|_payout_|_leaderboard_metric|^[^{]*_track_")
-# Absent while all is well.
-NEEDS_FAULT = re.compile("ganglion_notice_level|ganglion_upgrade_applies_timestamp_seconds")
+# Absent without a paid anchor chain or a prize, and while a node has no notice and no upgrade to consent to.
+NEEDS_OCCASION = re.compile("^[^{]*ganglion_(anchor_balance_|prize_|notice_level|upgrade_applies_)")
 
 
 def ask(url, path, **query):
@@ -75,7 +75,7 @@ def look(url):
         data, error = ask(url, "/api/v1/query", query=expr)
         if error:
             wrong.append(f"{at}: {error}")
-        elif not finite(data) and not NEEDS_CALLS.search(expr) and not NEEDS_RULE.search(expr):
+        elif not finite(data) and not any(one.search(expr) for one in (NEEDS_CALLS, NEEDS_RULE, NEEDS_OCCASION)):
             wrong.append(f"{at}: empty: {expr}")
     for alert, selector in selectors():
         series += 1
@@ -83,7 +83,7 @@ def look(url):
             wrong.append(f"{alert}: no selector found in it")
             continue
         data, error = ask(url, "/api/v1/query", query=selector)
-        if error or not (data["result"] or NEEDS_RULE.search(selector) or NEEDS_FAULT.search(selector)):
+        if error or not (data["result"] or NEEDS_RULE.search(selector) or NEEDS_OCCASION.search(selector)):
             wrong.append(f"{alert}: {error or 'no series'}: {selector}")
     data, error = ask(url, "/api/v1/rules")
     rules = [rule for group in (data or {"groups": []})["groups"] for rule in group["rules"]]
