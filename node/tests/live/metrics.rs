@@ -111,3 +111,39 @@ fn scraped_metrics_match_the_table() {
         promtool(&scrape);
     }
 }
+
+#[test]
+fn a_validator_reports_its_work_and_keeps_its_role_with_the_wrong_hotkey() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let (_, api) = Node::init(&home, "v", "v", &[]);
+    let outcomes = |node: &Node| node.get("/v1/status").unwrap()["outcomes"].take();
+
+    let validator = Node::run(&home, "v", &api, &[]);
+    validator.until_epoch(2);
+    let first_list = outcomes(&validator)["list_certified_ms"].as_u64().unwrap();
+    validator.until("a later cut cites its list", |node| {
+        outcomes(node)["list_certified_ms"].as_u64().unwrap() > first_list
+    });
+    let file = home.path("home/nodes/v/reports/membership.json");
+    validator.until("its role is stored", |_| file.exists());
+    let hotkey = validator.get("/v1/status").unwrap()["hotkey"].take();
+    drop(validator);
+
+    home.ok(&["keys", "new", "--name", "other", "--no-password"]);
+    home.ok(&["keys", "use", "other", "--node", "v"]);
+    let mistaken = Node::run(&home, "v", &api, &[]);
+    mistaken.until_epoch(2);
+
+    let scrape = mistaken.text("/metrics").unwrap();
+    for line in [
+        "ganglion_role_intended{role=\"validator\"} 1",
+        "ganglion_own_registered 0",
+        "ganglion_notice_level{code=\"wrong_hotkey\",level=\"warning\"} 1",
+    ] {
+        assert!(scrape.lines().any(|found| found == line), "{line} in {scrape}");
+    }
+    let status = home.ok(&["status", "--api", &api]);
+    let former_key = format!("used to sign with {}", hotkey.as_str().unwrap());
+    assert!(status.contains("meant to   validate") && status.contains(&former_key), "{status}");
+}
