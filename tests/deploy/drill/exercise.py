@@ -8,7 +8,7 @@ from tests.authoring.people import WAIT_SECONDS
 from tests.deploy.drill.incidents import Incident
 from tests.deploy.drill.monitoring import Monitoring
 from tests.deploy.drill.subnet import EPOCH_SECONDS
-from tests.deploy.drill.verdict import Outcome, unnamed
+from tests.deploy.drill.verdict import Outcome, resolved_early, unnamed
 from tests.harness.checks import progress, wait_for
 
 # How much longer than the rules promise a notification may take, on a busy machine.
@@ -94,6 +94,7 @@ class Exercise:
                 problems = self.await_notifications(incident, began)
                 self.await_further_pages(caused)
                 problems += self.monitoring.broken_rules()
+                problems += resolved_early(incident, self.inbox.since(judged_from))
                 self.inbox.note(f"== {incident.name}: repair")
             yield self.outcome(incident, judged_from, problems + self.await_quiet(judged_from))
 

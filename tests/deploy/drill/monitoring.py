@@ -75,6 +75,10 @@ class Monitoring:
         }
         (directory / "prometheus.yml").write_text(json.dumps(config))
         flags = ["--config.file=prometheus.yml", "--storage.tsdb.path=series"]
+        if self.factor > 1:
+            # Prometheus repeats a resolved alert for 15 minutes, which no setting shortens. In the
+            # next incident, Alertmanager would report each repetition as news.
+            flags.append("--rules.alert.resend-delay=1h")
         return self._serve(directory, "prometheus", *flags)
 
     def _serve(self, directory: Path, *command: str) -> Api:

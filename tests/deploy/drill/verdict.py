@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from tests.deploy.drill.inbox import Notification
+from tests.deploy.drill.inbox import PAGER, Notification
 from tests.deploy.drill.incidents import VALIDATOR, Incident
 from tests.deploy.drill.monitoring import EVERYONE
 from tests.deploy.drill.subnet import NEW_MACHINE
@@ -28,6 +28,15 @@ def unnamed(incident: Incident, received: Sequence[Notification]) -> list[str]:
                 lines = [line for one in theirs for line in one.headlines]
                 problems.append(f"no {kind} to {recipient} matches `{incident.cause}`: {lines}")
     return problems
+
+
+def resolved_early(incident: Incident, before_repair: Sequence[Notification]) -> list[str]:
+    """Returns a problem for each time that an operator was told that a lasting fault is over."""
+    return [
+        f"the page to {one.recipient} resolved before the repair"
+        for one in before_repair
+        if one.recipient in incident.paged and one.body["receiver"] == PAGER and not one.firing
+    ]
 
 
 def needless(incident: Incident, pages: Sequence[Notification]) -> list[str]:
