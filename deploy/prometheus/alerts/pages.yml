@@ -216,17 +216,18 @@
     - severity: critical
       for: 3m
       expr: |-
-        ((sum without (result) (increase($failed_calls[2m])) > 0 unless ignoring (result) increase($good_calls[2m]) > 0)
-        or ((sum without (result) (increase($failed_calls[20m])) > 0
-          or sum without (result) (increase($failed_calls[8h])) > 0
-          and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"})
-          unless ignoring (result) increase($good_calls[20m]) > 0))
+        ((sum without (result) (increase($failed_calls[2m])) > 0
+        or (sum without (result) (increase($failed_calls[20m])) > 0 unless ignoring (result) increase($good_calls[20m]) > 0)
+        or (sum without (result) (increase($failed_calls[8h])) > 0
+          and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"}
+          unless ignoring (result) (increase($good_calls[20m]) > 0 unless ignoring (result) increase($failed_calls[20m]) > 0)))
+        unless ignoring (result) increase($good_calls[2m]) > 0)
         and ignoring (result) $failed_calls > 0
         unless $node max_over_time(ganglion_worker_up{job="ganglion"}[3m]) == 0
         unless $node ($worker_pages or group by (job, namespace, instance) ($worker_pages))
         unless $node $is_spare
       summary: >-
-        The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }} fails on every call of {{ $labels.method }}
+        The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }} fails on every call (method {{ $labels.method }})
     # It stays quiet while the last minute had only good calls.
     - severity: warning
       for: 5m

@@ -249,11 +249,12 @@ groups:
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerdown{{ end }}
       - alert: GanglionWorkerFailing
         expr: |-
-          ((sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[2m])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[2m]) > 0)
-          or ((sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[20m])) > 0
-            or sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[8h])) > 0
-            and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"})
-            unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0))
+          ((sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[2m])) > 0
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[20m])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0)
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[8h])) > 0
+            and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"}
+            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[20m]) > 0)))
+          unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[2m]) > 0)
           and ignoring (result) ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"} > 0
           unless on (job, namespace, subnet, instance) max_over_time(ganglion_worker_up{job="ganglion"}[3m]) == 0
           unless on (job, namespace, subnet, instance) (max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m]) or group by (job, namespace, instance) (max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])))
@@ -267,7 +268,7 @@ groups:
             {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
         annotations:
           summary: |-
-            The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }} fails on every call of {{ $labels.method }}
+            The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }} fails on every call (method {{ $labels.method }})
           runbook: |-
             The worker runs, but its calls fail or come too late. This pages if all recent calls fail, and warns above 20%. `ganglion rounds` quotes the error, the node's log has the traceback, and `ganglion config show` has the `worker_command`, if you run your own.
 

@@ -283,6 +283,18 @@ tests:
       - expr: count by (instance, method) (ALERTS{alertname="GanglionWorkerFailing", severity="critical", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{labels: '{instance="v",method="score"}', value: 1}]
+  - name: A pause without calls does not end that page, but a good call does
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="v",method="score",result="ok"}', values: 0+5x5 25x14 30+5x5}
+      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="v",method="score",result="refused"}', values: 0x5 5+5x5 30x14}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GanglionWorkerFailing", severity="critical", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{instance="v"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="GanglionWorkerFailing", severity="critical", alertstate="firing"})
+        eval_time: 21m
+        exp_samples: []
   - name: Some calls fail; the warning does not begin after the repair
     interval: 1m
     input_series:
