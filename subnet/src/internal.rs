@@ -9,8 +9,8 @@ pub use crate::draft::{Draft, sign_certificate};
 pub use crate::event::Event;
 pub use crate::lag::{Cause as LagCause, Lag, Stall, Stalls};
 pub use crate::participant::hosting::{
-    LOCAL_MARKS, awaits_guidance, guard_history, is_lean, is_mute, lacks_votes, marks_epoch,
-    restore_answers, restore_marks, resume_mark,
+    LOCAL_MARKS, awaits_guidance, disable_takeover_wait, guard_history, is_lean, is_mute,
+    lacks_votes, marks_epoch, restore_answers, restore_marks, resume_mark,
 };
 pub use crate::round::activity::Freshness;
 pub use crate::round::backoff::Backoff;

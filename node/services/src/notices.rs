@@ -49,6 +49,7 @@ pub const CODES: &[&str] = &[
     "state_large",
     "log_large",
     "awaiting_history",
+    "key_in_use",
     "damaged",
     "history_gaps",
     "disk_low",

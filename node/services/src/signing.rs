@@ -20,11 +20,12 @@ pub fn signing_state(view: &View) -> Option<SigningState> {
 pub fn on_signing_state(view: &View, active: bool, state: SigningState) {
     publish(view, active, state.reason(), Some(state));
 
-    let notice = state.awaits_history().then(|| {
-        let (initial, rest) = state.reason().split_at(1);
-        (Level::Warning, format!("{}{rest}.", initial.to_uppercase()))
-    });
-    view.notices().update("awaiting_history", notice);
+    let (initial, rest) = state.reason().split_at(1);
+    let sentence = || format!("{}{rest}.", initial.to_uppercase());
+    let awaiting = state.awaits_history().then(|| (Level::Warning, sentence()));
+    view.notices().update("awaiting_history", awaiting);
+    let in_use = (state == SigningState::KeyInUse).then(|| (Level::Problem, sentence()));
+    view.notices().update("key_in_use", in_use);
 }
 
 /// Publishes a reason that is no state of the participant, such as a full disk.
@@ -57,6 +58,12 @@ mod tests {
         on_signing_state(&view, false, SigningState::RecordLost);
         assert_eq!(signing_state(&view), Some(SigningState::RecordLost));
         assert!(!has_notice());
+
+        on_signing_state(&view, false, SigningState::KeyInUse);
+        let notices = view.notices().list();
+        assert_eq!((notices[0].code.as_str(), notices[0].level), ("key_in_use", Level::Problem));
+        on_signing_state(&view, false, SigningState::TakingOver);
+        assert_eq!(view.notices().list().len(), 0);
 
         // A suspended node must not be told to resume its key.
         set_signing_reason(&view, false, "the disk rejects writes");

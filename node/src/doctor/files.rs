@@ -212,7 +212,9 @@ fn check_contents(target: &Target, contents: &Contents, report: &mut Report) {
 fn signing_suspension(contents: &Contents, report: &mut Report) {
     let until = match &contents.standing {
         Some(SigningStatus::MuteThrough { epoch }) => format!("through epoch {epoch}"),
-        Some(SigningStatus::MuteUnknown) => "until it has listened for one epoch".into(),
+        Some(SigningStatus::MuteUnknown) => {
+            "until it has listened for its key for a few epochs".into()
+        }
         _ => return,
     };
     report.warning_with_hint(

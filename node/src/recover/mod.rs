@@ -154,7 +154,7 @@ fn check_signing(contents: &Contents, diagnosis: &mut Diagnosis) {
     match &contents.standing {
         Some(SigningStatus::MuteUnknown) => diagnosis.found(
             "the watermark is missing or damaged: the last epoch that this node signed is unknown",
-            "none needed: the node listens for its key for one epoch, then resumes signing",
+            "none needed: the node listens for its key for a few epochs, then resumes signing",
         ),
         Some(SigningStatus::MuteThrough { epoch }) if mark.is_some_and(|mark| mark.epoch > *epoch) => diagnosis.found(
             format!("the agreement log of epoch {} is incomplete, but this node had not voted in it", epoch + 1),

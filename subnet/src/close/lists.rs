@@ -31,23 +31,25 @@ impl Close {
         self.first.values().filter_map(|id| self.lists.get(id)).map(|(_, item)| item)
     }
 
-    /// Logs and broadcasts this node's list, if it is a member that may sign and has none. A list
-    /// that peers show of its key is used again if possible.
+    /// Logs and broadcasts this node's list, if it is a member that has none, and that may sign or
+    /// claim its key. A node that may sign uses a list that peers show of its key, if possible.
     pub(crate) fn sign_list(
         &mut self,
         ctx: &mut Context,
         pool: &Pool,
-        signing: &SlashingProtection,
+        signing: &mut SlashingProtection,
         reconciliation: &mut Differences,
     ) {
         let Some(me) = ctx.me().filter(|me| ctx.is_member(me)) else { return };
-        if !signing.may_sign(ctx) || self.own_list {
+        if self.own_list {
             return;
         }
-        let Some((item, body)) = self.reusable_list(pool).or_else(|| new_list(ctx, pool, me))
-        else {
-            return;
+        let list = if signing.may_sign(ctx) {
+            self.reusable_list(pool).or_else(|| new_list(ctx, pool, me, ctx.now().wall))
+        } else {
+            signing.claim_key(ctx).and_then(|time| new_list(ctx, pool, me, time))
         };
+        let Some((item, body)) = list else { return };
 
         for id in self.earlier.lists.clone().iter().chain(body.ids()) {
             self.keep_item(ctx, pool, signing, id);
@@ -140,13 +142,13 @@ impl Close {
     }
 }
 
-fn new_list(ctx: &Context, pool: &Pool, me: Hotkey) -> Option<(Item, ListBody)> {
+fn new_list(ctx: &Context, pool: &Pool, me: Hotkey, time: u64) -> Option<(Item, ListBody)> {
     let held: Vec<Item> = pool.iter().cloned().collect();
     let body = ListBody::new(select(ctx.state(), &held))?;
     let list = InclusionList {
         signer: me,
         epoch: ctx.closing(),
-        time: ctx.now().wall,
+        time,
         body: body.digest(),
         count: u32::try_from(body.ids().len()).unwrap_or(u32::MAX),
     };

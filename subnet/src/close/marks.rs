@@ -7,6 +7,9 @@ use ganglion_types::{CutId, Epoch, Hotkey};
 pub const LOCAL_RESUMED: &str = "resumed";
 /// The key of the local value with the epoch in which peers showed an unlogged vote of this key.
 pub(crate) const LOCAL_VOTED: &str = "voted";
+/// The key of the local value that is set while this key waits for a
+/// [takeover](super::takeover). Its `epoch_mark` has the epoch in which the wait began.
+pub(crate) const LOCAL_TAKEOVER: &str = "takeover";
 
 /// The key of the local value with the last epoch that a peer proved certified, encoded by
 /// `proof_mark`.

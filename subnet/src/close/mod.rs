@@ -21,6 +21,7 @@ pub mod progress;
 mod resend;
 mod rounds;
 pub(crate) mod signing_state;
+pub(crate) mod takeover;
 mod transfer;
 pub mod voting;
 
@@ -46,6 +47,7 @@ use crate::exchange::pool::Pool;
 
 pub(crate) use self::engine::{EngineResult, expiry};
 pub(crate) use self::messages::{encoded_digest, kind_of, message_digest, rejection_of};
+pub(crate) use self::own_key::has_own_weights;
 pub(crate) use self::persistence::engine_record;
 
 /// Maximum number of proposals awaiting validation: one per round that can be current.
@@ -188,6 +190,13 @@ impl Close {
     #[must_use]
     pub const fn third_received_at(&self) -> Option<u64> {
         self.third_at
+    }
+
+    /// Returns whether this epoch has been due for a whole epoch length without a decision.
+    pub(crate) fn is_halted(&self, ctx: &Context) -> bool {
+        // A node that starts during a halt learns from the others' lists that the epoch is due.
+        let due_at = ctx.deadline().min(self.third_at.unwrap_or(u64::MAX));
+        ctx.now().mono >= due_at.saturating_add(ctx.schedule().epoch)
     }
 
     /// Returns whether the previous process left a log of this height that has not been replayed

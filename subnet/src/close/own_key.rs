@@ -1,4 +1,4 @@
-//! Messages of the open height that an earlier process signed with this node's key.
+//! Messages of the open height that another process signed with this node's key.
 //!
 //! Those that are not in the log show that the log is incomplete. If the node signs all the same,
 //! it repeats them as far as it can, because a contradiction would be slashed.
@@ -7,11 +7,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_consensus::agreement::{Step, Timer as EngineTimer, TimerKind};
 use ganglion_types::{
-    AgreementMessage, Cut, Item, ItemId, ListBody, PolkaCertificate, Round, Signature, Vote,
-    VoteType,
+    AgreementMessage, Certificate, Cut, Hotkey, Item, ItemId, Kind, ListBody, PolkaCertificate,
+    Round, Signature, Vote, VoteType,
 };
 
 use super::Close;
+use super::takeover::KeyUse;
 use super::voting::Unlogged;
 use crate::context::Context;
 use crate::exchange::pool::Pool;
@@ -48,6 +49,13 @@ impl Earlier {
         }
         is_unlogged
     }
+}
+
+/// Returns whether a cut's items include weights of this node's key, or a commitment to them.
+pub(crate) fn has_own_weights(ctx: &Context, items: &[Item]) -> bool {
+    let Some(me) = ctx.me() else { return false };
+    let is_weights = |item: &&Item| matches!(item.kind(), Kind::Weights | Kind::WeightCommit);
+    items.iter().filter(is_weights).any(|item| item.body().signer() == me.as_bytes())
 }
 
 impl Close {
@@ -88,6 +96,38 @@ impl Close {
             }
         };
         has_vote.then_some(Unlogged::Vote)
+    }
+
+    /// Returns what the cut and the certificate of this height show about this node's key.
+    pub(crate) fn key_use(&self, ctx: &Context, cut: &Cut, certificate: &Certificate) -> KeyUse {
+        let Some(me) = ctx.me().filter(|me| ctx.is_member(me)) else { return KeyUse::Unused };
+        if cut.lists.iter().any(|id| self.is_own_list(&me, id)) {
+            return KeyUse::Here;
+        }
+
+        // A cut has only the ids of its lists, so a signer is known only if the list arrived here.
+        let known = cut.lists.iter().filter_map(|id| self.lists.get(id));
+        let signers: Vec<Hotkey> = known.map(|(list, _)| list.signer).collect();
+        let cites_all_members = cut.lists.len() == ctx.committee().members().len();
+        let mut precommits = certificate.signatures.iter();
+        let has_unrecorded_vote =
+            precommits.any(|(signer, signature)| *signer == me && !self.has_recorded(signature));
+
+        if signers.contains(&me) || cites_all_members || has_unrecorded_vote {
+            KeyUse::Elsewhere
+        } else if signers.len() == cut.lists.len() {
+            KeyUse::Unused
+        } else {
+            KeyUse::Unknown
+        }
+    }
+
+    /// Whether this process signed the list, or found it in its log.
+    fn is_own_list(&self, me: &Hotkey, id: &ItemId) -> bool {
+        let is_signed_here = self.own_list && self.first.get(me) == Some(id);
+        // The log also has other members' lists, if this node voted for a cut that cites them.
+        let is_another_members = self.lists.get(id).is_some_and(|(list, _)| list.signer != *me);
+        is_signed_here || (self.earlier.logged_lists.contains(id) && !is_another_members)
     }
 
     /// Whether the log has the vote of this node's key with this signature.

@@ -9,6 +9,10 @@ pub enum SigningState {
     Probing,
     /// The node watches for messages that another process has signed with its key.
     Listening,
+    /// The node also waits for certified epochs to show that no other process has its key.
+    TakingOver,
+    /// Another process has signed with the key since this one started.
+    KeyInUse,
     /// The key may have voted in the open epoch, and the record of that is lost.
     RecordLost,
     /// The key has signed in a later epoch than the node has reached.
@@ -24,10 +28,12 @@ pub enum SigningState {
 }
 
 impl SigningState {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 11] = [
         Self::Starting,
         Self::Probing,
         Self::Listening,
+        Self::TakingOver,
+        Self::KeyInUse,
         Self::RecordLost,
         Self::BehindRecord,
         Self::Restored,
@@ -48,13 +54,22 @@ impl SigningState {
         matches!(self, Self::Restored | Self::StartedEmpty | Self::EpochCertified)
     }
 
-    /// Describes the state. For a node that is mute or awaits history, this includes the remedy.
+    /// Describes the state. If the operator may have to act, this includes the remedy.
     #[must_use]
     pub const fn reason(self) -> &'static str {
         match self {
             Self::Starting => "starting",
             Self::Probing => "asking peers how far they are",
             Self::Listening => "listening for its own key for one epoch",
+            Self::TakingOver => {
+                "listening for its own key until certified epochs show that no other node uses it, \
+                 which takes about three epochs"
+            }
+            Self::KeyInUse => {
+                "another node is signing with this hotkey, so this one signs nothing. Stop the one \
+                 that should not run. If you stop the other one, this one signs about three epochs \
+                 later. If no other node of yours has the key, it has leaked: run `ganglion rotate`"
+            }
             Self::RecordLost => {
                 "mute: its key may have voted in this epoch, and the record of that is lost. It \
                  signs again once the others close the epoch. If they cannot, run `ganglion keys \

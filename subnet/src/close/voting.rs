@@ -3,6 +3,7 @@
 //! A hotkey must never sign two different votes for one slot, even after disk damage or when
 //! another process uses the same key. A validator therefore signs only if the agreement log of the
 //! open height is present and intact, or after listening for its own key for one epoch length.
+//! If another process may have the key, it also waits for a [takeover](super::takeover).
 //!
 //! ```text
 //! log of the open height:  intact ► Probing   lost ► Listening   lost after a vote ► Mute
@@ -11,7 +12,8 @@
 //! Probing, Active     ── fetches epochs it did not witness ───────► Listening
 //! Probing, Listening  ── sees an unlogged list of its key ────────► Listening
 //! Probing, Listening  ── sees an unlogged vote or proposal ───────► Mute
-//! Listening           ── one epoch length without either ─────────► Active
+//! Probing, Active     ── stores a cut that another process signed ► Listening
+//! Listening           ── one epoch length without any of these ───► Active
 //! Mute                ── that epoch passes, or is resumed ────────► Listening
 //! Mute                ── reaches the epoch of an imported log ────► Probing
 //! ```
@@ -20,14 +22,15 @@
 //! messages that an earlier process may have signed. If it restarts in the meantime, it finds no
 //! log and listens again.
 //!
-//! In every state, a node signs nothing in an epoch that a peer has proved certified. That and
-//! listening are the only protections against a copied or rolled-back disk.
+//! In every state, a node signs nothing in an epoch that a peer has proved certified. That, listening
+//! and the takeover are the only protections against a copied or rolled-back disk.
 
 use ganglion_types::internal::inject;
 use ganglion_types::{CutId, Epoch};
 
 use super::marks::{LOCAL_PROVEN, LOCAL_VOTED, epoch_mark, proof_mark, proven_epoch};
 use super::signing_state::SigningState;
+use super::takeover::{KeyUse, Takeover};
 use crate::catch_up::vouching::{Doubt, Vouching};
 use crate::context::Context;
 use crate::effect::{Effect, Halt, Timer};
@@ -127,6 +130,9 @@ pub(crate) struct SlashingProtection {
     /// The epoch in which the operator accepts the risk of contradicting a lost record.
     resumed: Option<Epoch>,
     pub(crate) vouching: Vouching,
+    pub(crate) takeover: Takeover,
+    /// The last epoch in which this process signed a list to claim its key.
+    claimed: Option<Epoch>,
     /// The last epoch that a peer has proved certified to this process.
     proven: Epoch,
     /// The same for earlier processes. The operator may overrule it, as that peer may be lost.
@@ -143,6 +149,7 @@ impl SlashingProtection {
             Some(signed) if !has_log => signed.next(),
             _ => Epoch::GENESIS,
         };
+        let takeover = Takeover::new(recovered.signed, has_log);
         let voting = Voting::new(recovered, closing);
         Self {
             voting,
@@ -151,6 +158,8 @@ impl SlashingProtection {
             unrecorded_through,
             resumed: None,
             vouching: Vouching::default(),
+            takeover,
+            claimed: None,
             proven: Epoch::GENESIS,
             proven_earlier: Epoch::GENESIS,
             proof_mark: Vec::new(),
@@ -239,7 +248,51 @@ impl SlashingProtection {
     /// have to contain, so they save its disk syncs.
     pub(crate) fn keeps_log(&self, ctx: &Context) -> bool {
         let is_member = ctx.me().is_some_and(|me| ctx.committee().stake_of(&me).is_some());
-        self.may_sign(ctx) && (is_member || ctx.is_validator())
+        let signs = self.may_sign(ctx) || self.claimed == Some(ctx.closing());
+        signs && (is_member || ctx.is_validator())
+    }
+
+    /// Returns whether a node that has listened must still wait for a takeover, and if so sets the
+    /// timer to check again.
+    pub(crate) fn awaits_takeover(&mut self, ctx: &mut Context, is_halted: bool) -> bool {
+        if is_halted || self.is_resumed(ctx) || self.takeover.is_over_without_claim(ctx) {
+            return false;
+        }
+        self.takeover.set_listened(true);
+        ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probe_time(ctx)));
+        true
+    }
+
+    /// Starts the open height's log and returns the timestamp for a list, if this node should now
+    /// claim its key with one.
+    pub(crate) fn claim_key(&mut self, ctx: &mut Context) -> Option<u64> {
+        if !self.may_have_signed_unrecorded() || self.is_proven(ctx) {
+            return None;
+        }
+        let time = self.takeover.claim_time(ctx)?;
+        self.claimed = Some(ctx.closing());
+        ctx.send(Effect::ResetLog(ctx.closing()));
+        Some(time)
+    }
+
+    /// Takes what the open epoch's certified data shows about the key, before that epoch is stored.
+    pub(crate) fn on_cut(&mut self, ctx: &mut Context, key_use: KeyUse, cut_time: u64) {
+        if self.is_resumed(ctx) {
+            self.takeover.excuse_open_epoch(ctx);
+        }
+        let before = self.state(ctx);
+        self.takeover.on_cut(ctx, key_use, cut_time);
+        if self.state(ctx) != before {
+            self.report(ctx);
+        }
+    }
+
+    /// Stops reporting another process during a halt, because the operator may have to resume this one.
+    pub(crate) fn on_halted(&mut self, ctx: &mut Context) {
+        if self.takeover.is_key_in_use() {
+            self.takeover.on_halted();
+            self.report(ctx);
+        }
     }
 
     pub(crate) fn begin_voting(&mut self, ctx: &mut Context) {
@@ -251,11 +304,14 @@ impl SlashingProtection {
         let late = first && age >= ctx.schedule().epoch;
         self.unsure_until = if late { u64::MAX } else { one_epoch_later(ctx) };
 
+        self.takeover.on_started(ctx);
+
         let Voting::Idle(start) = self.voting.clone() else { return };
         match start {
             Start::Whole if self.later_log.is_some() => self.mute_through(ctx, ctx.closing()),
             Start::Torn(epoch) => self.mute_through(ctx, epoch),
             _ if ctx.closing() <= self.proven_earlier => self.listen(ctx, true),
+            _ if self.takeover.is_waiting() && ctx.is_validator() => self.listen(ctx, true),
             Start::Unknown if ctx.is_validator() => self.listen(ctx, true),
             Start::Unlogged if ctx.is_validator() && (late || !first) => self.listen(ctx, true),
             Start::Whole if ctx.is_validator() && !first => self.probe(ctx),
@@ -264,6 +320,9 @@ impl SlashingProtection {
     }
 
     fn probe(&mut self, ctx: &mut Context) {
+        if self.takeover.is_waiting() {
+            return self.listen(ctx, true);
+        }
         ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probe_time(ctx)));
         self.set_voting(ctx, Voting::Probing);
     }
@@ -279,6 +338,13 @@ impl SlashingProtection {
     /// Starts the open height's log and enables signing, so that everything signed from now on is
     /// logged.
     pub(crate) fn begin_signing(&mut self, ctx: &mut Context) {
+        if self.may_have_signed_unrecorded() {
+            self.takeover.excuse_open_epoch(ctx);
+        }
+        self.activate(ctx);
+    }
+
+    fn activate(&mut self, ctx: &mut Context) {
         self.later_log = None;
         ctx.send(Effect::ResetLog(ctx.closing()));
         // Any other key may become a validator's in the epochs after the backup.
@@ -289,6 +355,7 @@ impl SlashingProtection {
         if ctx.closing() <= std::mem::replace(&mut self.proven_earlier, Epoch::GENESIS) {
             ctx.send(Effect::SaveLocal { key: LOCAL_PROVEN, value: Vec::new() });
         }
+        self.takeover.end(ctx);
         self.set_voting(ctx, Voting::Active);
     }
 
@@ -308,15 +375,17 @@ impl SlashingProtection {
 
         match self.voting {
             Voting::Idle(_) => SigningState::Starting,
+            Voting::Active => SigningState::Active,
+            _ if self.takeover.is_key_in_use() => SigningState::KeyInUse,
             Voting::Mute(_) if self.is_behind_record(ctx) => SigningState::BehindRecord,
             Voting::Mute(_) | Voting::MuteOneEpoch { .. } => SigningState::RecordLost,
             Voting::Probing | Voting::Listening { .. } => match self.vouching.doubt() {
                 Some(Doubt::Restored) => SigningState::Restored,
                 Some(Doubt::Empty) => SigningState::StartedEmpty,
                 _ if self.voting == Voting::Probing => SigningState::Probing,
+                _ if self.takeover.is_waiting() => SigningState::TakingOver,
                 _ => SigningState::Listening,
             },
-            Voting::Active => SigningState::Active,
         }
     }
 
@@ -335,7 +404,7 @@ impl SlashingProtection {
     /// records end, so it listens again. An active node does so only shortly after startup. Only a
     /// certified epoch has this effect: if a peer's claim were enough, any Byzantine peer could
     /// silence a validator.
-    pub(crate) fn epoch_passed(&mut self, ctx: &mut Context, closing: Epoch) {
+    pub(crate) fn epoch_passed(&mut self, ctx: &mut Context, closing: Epoch, key_use: KeyUse) {
         let unwitnessed = !ctx.witnessed_last_close();
         let unsure = unwitnessed && ctx.now().mono < self.unsure_until;
         if unsure {
@@ -359,6 +428,9 @@ impl SlashingProtection {
             return self.probe(ctx);
         }
 
+        let has_won_claim =
+            key_use == KeyUse::Here && self.claimed.map(Epoch::next) == Some(closing);
+        let is_displaced = key_use == KeyUse::Elsewhere && self.takeover.is_waiting();
         match self.voting {
             _ if self.later_log.is_some() => self.mute_through(ctx, closing),
             Voting::Mute(height) if closing > height => {
@@ -369,13 +441,18 @@ impl SlashingProtection {
             }
             // The node is no longer a validator. It must be able to sign, as it may register again.
             Voting::Probing | Voting::Listening { .. } if !ctx.is_validator() => {
+                self.takeover.end(ctx);
                 self.set_voting(ctx, Voting::Active);
             }
             // The key can be observed only at the open height, so listen for a full epoch length
             // after the last fetched epoch.
-            Voting::Probing | Voting::Listening { .. } if unwitnessed => self.listen(ctx, true),
-            Voting::Active if (unsure || self.vouching.is_waiting()) && ctx.is_validator() => {
-                self.listen(ctx, true)
+            Voting::Probing | Voting::Listening { .. } if unwitnessed || is_displaced => {
+                self.listen(ctx, true);
+            }
+            Voting::Listening { .. } if has_won_claim => self.activate(ctx),
+            Voting::Active if !ctx.is_validator() => self.takeover.end(ctx),
+            Voting::Active if unsure || is_displaced || self.vouching.is_waiting() => {
+                self.listen(ctx, true);
             }
             _ => {}
         }
@@ -389,7 +466,12 @@ impl SlashingProtection {
 
     fn listen(&mut self, ctx: &mut Context, unsure: bool) {
         ctx.set_timer(Timer::Listen, one_epoch_later(ctx));
-        if self.voting != (Voting::Listening { unsure }) {
+        let was_waiting = self.takeover.is_waiting();
+        self.takeover.on_listening(ctx);
+        // A node that waits for a takeover expects messages of its key, so they must not stop it.
+        let is_waiting = self.takeover.is_waiting();
+        let unsure = unsure || is_waiting;
+        if self.voting != (Voting::Listening { unsure }) || is_waiting != was_waiting {
             self.set_voting(ctx, Voting::Listening { unsure });
         }
     }
@@ -405,7 +487,11 @@ impl SlashingProtection {
             return;
         }
         match self.voting {
-            Voting::Active | Voting::Listening { unsure: false } => ctx.halt(Halt::Twin { epoch }),
+            Voting::Active | Voting::Listening { unsure: false } => {
+                // Both processes may stop and be restarted, and must not then resume together.
+                self.takeover.begin(ctx);
+                ctx.halt(Halt::Twin { epoch });
+            }
             Voting::Probing | Voting::Listening { unsure: true } => {
                 // A second list is no offence, but a second vote could be slashed.
                 let may_resume = message == Unlogged::List;

@@ -127,7 +127,12 @@ impl Participant {
         self.close.pass_deadline();
         self.ctx.send(Effect::CancelTimer(Timer::Deadline));
         self.ctx.report_phase(Phase::Lists);
-        self.close.sign_list(&mut self.ctx, &self.pool, &self.signing, &mut self.reconciliation);
+        self.close.sign_list(
+            &mut self.ctx,
+            &self.pool,
+            &mut self.signing,
+            &mut self.reconciliation,
+        );
         self.close.schedule_resend(&mut self.ctx);
         self.advance_agreement();
     }
@@ -192,7 +197,7 @@ impl Participant {
             self.close.sign_list(
                 &mut self.ctx,
                 &self.pool,
-                &self.signing,
+                &mut self.signing,
                 &mut self.reconciliation,
             );
         }

@@ -12,6 +12,8 @@ use crate::behaviour::inject_damage;
 use crate::catch_up::divergence::{Decided, differing_root};
 use crate::catch_up::guard::Admission;
 use crate::catch_up::sync::schedule_status;
+use crate::close::has_own_weights;
+use crate::close::takeover::KeyUse;
 use crate::close::voting::is_cut_off;
 use crate::context::Context;
 use crate::effect::{Certified, Commit, Effect, Phase, Report, Timer};
@@ -85,7 +87,13 @@ impl Participant {
         let needs_peer = self.signing.needs_peer(&self.ctx, self.sync.is_level(&self.ctx))
             || self.signing.is_proven(&self.ctx);
         if is_unseen || needs_peer || (self.signing.may_have_signed_unrecorded() && behind) {
+            self.signing.takeover.set_listened(false);
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
+        }
+
+        let is_halted = self.close.is_halted(&self.ctx);
+        if self.signing.awaits_takeover(&mut self.ctx, is_halted) {
+            return;
         }
 
         self.signing.begin_signing(&mut self.ctx);
@@ -110,7 +118,7 @@ impl Participant {
     }
 
     /// Drops the agreement state of the epoch that was just applied, and starts that of the next.
-    fn begin_height(&mut self) {
+    fn begin_height(&mut self, key_use: KeyUse) {
         let closing = self.ctx.closing();
         self.ctx.send(Effect::CancelEngineTimers);
         for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
@@ -120,7 +128,7 @@ impl Participant {
         // Whatever its role, a node that did not sign must start the new height's log to get a valid
         // watermark again.
         let was_signing = self.signing.may_sign(&self.ctx);
-        self.signing.epoch_passed(&mut self.ctx, closing);
+        self.signing.epoch_passed(&mut self.ctx, closing, key_use);
         let needs_log =
             !was_signing || !self.signing.may_sign(&self.ctx) || self.signing.keeps_log(&self.ctx);
         if needs_log && !self.signing.may_have_signed_unrecorded() && !self.signing.is_mute() {
@@ -193,6 +201,8 @@ impl Participant {
         // Lists from more than 1/3 of stake show that this node saw a fetched epoch close.
         let witnessed = !fetched || third_received_at.is_some();
         self.note_copy(&state, witnessed);
+        let key_use = self.key_use(&cut, &certificate, &items);
+        self.signing.on_cut(&mut self.ctx, key_use, time);
 
         let feedback = feedback(&self.ctx, &result);
         let shared = Arc::new(state.clone());
@@ -233,7 +243,7 @@ impl Participant {
         self.push_to_followers(pushed.as_ref());
         self.sync.guard.epoch_stored(&self.ctx);
 
-        self.begin_height();
+        self.begin_height(key_use);
         self.pool.settle(&settled, self.ctx.state());
         self.evidence.retry_evidence(&mut self.ctx, &mut self.pool, &self.close);
 
@@ -246,6 +256,17 @@ impl Participant {
                 self.ctx.schedule().next_deadline(third_received_at, self.ctx.now().mono);
             self.open_window(opened_at, deadline);
         }
+    }
+
+    /// Returns what the epoch that this step ends shows about this node's key.
+    fn key_use(&self, cut: &Cut, certificate: &Certificate, items: &[Item]) -> KeyUse {
+        let key_use = self.close.key_use(&self.ctx, cut, certificate);
+        // A waiting node signs no weights. They reveal a process that is too slow for certificates.
+        let is_waiting = self.signing.takeover.is_waiting();
+        if key_use != KeyUse::Here && is_waiting && has_own_weights(&self.ctx, items) {
+            return KeyUse::Elsewhere;
+        }
+        key_use
     }
 
     /// When the window after the epoch that this step ends has opened.

@@ -5,10 +5,13 @@ use ganglion_types::{CutId, Epoch, Hotkey};
 use super::Participant;
 use crate::catch_up::guard::Guard;
 use crate::catch_up::vouching::{Doubt, Vouching};
-use crate::close::marks::{self, LOCAL_PROVEN, LOCAL_RESTORED, LOCAL_RESUMED, LOCAL_VOTED};
+use crate::close::marks::{
+    self, LOCAL_PROVEN, LOCAL_RESTORED, LOCAL_RESUMED, LOCAL_TAKEOVER, LOCAL_VOTED,
+};
 
 /// The keys of the local values that [`restore_marks`] reads.
-pub const LOCAL_MARKS: [&str; 4] = [LOCAL_VOTED, LOCAL_RESUMED, LOCAL_RESTORED, LOCAL_PROVEN];
+pub const LOCAL_MARKS: [&str; 5] =
+    [LOCAL_VOTED, LOCAL_RESUMED, LOCAL_RESTORED, LOCAL_PROVEN, LOCAL_TAKEOVER];
 
 /// Restores one of the local values [`LOCAL_MARKS`]. Call this before the first step.
 pub fn restore_marks(participant: &mut Participant, key: &str, value: &[u8]) {
@@ -24,6 +27,8 @@ pub fn restore_marks(participant: &mut Participant, key: &str, value: &[u8]) {
     let Some(epoch) = ctx.me().and_then(|me| marks::marked_epoch(&me, value)) else { return };
     if key == LOCAL_RESUMED {
         signing.resume(ctx, epoch);
+    } else if key == LOCAL_TAKEOVER {
+        signing.takeover.restore();
     } else if epoch == ctx.closing() {
         signing.restore_unlogged_vote(epoch);
     }
@@ -51,6 +56,12 @@ pub fn marks_epoch(mark: &[u8], epoch: Epoch) -> bool {
 #[must_use]
 pub const fn is_mute(participant: &Participant) -> bool {
     participant.signing.is_mute()
+}
+
+/// Makes a participant ignore what certified epochs show about its key. This is only for tests, such as
+/// those in which a Byzantine node shares its key on purpose. Call this after [`restore_marks`].
+pub const fn disable_takeover_wait(participant: &mut Participant) {
+    participant.signing.takeover.disable();
 }
 
 /// Makes a participant wait for [guidance](crate::internal::Guidance) before it stores cuts that

@@ -307,6 +307,9 @@ impl Participant {
             Timer::Fetch => self.close.on_fetch_timer(&mut self.ctx),
             Timer::Status => {
                 self.settle_wait();
+                if self.close.is_halted(&self.ctx) {
+                    self.signing.on_halted(&mut self.ctx);
+                }
                 let status = self.status();
                 self.sync.on_status_timer(&mut self.ctx, &status);
             }

@@ -21,4 +21,5 @@ mod silent_miners;
 mod slashing_protection;
 mod supplied;
 mod syncing;
+mod takeover;
 mod tracks;

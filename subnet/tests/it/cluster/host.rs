@@ -288,13 +288,14 @@ impl Host for TestHost {
     }
 }
 
-/// Removes the proposals from an outgoing action. Returns false if the action must be dropped.
-pub(super) fn lose_proposals(out: &mut Out) -> bool {
+/// Removes some agreement messages from an outgoing action. Returns false if the action must be
+/// dropped.
+pub(super) fn lose_messages(out: &mut Out, is_lost: impl Fn(&AgreementMessage) -> bool) -> bool {
     use proto::{request::Request, response::Response};
     let messages = match out {
         Out::Publish(Channel::Agreement, bytes) => {
             let message = AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES).unwrap();
-            return !matches!(message, AgreementMessage::Proposal(_));
+            return !is_lost(&message);
         }
         Out::Ask(_, _, request) => match request.request.as_mut() {
             Some(Request::Push(push)) => &mut push.messages,
@@ -306,9 +307,6 @@ pub(super) fn lose_proposals(out: &mut Out) -> bool {
         }
         _ => return true,
     };
-    let is_proposal = |message: &proto::AgreementMessage| {
-        matches!(message.message, Some(proto::agreement_message::Message::Proposal(_)))
-    };
-    messages.retain(|message| !is_proposal(message));
+    messages.retain(|message| !is_lost(&AgreementMessage::from_proto(message.clone()).unwrap()));
     true
 }

@@ -24,11 +24,12 @@ use ganglion_subnet::{
     Recovered, Ticket,
 };
 use ganglion_types::{
-    Canonical as _, Coldkey, CutId, Digest, Epoch, EpochBundle, GenesisParticipant, Hotkey,
-    Hyperparameters, Manifest, Phases, Rao, Role, TaskSpec, proto, seed, sign,
+    AgreementMessage, Canonical as _, Coldkey, CutId, Digest, Epoch, EpochBundle,
+    GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role, TaskSpec, proto,
+    seed, sign,
 };
 
-use host::{Out, TestHost, lose_proposals};
+use host::{Out, TestHost, lose_messages};
 use traffic::Traffic;
 use workers::Workers;
 
@@ -131,6 +132,8 @@ pub(crate) struct Cluster {
     pub(crate) clock_lag: u64,
     /// Whether all proposals are dropped.
     pub(crate) drops_proposals: bool,
+    /// A node whose inclusion lists reach nobody.
+    pub(crate) drops_lists_of: Option<usize>,
     /// The nodes whose release knows lean miners. If `None`, no node is told about routes.
     pub(crate) serving: Option<BTreeSet<usize>>,
     /// Each node's incarnation and whether it was lean and lacked votes, at the last announcement.
@@ -267,6 +270,7 @@ impl Cluster {
             withholds_bodies: false,
             clock_lag: 0,
             drops_proposals: false,
+            drops_lists_of: None,
             serving: None,
             announced: Vec::new(),
             carrier: None,
@@ -628,7 +632,13 @@ impl Cluster {
     }
 
     fn carry(&mut self, at: usize, mut out: Out) {
-        if self.drops_proposals && !lose_proposals(&mut out) {
+        let is_lost = |message: &AgreementMessage| match message {
+            AgreementMessage::Proposal(_) => self.drops_proposals,
+            AgreementMessage::List(_) => self.drops_lists_of == Some(at),
+            _ => false,
+        };
+        let may_lose = self.drops_proposals || self.drops_lists_of == Some(at);
+        if may_lose && !lose_messages(&mut out, is_lost) {
             return;
         }
         match out {

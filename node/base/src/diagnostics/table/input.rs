@@ -128,7 +128,7 @@ area! { HISTORY "Slashing-protection data"
         "Wait if the other validators can close the epoch. Otherwise check that no other process has this key, \
          and repeat the command with --yes.";
     WATERMARK_UNKNOWN "watermark-unknown" "The record of how far the node has signed (its watermark) is lost."
-        "Do not move the key now. Run the node here: it listens for its key for one epoch, and then \
+        "Do not move the key now. Run the node here: it listens for its key for a few epochs, and then \
          writes a new watermark. `ganglion recover` gives details.";
 }
 

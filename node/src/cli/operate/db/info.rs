@@ -131,7 +131,7 @@ fn signing_state(contents: &Contents) -> (&'static str, String) {
         ),
         Some(SigningStatus::MuteUnknown) => (
             "mute",
-            "mute: its watermark is missing; it listens for its key for one epoch first".into(),
+            "mute: its watermark is missing; it listens for its key for a few epochs first".into(),
         ),
         None => ("unknown", "written by a newer release".into()),
     }
