@@ -57,6 +57,8 @@ pub mod strangers;
 mod tally;
 mod trace;
 mod tracks;
+#[doc(hidden)]
+pub mod twins;
 mod workers;
 
 #[cfg(feature = "planted-bugs")]

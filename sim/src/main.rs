@@ -149,6 +149,13 @@ enum Command {
         #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..100")]
         seeds: Range<u64>,
     },
+    /// Start further nodes with a validator's hotkey and peer id. Exits with 1 if two of them sign
+    /// together, or none signs
+    Twins {
+        /// Run every seed from A up to but excluding B
+        #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..100")]
+        seeds: Range<u64>,
+    },
     /// Let four of seven validators disappear and return, and a cartel try to evict one. Exits with
     /// 1 if the subnet halts or a validator is wrongly removed from the committee
     Seats {
@@ -209,6 +216,8 @@ fn main() -> ExitCode {
         })
     } else if let Some(Command::Lag { seeds }) = &arguments.command {
         search(seeds.clone(), ganglion_sim::lag::check)
+    } else if let Some(Command::Twins { seeds }) = &arguments.command {
+        search(seeds.clone(), ganglion_sim::twins::check)
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if arguments.trace {

@@ -83,6 +83,8 @@ pub(crate) struct Node {
     pub(crate) archive: bool,
     /// The node whose key this one duplicates. The twin starts once that node begins to misbehave.
     pub(crate) twin_of: Option<usize>,
+    /// Whether an honest node watches certified epochs for another process with its key.
+    pub(crate) has_takeover_wait: bool,
     /// The percentage of tasks that a miner answers correctly.
     pub(crate) skill: u64,
     /// Whether the node emits lines for the readable trace.
@@ -138,6 +140,7 @@ impl Node {
             scores: None,
             archive: false,
             twin_of: None,
+            has_takeover_wait: true,
             skill: 0,
             with_lines: false,
             announced: None,
@@ -268,6 +271,9 @@ impl Node {
             restart::participant(manifest, &reader, (state, past), &forks, name)
         };
         let mut participant = begin(&mut store, found)?;
+        if !self.has_takeover_wait || !self.is_honest() {
+            ganglion_subnet::internal::disable_takeover_wait(&mut participant);
+        }
         if self.is_guided {
             require_guidance(&mut participant, store.reader(), self.checkpoint, None)?;
         }

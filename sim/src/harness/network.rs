@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use ganglion_subnet::internal::scoring::ScoringRules;
-use ganglion_subnet::{AnswerToken, AskId, Channel, GossipToken, Input, Job};
+use ganglion_subnet::runner::Stopped;
+use ganglion_subnet::{AnswerToken, AskId, Channel, GossipToken, Halt, Input, Job};
 use ganglion_types::{Hotkey, Manifest, memo, proto};
 use prost::Message as _;
 
@@ -21,6 +22,8 @@ use crate::simulation::{GENESIS, LOST_REQUEST_MS};
 
 /// Retains enough for a node to catch up after a restart, but bounds memory in long runs.
 const KEEPING: Keeping = Keeping { snapshot_every: 50, retained: 100, segment: 50 };
+/// The time after which a service manager restarts a node that has seen its twin.
+const RESTART_MS: u64 = 2_000;
 
 /// The latency and loss of every connection.
 #[derive(Clone, Copy, Debug)]
@@ -71,6 +74,8 @@ pub(crate) struct Network {
     pub(crate) counted: Option<BTreeMap<(usize, u64), BTreeMap<Key, i64>>>,
     /// The delay that a node adds to each message that it sends or receives.
     pub(crate) distances_ms: BTreeMap<usize, u64>,
+    /// The last reason that each node gave for signing or not signing.
+    pub(crate) signing_reasons: BTreeMap<usize, &'static str>,
     manifest: Arc<Manifest>,
     link: Link,
     peers: Vec<BTreeSet<usize>>,
@@ -106,6 +111,7 @@ impl Network {
             nodes,
             counted: None,
             distances_ms: BTreeMap::new(),
+            signing_reasons: BTreeMap::new(),
             manifest,
             link,
             peers,
@@ -121,6 +127,9 @@ impl Network {
     }
 
     fn start(&mut self, at: usize) -> Result<(), String> {
+        if self.nodes[at].is_off || self.nodes[at].runner.is_some() {
+            return Ok(());
+        }
         let started = self.nodes[at].start(&self.manifest, KEEPING);
         started.map_err(|error| format!("node {at} did not start: {error:?}"))?;
         self.feed(at, 0, Input::Started);
@@ -138,10 +147,40 @@ impl Network {
         self.nodes[at].end();
         self.notices.retain(|(of, notice)| *of != at || !matches!(notice, Notice::Work(_)));
         self.asked.retain(|_, (sender, ..)| *sender != at);
-        for peer in self.peers[at].clone() {
-            self.feed(peer, 1, Input::Disconnected(self.nodes[at].hotkey));
+        // A peer id is connected for as long as any node with that id is.
+        let hotkey = self.nodes[at].hotkey;
+        if self.running_nodes(hotkey).is_empty() {
+            for peer in self.peers[at].clone() {
+                self.feed(peer, 1, Input::Disconnected(hotkey));
+            }
         }
         self.events.push(self.now, down_ms, (at, Event::Start));
+    }
+
+    /// Stops a node until [`Self::switch_on`].
+    pub(crate) fn switch_off(&mut self, at: usize) {
+        self.nodes[at].is_off = true;
+        self.restart(at, 0);
+    }
+
+    pub(crate) fn switch_on(&mut self, at: usize) {
+        self.nodes[at].is_off = false;
+        self.events.push(self.now, 0, (at, Event::Start));
+    }
+
+    fn running_nodes(&self, hotkey: Hotkey) -> Vec<usize> {
+        let runs =
+            |at: &usize| self.nodes[*at].hotkey == hotkey && self.nodes[*at].runner.is_some();
+        (0..self.nodes.len()).filter(runs).collect()
+    }
+
+    /// Returns the node that a request to `peer` reaches. Of twins, that is any one.
+    fn route(&mut self, peer: Hotkey) -> Option<usize> {
+        match self.running_nodes(peer)[..] {
+            [] => self.by_hotkey.get(&peer).copied(),
+            [only] => Some(only),
+            ref twins => Some(twins[self.random.index(twins.len())]),
+        }
     }
 
     /// Drops the messages between a node and all others for `duration_ms`. If that `is_noticed`,
@@ -288,7 +327,14 @@ impl Network {
         let closing = runner.participant().state().next_epoch().get();
         let deadline = runner.participant().deadline();
         let (result, checks) = memo::record_checks(|| node.step(self.now, input));
+        if let Err(Stopped::Halted(Halt::Twin { .. })) = result
+            && self.nodes.iter().filter(|it| it.hotkey == self.nodes[at].hotkey).count() > 1
+        {
+            self.restart(at, RESTART_MS);
+            return Ok(());
+        }
         result.map_err(|error| format!("node {at} stopped: {error}"))?;
+        let node = &mut self.nodes[at];
         let notes = node.runner.as_mut().map(|runner| std::mem::take(&mut runner.host_mut().notes));
         node.set_due(self.now);
         if let Some(due) = node.due.filter(|due| Some(*due) != scheduled) {
@@ -305,6 +351,9 @@ impl Network {
                     if let Some(counted) = &mut self.counted {
                         counted.insert((at, closing), scores);
                     }
+                }
+                Note::Signing(_, reason) => {
+                    self.signing_reasons.insert(at, reason);
                 }
                 Note::Out(out) => self.dispatch(at, out),
                 Note::Committed(committed) => {
@@ -324,7 +373,7 @@ impl Network {
         match out {
             Out::Publish(channel, bytes) => self.publish(at, channel, &bytes.into()),
             Out::Ask(id, peer, request) => {
-                let Some(to) = self.by_hotkey.get(&peer).copied() else { return };
+                let Some(to) = self.route(peer) else { return };
                 let traffic = Traffic::of_request(&request);
                 match self.transmit((at, to), traffic, request.encoded_len()) {
                     Some(after) => {
@@ -364,7 +413,11 @@ impl Network {
         let size = traffic.framed(bytes.len());
         let peers = self.peers[from].len() as u64;
         *self.cost(from).sent.entry(traffic).or_default() += size * peers;
-        for to in (0..self.nodes.len()).filter(|to| *to != from) {
+        for to in 0..self.nodes.len() {
+            // Gossip does not return a message to the peer id that it came from.
+            if self.nodes[to].hotkey == self.nodes[from].hotkey {
+                continue;
+            }
             *self.cost(to).received.entry(traffic).or_default() += size;
             let relayed =
                 if self.peers[from].contains(&to) { 0 } else { self.link.round_trip_ms / 2 };

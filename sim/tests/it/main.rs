@@ -11,6 +11,7 @@ mod seats;
 mod seeds;
 mod size;
 mod tracks;
+mod twins;
 
 /// Whether the shared tests run their larger set of seeds.
 const SLOW: bool = false;

@@ -7,6 +7,8 @@ mod competitions;
 mod scoring;
 #[path = "../it/seeds.rs"]
 mod seeds;
+#[path = "../it/twins.rs"]
+mod twins;
 
 #[test]
 fn live_miners_take_the_lead_from_each_other() {

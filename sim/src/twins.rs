@@ -1,0 +1,247 @@
+//! Checks that two honest nodes with one hotkey do not sign together (`docs/TESTING.md`, "Duplicate keys").
+//!
+//! As on a real network, such *twins* have one peer id. They cannot connect to each other, gossip
+//! never carries a message from one to the other, and a peer's request reaches either of them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use ganglion_subnet::internal::SigningState;
+use ganglion_types::internal::Rules;
+use ganglion_types::{Hyperparameters, Manifest, Phases, Rao, TaskSpec, memo};
+
+use crate::harness::{self, Link, Network};
+use crate::plan::EPOCH_MS;
+use crate::random::Random;
+use crate::simulation::GENESIS;
+
+/// The validator whose key is duplicated.
+const ORIGINAL: usize = 0;
+/// A validator that always runs.
+const WITNESS: usize = 1;
+/// The epoch lengths within which a key must sign again after its process has stopped.
+const TAKEOVER_EPOCHS: u64 = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Accident {
+    /// A new node starts with the key of a running validator, which is stopped later.
+    SecondNode,
+    /// The validator has stopped, and two new nodes start with its key at about the same time.
+    TwoSuccessors,
+    /// After a second node has started, both are restarted several times.
+    Restarts,
+    /// A second node starts from a copy of the running validator's data directory.
+    CopiedDirectory,
+}
+
+const ACCIDENTS: [Accident; 4] =
+    [Accident::SecondNode, Accident::TwoSuccessors, Accident::Restarts, Accident::CopiedDirectory];
+
+/// Runs the accident of one seed.
+///
+/// # Errors
+/// Describes the violation, if the twins signed together or the key stayed silent.
+pub fn check(seed: u64) -> Result<(), String> {
+    run(seed, true)
+}
+
+fn run(seed: u64, has_takeover_wait: bool) -> Result<(), String> {
+    memo::begin();
+    memo::forget();
+    let mut random = Random::new(seed);
+    let accident = ACCIDENTS[(seed % 4) as usize];
+    // Of three validators, the quorum needs each. Two successors need a subnet that goes on without them.
+    let validators = match accident {
+        Accident::SecondNode => [3, 4, 7][random.index(3)],
+        _ => [4, 7][random.index(2)],
+    };
+
+    let mut subnet = Subnet::new(validators, has_takeover_wait, random)?;
+    let result = subnet.suffer(accident);
+    result.map_err(|violation| format!("{accident:?} among {validators} validators: {violation}"))
+}
+
+struct Subnet {
+    network: Network,
+    /// The original, and two more nodes with its key.
+    twins: [usize; 3],
+    /// The epochs in which two twins were allowed to vote.
+    shared_epochs: BTreeSet<u64>,
+}
+
+impl Subnet {
+    fn new(validators: usize, has_takeover_wait: bool, mut random: Random) -> Result<Self, String> {
+        let twins = [ORIGINAL, validators, validators + 1];
+        let mut nodes: Vec<_> = (0..validators).map(harness::node).collect();
+        nodes.extend([harness::node(ORIGINAL), harness::node(ORIGINAL)]);
+        for (at, node) in nodes.iter_mut().enumerate() {
+            node.has_takeover_wait = has_takeover_wait;
+            node.is_off = at >= validators;
+        }
+        // An absent member hides from a twin whose lists a cut cites.
+        if validators == 7 && random.permille(500) {
+            nodes[validators - 1].is_off = true;
+        }
+
+        let peers_of = |at: usize| {
+            let others = (0..nodes.len()).filter(|peer| nodes[*peer].hotkey != nodes[at].hotkey);
+            others.collect()
+        };
+        let peers = (0..nodes.len()).map(peers_of).collect();
+        let link = Link { round_trip_ms: random.between(2, 200), loss_permille: 0 };
+        let network = Network::new(Arc::new(manifest(validators)), (nodes, peers), link, random)?;
+        Ok(Self { network, twins, shared_epochs: BTreeSet::new() })
+    }
+
+    fn suffer(&mut self, accident: Accident) -> Result<(), String> {
+        let [original, second, third] = self.twins;
+        self.run_randomly(2 * EPOCH_MS, 4 * EPOCH_MS)?;
+
+        match accident {
+            Accident::SecondNode => {
+                self.network.switch_on(second);
+                self.run_randomly(6 * EPOCH_MS, 14 * EPOCH_MS)?;
+                self.require_shared_epochs(0)?;
+                self.require_key_in_use(second)?;
+                self.stop_between_epochs(original)?;
+            }
+            Accident::TwoSuccessors => {
+                self.network.switch_off(original);
+                self.run_randomly(0, 3 * EPOCH_MS)?;
+                self.network.switch_on(second);
+                let gap_ms = [10, EPOCH_MS][self.network.random.index(2)];
+                self.run_randomly(1, gap_ms)?;
+                self.network.switch_on(third);
+            }
+            Accident::Restarts => {
+                self.network.switch_on(second);
+                for _ in 0..3 {
+                    self.run_randomly(1, 5 * EPOCH_MS)?;
+                    let down_ms = self.network.random.between(100, 3 * EPOCH_MS);
+                    self.network.restart(original, down_ms);
+                    self.network.restart(second, down_ms);
+                    self.run_for(down_ms)?;
+                }
+            }
+            Accident::CopiedDirectory => {
+                self.network.nodes[second].disk = self.network.nodes[original].disk.copy();
+                self.run_randomly(0, 2 * EPOCH_MS)?;
+                self.network.switch_on(second);
+            }
+        }
+
+        self.run_for(TAKEOVER_EPOCHS * EPOCH_MS)?;
+        // Until a cut is certified, a fresh copy cannot be told from a restart.
+        self.require_shared_epochs(usize::from(accident == Accident::CopiedDirectory))?;
+        self.require_one_signer()
+    }
+
+    /// Stops a node before it has voted, since a lost vote in a halt needs the operator.
+    fn stop_between_epochs(&mut self, at: usize) -> Result<(), String> {
+        let epoch = self.epoch(at);
+        let limit = self.network.now + 3 * EPOCH_MS;
+        while self.epoch(at) == epoch && self.network.now < limit {
+            self.run_for(EPOCH_MS / 20)?;
+        }
+        self.network.switch_off(at);
+        Ok(())
+    }
+
+    fn require_shared_epochs(&self, most: usize) -> Result<(), String> {
+        if self.shared_epochs.len() > most {
+            return Err(format!("twins signed together in epochs {:?}", self.shared_epochs));
+        }
+        Ok(())
+    }
+
+    fn require_key_in_use(&self, at: usize) -> Result<(), String> {
+        let reason = self.network.signing_reasons.get(&at);
+        if reason != Some(&SigningState::KeyInUse.reason()) {
+            return Err(format!("the second node does not report the first, but {reason:?}"));
+        }
+        Ok(())
+    }
+
+    /// Requires that one and the same twin signs while three more epochs are certified.
+    fn require_one_signer(&mut self) -> Result<(), String> {
+        let signers = self.signers();
+        let epoch = self.epoch(WITNESS);
+        self.run_for(4 * EPOCH_MS)?;
+
+        if signers.len() != 1 || self.signers() != signers {
+            let reasons = self.twins.map(|at| self.network.signing_reasons.get(&at));
+            return Err(format!("nodes {signers:?} signed, and then the twins were {reasons:?}"));
+        }
+        if self.epoch(WITNESS) < epoch + 3 {
+            return Err(format!("the subnet is stuck after epoch {}", self.epoch(WITNESS)));
+        }
+        Ok(())
+    }
+
+    fn run_randomly(&mut self, least_ms: u64, most_ms: u64) -> Result<(), String> {
+        let duration_ms = self.network.random.between(least_ms, most_ms);
+        self.run_for(duration_ms)
+    }
+
+    /// Runs the subnet. Its nodes have no workers, because agreement does not need them.
+    fn run_for(&mut self, duration_ms: u64) -> Result<(), String> {
+        let end = self.network.now + duration_ms;
+        while self.network.next_notice(end)?.is_some() {
+            let epochs: Vec<u64> = self.signers().into_iter().map(|at| self.epoch(at)).collect();
+            if let [first, second, ..] = epochs[..]
+                && first == second
+            {
+                self.shared_epochs.insert(first + 1);
+            }
+        }
+        Ok(())
+    }
+
+    fn signers(&self) -> Vec<usize> {
+        let may_sign = |at: &usize| {
+            let runner = self.network.nodes[*at].runner.as_ref();
+            runner.is_some_and(|runner| runner.participant().may_sign())
+        };
+        self.twins.into_iter().filter(may_sign).collect()
+    }
+
+    fn epoch(&self, at: usize) -> u64 {
+        self.network.nodes[at].epoch().unwrap_or(0)
+    }
+}
+
+fn manifest(validators: usize) -> Manifest {
+    let stake = Rao::new(1_000 * Rao::PER_UNIT);
+    let mut hyperparameters = Hyperparameters::default();
+    hyperparameters.extensions.rules = Rules::LATEST;
+    Manifest {
+        name: "twins".into(),
+        salt: [0; 16],
+        genesis_time: GENESIS,
+        epoch_ms: EPOCH_MS,
+        phases: Phases::default(),
+        task: TaskSpec::default(),
+        hyperparameters,
+        participants: (0..validators).map(|at| harness::participant(at, stake)).collect(),
+        accounts: Vec::new(),
+        owner: None,
+        parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
+        registry: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// This shows that the simulated twins hide from each other as real ones do.
+    #[test]
+    fn listening_to_gossip_alone_lets_twins_sign_together() {
+        for (first_seed, accident) in (0..).zip(ACCIDENTS) {
+            let mut seeds = (first_seed..40).step_by(ACCIDENTS.len());
+            let is_caught = |seed| run(seed, false).is_err_and(|it| it.contains("signed together"));
+            assert!(seeds.any(is_caught), "{accident:?}");
+        }
+    }
+}
