@@ -30,12 +30,25 @@ enum Accident {
     TwoSuccessors,
     /// After a second node has started, both are restarted several times.
     Restarts,
+    /// After a second node has started, the first is down for about one cut, several times.
+    ShortOutages,
+    /// After a second node has started, other validators are down and the subnet halts for a while.
+    Halt,
+    /// A second node is suspended for a while, and finds its timers overdue.
+    Suspension,
     /// A second node starts from a copy of the running validator's data directory.
     CopiedDirectory,
 }
 
-const ACCIDENTS: [Accident; 4] =
-    [Accident::SecondNode, Accident::TwoSuccessors, Accident::Restarts, Accident::CopiedDirectory];
+const ACCIDENTS: [Accident; 7] = [
+    Accident::SecondNode,
+    Accident::TwoSuccessors,
+    Accident::Restarts,
+    Accident::ShortOutages,
+    Accident::Halt,
+    Accident::Suspension,
+    Accident::CopiedDirectory,
+];
 
 /// Runs the accident of one seed.
 ///
@@ -49,7 +62,7 @@ fn run(seed: u64, has_takeover_wait: bool) -> Result<(), String> {
     memo::begin();
     memo::forget();
     let mut random = Random::new(seed);
-    let accident = ACCIDENTS[(seed % 4) as usize];
+    let accident = ACCIDENTS[(seed % ACCIDENTS.len() as u64) as usize];
     // Of three validators, the quorum needs each. Two successors need a subnet that goes on without them.
     let validators = match accident {
         Accident::SecondNode => [3, 4, 7][random.index(3)],
@@ -123,6 +136,26 @@ impl Subnet {
                     self.run_for(down_ms)?;
                 }
             }
+            Accident::ShortOutages => {
+                self.network.switch_on(second);
+                for _ in 0..3 {
+                    self.run_randomly(3 * EPOCH_MS, 4 * EPOCH_MS)?;
+                    let down_ms = self.network.random.between(EPOCH_MS / 4, 3 * EPOCH_MS / 2);
+                    self.network.restart(original, down_ms);
+                }
+            }
+            Accident::Halt => {
+                self.network.switch_on(second);
+                self.run_randomly(4 * EPOCH_MS, 5 * EPOCH_MS)?;
+                (WITNESS + 1..second).for_each(|at| self.network.restart(at, 6 * EPOCH_MS));
+                self.run_for(6 * EPOCH_MS)?;
+            }
+            Accident::Suspension => {
+                self.network.switch_on(second);
+                self.run_randomly(4 * EPOCH_MS, 5 * EPOCH_MS)?;
+                self.network.cut_off(second, 3 * EPOCH_MS, false);
+                self.network.pause(second, 3 * EPOCH_MS);
+            }
             Accident::CopiedDirectory => {
                 self.network.nodes[second].disk = self.network.nodes[original].disk.copy();
                 self.run_randomly(0, 2 * EPOCH_MS)?;
@@ -188,10 +221,9 @@ impl Subnet {
         let end = self.network.now + duration_ms;
         while self.network.next_notice(end)?.is_some() {
             let epochs: Vec<u64> = self.signers().into_iter().map(|at| self.epoch(at)).collect();
-            if let [first, second, ..] = epochs[..]
-                && first == second
-            {
-                self.shared_epochs.insert(first + 1);
+            // A twin that is behind would vote in an epoch in which the other has voted.
+            if let [first, second, ..] = epochs[..] {
+                self.shared_epochs.insert(first.min(second) + 1);
             }
         }
         Ok(())
@@ -239,7 +271,7 @@ mod tests {
     #[test]
     fn listening_to_gossip_alone_lets_twins_sign_together() {
         for (first_seed, accident) in (0..).zip(ACCIDENTS) {
-            let mut seeds = (first_seed..40).step_by(ACCIDENTS.len());
+            let mut seeds = (first_seed..70).step_by(ACCIDENTS.len());
             let is_caught = |seed| run(seed, false).is_err_and(|it| it.contains("signed together"));
             assert!(seeds.any(is_caught), "{accident:?}");
         }

@@ -101,6 +101,10 @@ impl Close {
     /// Returns what the cut and the certificate of this height show about this node's key.
     pub(crate) fn key_use(&self, ctx: &Context, cut: &Cut, certificate: &Certificate) -> KeyUse {
         let Some(me) = ctx.me().filter(|me| ctx.is_member(me)) else { return KeyUse::Unused };
+        let mut precommits = certificate.signatures.iter();
+        if precommits.any(|(signer, signature)| *signer == me && !self.has_recorded(signature)) {
+            return KeyUse::Elsewhere;
+        }
         if cut.lists.iter().any(|id| self.is_own_list(&me, id)) {
             return KeyUse::Here;
         }
@@ -109,11 +113,7 @@ impl Close {
         let known = cut.lists.iter().filter_map(|id| self.lists.get(id));
         let signers: Vec<Hotkey> = known.map(|(list, _)| list.signer).collect();
         let cites_all_members = cut.lists.len() == ctx.committee().members().len();
-        let mut precommits = certificate.signatures.iter();
-        let has_unrecorded_vote =
-            precommits.any(|(signer, signature)| *signer == me && !self.has_recorded(signature));
-
-        if signers.contains(&me) || cites_all_members || has_unrecorded_vote {
+        if signers.contains(&me) || cites_all_members {
             KeyUse::Elsewhere
         } else if signers.len() == cut.lists.len() {
             KeyUse::Unused

@@ -18,9 +18,9 @@
 //! Mute                ── reaches the epoch of an imported log ────► Probing
 //! ```
 //!
-//! The log of a height is created only once this node may sign there, not while it listens for
-//! messages that an earlier process may have signed. If it restarts in the meantime, it finds no
-//! log and listens again.
+//! The log of a height is created only once this node may sign there, or claims its key there. It
+//! is not created while the node listens for messages that an earlier process may have signed. If it
+//! restarts in the meantime, it finds no log and listens again.
 //!
 //! In every state, a node signs nothing in an epoch that a peer has proved certified. That, listening
 //! and the takeover are the only protections against a copied or rolled-back disk.
@@ -133,6 +133,8 @@ pub(crate) struct SlashingProtection {
     pub(crate) takeover: Takeover,
     /// The last epoch in which this process signed a list to claim its key.
     claimed: Option<Epoch>,
+    /// The epoch that was overdue when the takeover was last checked.
+    halted_epoch: Option<Epoch>,
     /// The last epoch that a peer has proved certified to this process.
     proven: Epoch,
     /// The same for earlier processes. The operator may overrule it, as that peer may be lost.
@@ -160,6 +162,7 @@ impl SlashingProtection {
             vouching: Vouching::default(),
             takeover,
             claimed: None,
+            halted_epoch: None,
             proven: Epoch::GENESIS,
             proven_earlier: Epoch::GENESIS,
             proof_mark: Vec::new(),
@@ -255,7 +258,13 @@ impl SlashingProtection {
     /// Returns whether a node that has listened must still wait for a takeover, and if so sets the
     /// timer to check again.
     pub(crate) fn awaits_takeover(&mut self, ctx: &mut Context, is_halted: bool) -> bool {
-        if is_halted || self.is_resumed(ctx) || self.takeover.is_over_without_claim(ctx) {
+        // A process that was suspended finds its epoch overdue before it has asked any peer, so a
+        // halt counts only when it is seen twice.
+        let halted_epoch = is_halted.then(|| ctx.closing());
+        let stays_halted = is_halted && self.halted_epoch == halted_epoch;
+        self.halted_epoch = halted_epoch;
+
+        if stays_halted || self.is_resumed(ctx) || self.takeover.is_over_without_claim(ctx) {
             return false;
         }
         self.takeover.set_listened(true);
@@ -338,7 +347,8 @@ impl SlashingProtection {
     /// Starts the open height's log and enables signing, so that everything signed from now on is
     /// logged.
     pub(crate) fn begin_signing(&mut self, ctx: &mut Context) {
-        if self.may_have_signed_unrecorded() {
+        // An earlier process cannot have signed in an epoch that this one saw begin.
+        if self.may_have_signed_unrecorded() && !ctx.witnessed_last_close() {
             self.takeover.excuse_open_epoch(ctx);
         }
         self.activate(ctx);
@@ -493,8 +503,9 @@ impl SlashingProtection {
                 ctx.halt(Halt::Twin { epoch });
             }
             Voting::Probing | Voting::Listening { unsure: true } => {
-                // A second list is no offence, but a second vote could be slashed.
-                let may_resume = message == Unlogged::List;
+                // A second list is no offence, but a second vote could be slashed. If another
+                // process is known to run, it will vote after its list, however long a halt lasts.
+                let may_resume = message == Unlogged::List && !self.takeover.is_key_in_use();
                 inject!(RuleBug::OwnListMutes, may_resume = false);
                 inject!(RuleBug::OwnVoteOverlooked, may_resume = true);
                 if may_resume {

@@ -260,13 +260,11 @@ impl Participant {
 
     /// Returns what the epoch that this step ends shows about this node's key.
     fn key_use(&self, cut: &Cut, certificate: &Certificate, items: &[Item]) -> KeyUse {
-        let key_use = self.close.key_use(&self.ctx, cut, certificate);
         // A waiting node signs no weights. They reveal a process that is too slow for certificates.
-        let is_waiting = self.signing.takeover.is_waiting();
-        if key_use != KeyUse::Here && is_waiting && has_own_weights(&self.ctx, items) {
+        if self.signing.takeover.is_waiting() && has_own_weights(&self.ctx, items) {
             return KeyUse::Elsewhere;
         }
-        key_use
+        self.close.key_use(&self.ctx, cut, certificate)
     }
 
     /// When the window after the epoch that this step ends has opened.
