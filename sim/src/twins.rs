@@ -3,7 +3,7 @@
 //! As on a real network, such *twins* have one peer id. They cannot connect to each other, gossip
 //! never carries a message from one to the other, and a peer's request reaches either of them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ganglion_subnet::internal::SigningState;
@@ -78,8 +78,8 @@ struct Subnet {
     network: Network,
     /// The original, and two more nodes with its key.
     twins: [usize; 3],
-    /// The epochs in which two twins were allowed to vote.
-    shared_epochs: BTreeSet<u64>,
+    /// The twins that were allowed to vote in each epoch.
+    voters: BTreeMap<u64, BTreeSet<usize>>,
 }
 
 impl Subnet {
@@ -102,8 +102,13 @@ impl Subnet {
         };
         let peers = (0..nodes.len()).map(peers_of).collect();
         let link = Link { round_trip_ms: random.between(2, 200), loss_permille: 0 };
-        let network = Network::new(Arc::new(manifest(validators)), (nodes, peers), link, random)?;
-        Ok(Self { network, twins, shared_epochs: BTreeSet::new() })
+        let manifest = Arc::new(manifest(validators));
+        let mut network = Network::new(manifest, (nodes, peers), link, random)?;
+        // Twins run on different machines, whose clocks never agree to the millisecond.
+        for (at, ahead_ms) in twins.into_iter().zip([0, 37, -41]) {
+            network.nodes[at].clock.jump(ahead_ms);
+        }
+        Ok(Self { network, twins, voters: BTreeMap::new() })
     }
 
     fn suffer(&mut self, accident: Accident) -> Result<(), String> {
@@ -164,8 +169,13 @@ impl Subnet {
         }
 
         self.run_for(TAKEOVER_EPOCHS * EPOCH_MS)?;
-        // Until a cut is certified, a fresh copy cannot be told from a restart.
-        self.require_shared_epochs(usize::from(accident == Accident::CopiedDirectory))?;
+        // Until a cut is certified, a fresh copy cannot be told from a restart. The twins may vote
+        // together in that one epoch, and so get their key slashed.
+        let is_copy = accident == Accident::CopiedDirectory;
+        self.require_shared_epochs(usize::from(is_copy))?;
+        if is_copy && !self.is_registered(original) {
+            return Ok(());
+        }
         self.require_one_signer()
     }
 
@@ -176,13 +186,16 @@ impl Subnet {
         while self.epoch(at) == epoch && self.network.now < limit {
             self.run_for(EPOCH_MS / 20)?;
         }
+        self.voters.remove(&(self.epoch(at) + 1));
         self.network.switch_off(at);
         Ok(())
     }
 
     fn require_shared_epochs(&self, most: usize) -> Result<(), String> {
-        if self.shared_epochs.len() > most {
-            return Err(format!("twins signed together in epochs {:?}", self.shared_epochs));
+        let shared = self.voters.iter().filter(|(_, voters)| voters.len() > 1);
+        let epochs: Vec<u64> = shared.map(|(epoch, _)| *epoch).collect();
+        if epochs.len() > most {
+            return Err(format!("twins signed together in epochs {epochs:?}"));
         }
         Ok(())
     }
@@ -220,10 +233,8 @@ impl Subnet {
     fn run_for(&mut self, duration_ms: u64) -> Result<(), String> {
         let end = self.network.now + duration_ms;
         while self.network.next_notice(end)?.is_some() {
-            let epochs: Vec<u64> = self.signers().into_iter().map(|at| self.epoch(at)).collect();
-            // A twin that is behind would vote in an epoch in which the other has voted.
-            if let [first, second, ..] = epochs[..] {
-                self.shared_epochs.insert(first.min(second) + 1);
+            for at in self.signers() {
+                self.voters.entry(self.epoch(at) + 1).or_default().insert(at);
             }
         }
         Ok(())
@@ -232,9 +243,15 @@ impl Subnet {
     fn signers(&self) -> Vec<usize> {
         let may_sign = |at: &usize| {
             let runner = self.network.nodes[*at].runner.as_ref();
-            runner.is_some_and(|runner| runner.participant().may_sign())
+            runner.is_some_and(|runner| runner.participant().may_sign()) && self.is_registered(*at)
         };
         self.twins.into_iter().filter(may_sign).collect()
+    }
+
+    fn is_registered(&self, at: usize) -> bool {
+        let node = &self.network.nodes[at];
+        let state = node.runner.as_ref().map(|runner| runner.participant().state());
+        state.is_some_and(|state| state.uid_of(&node.hotkey).is_some())
     }
 
     fn epoch(&self, at: usize) -> u64 {

@@ -347,8 +347,9 @@ impl SlashingProtection {
     /// Starts the open height's log and enables signing, so that everything signed from now on is
     /// logged.
     pub(crate) fn begin_signing(&mut self, ctx: &mut Context) {
-        // An earlier process cannot have signed in an epoch that this one saw begin.
-        if self.may_have_signed_unrecorded() && !ctx.witnessed_last_close() {
+        // After a takeover in a halt, the cut may cite the list of the process that this one
+        // replaces. That process cannot have signed in an epoch that this one saw begin.
+        if self.takeover.is_waiting() && !ctx.witnessed_last_close() {
             self.takeover.excuse_open_epoch(ctx);
         }
         self.activate(ctx);
