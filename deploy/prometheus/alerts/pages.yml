@@ -227,7 +227,8 @@
         unless $node ($worker_pages or group by (job, namespace, instance) ($worker_pages))
         unless $node $is_spare
       summary: >-
-        The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }} fails on every call (method {{ $labels.method }})
+        The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }}
+        fails on every call (method {{ $labels.method }})
     # It stays quiet while the last minute had only good calls.
     - severity: warning
       for: 5m
