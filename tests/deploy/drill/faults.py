@@ -178,7 +178,8 @@ def start_anchoring(subnet: Subnet, validator: Operator) -> Process:
     deploy = [*validator.shell(), validator.program, "anchor", "deploy", *flags]
     printed = run(*deploy, "--key-file", key_file)
     settings = dict(re.findall(r'^\s*(anchor\w*) = "(.*)"$', printed, re.M))
-    validator.configure(**settings | {"anchor_key_file": key_file, "anchor_every": 1})
+    # No other validator anchors, so this one need not wait for its turn.
+    validator.configure(**settings, anchor_key_file=key_file, anchor_takeover=1)
     validator.restart()
 
     node = Api(validator.metrics_address)
