@@ -123,7 +123,8 @@
 
     `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other
     signs. Decide which node to keep, and stop the other for good, including its service and its target in Prometheus. If you keep
-    this one, it signs by itself a few epochs later. Never force it to resume while the other runs.
+    this one, it signs by itself a few epochs later. If the subnet halts instead and `ganglion status` says `mute`, run `ganglion
+    keys history resume --yes`, but never while the other node runs.
 
     `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config
     show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND
@@ -133,18 +134,20 @@
 - alert: GanglionCutOff
   rules:
     # The node knows that it is cut off; or it is stuck without seeing a halt; or the halt that it sees is only its own.
-    # A node whose last cut still changes is catching up, or Prometheus has a wrong clock.
+    # A node is spared while it gains on the subnet. So is a current one whose cuts change, since Prometheus may have a wrong clock.
     - severity: critical
       for: 4m
       expr: |-
         (ganglion_current{job="ganglion"} == 0
         or (time() - $last_cut > 120 + 4 * $epoch_length unless $node $is_halted)
         or (ganglion_p2p_peers_connected{job="ganglion"} == 0 and $node $is_halted))
-        unless changes($last_cut[2m]) > 0
+        unless deriv($last_cut[2m]) > 1.1
+        unless (changes($last_cut[2m]) > 0 unless ganglion_current{job="ganglion"} == 0)
         unless ganglion_epoch_certified{job="ganglion"} == 0
         unless $node $is_spare
+        or $node ($is_back_at_genesis)
         or on (namespace, instance) (max without (code) ($in_subnet($is_halted unless $node $is_spare)) and on (subnet) $in_subnet($gets_epochs))
-      summary: '{{ $labels.instance }} is cut off from the network of its subnet, and gets no new epochs'
+      summary: '{{ $labels.instance }} is cut off from the network of its subnet, or cannot catch up with its epochs'
   runbook: |
     The node gets no new epochs, because it reaches no peers or only some. `ganglion status` shows its peers and the validators to
     which it has no route, and `ganglion doctor` tests its bootnodes. Check the machine's network, name servers and firewall,
@@ -153,6 +156,9 @@
     If your network is fine, ask another operator for the line `epoch` of `ganglion status`. If theirs advances and their address
     has changed, stop your node, and run `ganglion join` with a fresh invitation from their `ganglion subnet invite`. If their
     nodes are down, they must start them. If your node has peers and still does not advance, save its log and restart it.
+
+    If the node advances but stays behind, `ganglion doctor` shows whether its disk or processor is too slow. If it is back at epoch
+    0, its data is gone. Check that its volume is mounted, and otherwise follow [Lost disk](recovery/lost-disk.md).
 
 - alert: GanglionSubnetHalted
   rules:
@@ -211,13 +217,12 @@
 
 - alert: GanglionWorkerFailing
   rules:
-    # A single good call ends the page, so it cannot start after a repair. Calls come once per epoch, so longer epochs
-    # need the second window, and a page that has fired looks back further until a call succeeds.
+    # A single good call ends the page, so it cannot start after a repair. Calls come once per epoch, so a page
+    # that has fired looks back further until a call succeeds.
     - severity: critical
       for: 3m
       expr: |-
-        ((sum without (result) (increase($failed_calls[2m])) > 0
-        or (sum without (result) (increase($failed_calls[20m])) > 0 unless ignoring (result) increase($good_calls[20m]) > 0)
+        (($all_calls_fail
         or (sum without (result) (increase($failed_calls[8h])) > 0
           and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"}
           unless ignoring (result) (increase($good_calls[20m]) > 0 unless ignoring (result) increase($failed_calls[20m]) > 0)))
@@ -258,7 +263,7 @@
     - severity: critical
       for: 5m
       expr: |-
-        (1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9
+        (1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_memory_budget_bytes{job="ganglion"} > 0.9
         or ganglion_process_resident_memory_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9)
         unless $node $is_spare
       summary: '{{ $value | humanizePercentage }} of the memory for {{ $labels.instance }} and its worker is in use'
@@ -266,7 +271,7 @@
     Under 10% of the memory for the node and its worker is left, so the kernel may soon kill one of them. The limit is that of the
     container or service, or else the machine's memory. `ps -eo rss,args --sort=-rss` lists the largest processes first.
 
-    Stop other programs that share the memory, raise the limit, or use a smaller model. The limit is `MemoryMax` for a service,
+    Stop other programs that share the memory, raise the limit, or use a smaller model. The limit is `MemoryMax` or `MemoryHigh` for a service,
     `mem_limit` in Compose, and `resources.limits.memory` in Kubernetes. If `ganglion_worker_memory_bytes` keeps growing, the
     worker leaks, and restarting the node buys time.
 

@@ -36,15 +36,32 @@ is_duplicate: (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[
 # Before the first epoch, founders wait for each other, which is no halt.
 is_halted: (ganglion_notice{job="ganglion",code="halted"} == 1 unless $node ganglion_epoch_certified{job="ganglion"} == 0)
 is_halted_validator: ($is_halted and $node ganglion_role{job="ganglion",role="validator"} == 1)
-is_starting_validator: (ganglion_process_uptime_seconds{job="ganglion"} < 3 * $epoch_length and $node $is_validator)
+is_starting_validator: |-
+  (ganglion_process_uptime_seconds{job="ganglion"} < 3 * $epoch_length and $node $is_validator
+  unless $node ganglion_signing{job="ganglion"} == 1)
+# A node that lost its data has also forgotten its role. One that has moved to another subnet is launching that.
+is_back_at_genesis: |-
+  (ganglion_epoch_certified{job="ganglion"} == 0 and max_over_time(ganglion_epoch_certified{job="ganglion"}[1d]) > 0
+  and $node max_over_time(ganglion_role_intended{job="ganglion",role=~"validator|miner"}[1d]) == 1
+  unless on (namespace, instance) count by (namespace, instance) (max_over_time(ganglion_subnet_info{job="ganglion"}[1d])) > 1)
 gets_epochs: |-
   (ganglion_current{job="ganglion"} == 1 and time() - $last_cut < 3 * $epoch_length
   unless $node ganglion_notice{job="ganglion",code="halted"} == 1)
 
 # The calls that earn pay. A worker that is down fails with `not_ready` or `stopped`, and has its own alert.
+# Any caller can make it `busy`.
 work: job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh"
-failed_calls: ganglion_worker_calls_total{$work,result!~"ok|not_ready|stopped"}
+failed_calls: ganglion_worker_calls_total{$work,result!~"ok|not_ready|stopped|busy"}
 good_calls: ganglion_worker_calls_total{$work,result="ok"}
+# Any caller can also make a call fail, so a window counts only if it is long enough to contain a round's calls.
+all_calls_fail: |-
+  (sum without (result) (increase($failed_calls[2m])) > 0 unless $node $epoch_length > 90
+  or (sum without (result) (increase($failed_calls[5m])) > 0 unless ignoring (result) increase($good_calls[5m]) > 0
+    unless $node $epoch_length > 240)
+  or (sum without (result) (increase($failed_calls[20m])) > 0 unless ignoring (result) increase($good_calls[20m]) > 0
+    unless $node $epoch_length > 1000)
+  or (sum without (result) (increase($failed_calls[3h])) > 0 unless ignoring (result) increase($good_calls[3h]) > 0
+    unless $node $epoch_length > 9000))
 
 # Alerts always have the label `subnet`, and a node's series may lack it, so each is matched in both forms.
 worker_pages: max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])

@@ -117,7 +117,7 @@ groups:
           runbook: |-
             The node reports an urgent notice, whose code is in the label `code`. `ganglion status` prints it with its remedy, and `ganglion explain CODE` describes it.
 
-            `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. Decide which node to keep, and stop the other for good, including its service and its target in Prometheus. If you keep this one, it signs by itself a few epochs later. Never force it to resume while the other runs.
+            `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. Decide which node to keep, and stop the other for good, including its service and its target in Prometheus. If you keep this one, it signs by itself a few epochs later. If the subnet halts instead and `ganglion status` says `mute`, run `ganglion keys history resume --yes`, but never while the other node runs.
 
             `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND starts your model, and then restart the node. If the row `package` scores 0 there too, tell the validators' operators, because their scorer may be at fault.
           explain: "ganglion explain GanglionNodeProblem"
@@ -128,9 +128,13 @@ groups:
           (ganglion_current{job="ganglion"} == 0
           or (time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} > 120 + 4 * ganglion_epoch_length_seconds{job="ganglion"} unless on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0))
           or (ganglion_p2p_peers_connected{job="ganglion"} == 0 and on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0)))
-          unless changes(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[2m]) > 0
+          unless deriv(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[2m]) > 1.1
+          unless (changes(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[2m]) > 0 unless ganglion_current{job="ganglion"} == 0)
           unless ganglion_epoch_certified{job="ganglion"} == 0
           unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+          or on (job, namespace, subnet, instance) ((ganglion_epoch_certified{job="ganglion"} == 0 and max_over_time(ganglion_epoch_certified{job="ganglion"}[1d]) > 0
+          and on (job, namespace, subnet, instance) max_over_time(ganglion_role_intended{job="ganglion",role=~"validator|miner"}[1d]) == 1
+          unless on (namespace, instance) count by (namespace, instance) (max_over_time(ganglion_subnet_info{job="ganglion"}[1d])) > 1))
           or on (namespace, instance) (max without (code) ((
             ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)) * on (namespace, instance) group_left (subnet)
             topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
@@ -150,11 +154,13 @@ groups:
           role: |-
             {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
         annotations:
-          summary: "{{ $labels.instance }} is cut off from the network of its subnet, and gets no new epochs"
+          summary: "{{ $labels.instance }} is cut off from the network of its subnet, or cannot catch up with its epochs"
           runbook: |-
             The node gets no new epochs, because it reaches no peers or only some. `ganglion status` shows its peers and the validators to which it has no route, and `ganglion doctor` tests its bootnodes. Check the machine's network, name servers and firewall, which must let the node's TCP port through (7800 by default). The node catches up by itself once the network works.
 
             If your network is fine, ask another operator for the line `epoch` of `ganglion status`. If theirs advances and their address has changed, stop your node, and run `ganglion join` with a fresh invitation from their `ganglion subnet invite`. If their nodes are down, they must start them. If your node has peers and still does not advance, save its log and restart it.
+
+            If the node advances but stays behind, `ganglion doctor` shows whether its disk or processor is too slow. If it is back at epoch 0, its data is gone. Check that its volume is mounted, and otherwise follow Lost disk.
           explain: "ganglion explain GanglionCutOff"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglioncutoff{{ end }}
@@ -173,9 +179,11 @@ groups:
           unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1))
           )
           unless on (subnet) (
-            ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1))) * on (namespace, instance) group_left (subnet)
+            ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1)
+          unless on (job, namespace, subnet, instance) ganglion_signing{job="ganglion"} == 1)) * on (namespace, instance) group_left (subnet)
             topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
-            or on (namespace, instance) ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1)))
+            or on (namespace, instance) ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1)
+          unless on (job, namespace, subnet, instance) ganglion_signing{job="ganglion"} == 1))
           )
         for: 5m
         labels:
@@ -249,13 +257,18 @@ groups:
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerdown{{ end }}
       - alert: GanglionWorkerFailing
         expr: |-
-          ((sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[2m])) > 0
-          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[20m])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0)
-          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[8h])) > 0
+          (((sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[2m])) > 0 unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 90
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[5m])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[5m]) > 0
+            unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 240)
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[20m])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0
+            unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 1000)
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[3h])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[3h]) > 0
+            unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 9000))
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[8h])) > 0
             and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"}
-            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"}[20m]) > 0)))
+            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[20m]) > 0)))
           unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[2m]) > 0)
-          and ignoring (result) ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped"} > 0
+          and ignoring (result) ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"} > 0
           unless on (job, namespace, subnet, instance) max_over_time(ganglion_worker_up{job="ganglion"}[3m]) == 0
           unless on (job, namespace, subnet, instance) (max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m]) or group by (job, namespace, instance) (max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])))
           unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
@@ -302,7 +315,7 @@ groups:
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}
       - alert: GanglionMemoryNearLimit
         expr: |-
-          (1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9
+          (1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_memory_budget_bytes{job="ganglion"} > 0.9
           or ganglion_process_resident_memory_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9)
           unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
         for: 5m
@@ -317,7 +330,7 @@ groups:
           runbook: |-
             Under 10% of the memory for the node and its worker is left, so the kernel may soon kill one of them. The limit is that of the container or service, or else the machine's memory. `ps -eo rss,args --sort=-rss` lists the largest processes first.
 
-            Stop other programs that share the memory, raise the limit, or use a smaller model. The limit is `MemoryMax` for a service, `mem_limit` in Compose, and `resources.limits.memory` in Kubernetes. If `ganglion_worker_memory_bytes` keeps growing, the worker leaks, and restarting the node buys time.
+            Stop other programs that share the memory, raise the limit, or use a smaller model. The limit is `MemoryMax` or `MemoryHigh` for a service, `mem_limit` in Compose, and `resources.limits.memory` in Kubernetes. If `ganglion_worker_memory_bytes` keeps growing, the worker leaks, and restarting the node buys time.
           explain: "ganglion explain GanglionMemoryNearLimit"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmemorynearlimit{{ end }}

@@ -171,7 +171,9 @@ tests:
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="stuck"}', values: 0x20}
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="needed"}', values: 0x20}
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="waiting"}', values: 0x20}
-      - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="syncing"}', values: -9000+60x20}
+      - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="syncing"}', values: -9000+300x20}
+      - {series: 'ganglion_current{job="ganglion",instance="slow"}', values: 0x20}
+      - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="slow"}', values: -9000+50x20}
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="skewed"}', values: -9000+60x20}
       - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="stuck"}', values: 10x20}
       - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="needed"}', values: 10x20}
@@ -192,6 +194,25 @@ tests:
           - {labels: '{instance="alone"}', value: 1}
           - {labels: '{instance="stuck"}', value: 1}
           - {labels: '{instance="needed"}', value: 1}
+          - {labels: '{instance="slow"}', value: 1}
+  - name: A participant that is back at epoch 0 pages, unless it launches another subnet
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_epoch_certified{job="ganglion",instance="empty"}', values: 90x5 0x10}
+      - {series: 'ganglion_epoch_certified{job="ganglion",instance="spare"}', values: 90x5 0x10}
+      - {series: 'ganglion_epoch_certified{job="ganglion",instance="moved"}', values: 90x5 0x10}
+      - {series: 'ganglion_epoch_certified{job="ganglion",instance="new"}', values: 0x15}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="empty",role="validator"}', values: 1x5 0x10}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="empty",role="standby"}', values: 0x5 1x10}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="moved",role="validator"}', values: 1x15}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="new",role="validator"}', values: 1x15}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="empty",subnet="a"}', values: 1x15}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="moved",subnet="a"}', values: 1x5 stale}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="moved",subnet="b"}', values: _x6 1x9}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GanglionCutOff", severity="critical", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="empty"}', value: 1}]
   - name: A halt pages once per subnet if a validator is watched, and not if another node gets epochs
     interval: 1m
     input_series:
@@ -261,6 +282,32 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="GanglionWorkerDown", severity="critical", alertstate="firing"})
         eval_time: 10m
         exp_samples: [{labels: '{instance="m"}', value: 1}]
+  - name: A restart does not hide a halt once the validator signs
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_notice{job="ganglion",instance="v",subnet="a",code="halted"}', values: 1x20}
+      - {series: 'ganglion_role{job="ganglion",instance="v",subnet="a",role="validator"}', values: 1x20}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="v",subnet="a",role="validator"}', values: 1x20}
+      - {series: 'ganglion_signing{job="ganglion",instance="v",subnet="a"}', values: 0 0 1x18}
+      - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="v",subnet="a"}', values: 600x20}
+      - {series: 'ganglion_process_uptime_seconds{job="ganglion",instance="v",subnet="a"}', values: 0+60x20}
+    promql_expr_test:
+      - expr: count by (subnet) (ALERTS{alertname="GanglionSubnetHalted", severity="critical", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{labels: '{subnet="a"}', value: 1}]
+  - name: Callers cannot page a miner that answers its rounds
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="long"}', values: 600x30}
+      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="long",method="forward",result="ok"}', values: 0 5x9 10x9 15x9}
+      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="long",method="forward",result="refused"}', values: 0+1x30}
+      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="busy",method="forward",result="busy"}', values: 0+9x30}
+      - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="broken"}', values: 600x30}
+      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="broken",method="forward",result="refused"}', values: 0 5x9 10x9 15x9}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GanglionWorkerFailing", severity="critical", alertstate="firing"})
+        eval_time: 29m
+        exp_samples: [{labels: '{instance="broken"}', value: 1}]
   - name: Every call fails; a repair or a dead worker ends that page at once
     interval: 1m
     input_series:
@@ -314,12 +361,13 @@ tests:
   - name: The memory of the worker counts
     interval: 1m
     input_series:
-      - {series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="m"}', values: 1000x10}
+      - {series: 'ganglion_memory_budget_bytes{job="ganglion",instance="m"}', values: 1000x10}
       - {series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="old"}', values: 1000x10}
-      - {series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="roomy"}', values: 1000x10}
-      - {series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="standby"}', values: 1000x10}
+      - {series: 'ganglion_memory_budget_bytes{job="ganglion",instance="roomy"}', values: 1000x10}
+      - {series: 'ganglion_memory_budget_bytes{job="ganglion",instance="standby"}', values: 1000x10}
       - {series: 'ganglion_process_resident_memory_bytes{job="ganglion",instance="m"}', values: 70x10}
       - {series: 'ganglion_process_resident_memory_bytes{job="ganglion",instance="roomy"}', values: 70x10}
+      - {series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="roomy"}', values: 64000x10}
       - {series: 'ganglion_memory_available_bytes{job="ganglion",instance="m"}', values: 30x10}
       - {series: 'ganglion_memory_available_bytes{job="ganglion",instance="standby"}', values: 30x10}
       - {series: 'ganglion_memory_available_bytes{job="ganglion",instance="roomy"}', values: 150x10}

@@ -44,9 +44,14 @@ impl Memory {
     }
 
     fn read_from(proc: &Path, groups: &Path) -> Option<Self> {
+        Some(Self::read_with_budget(proc, groups)?.0)
+    }
+
+    fn read_with_budget(proc: &Path, groups: &Path) -> Option<(Self, u64)> {
         let machine = |name| Some(number(&proc.join("meminfo"), name)?.saturating_mul(1_024));
         let mut memory =
             Self { limit: machine("MemTotal:")?, available: machine("MemAvailable:")? };
+        let mut budget = memory.limit;
         // cgroup v2 has a single line, `0::/path`; v1 has one line per controller.
         for line in read_system(proc.join("self/cgroup")).unwrap_or_default().lines() {
             let (names, path) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
@@ -59,13 +64,14 @@ impl Memory {
             // The limits of ancestor cgroups apply too. In a container, only the root cgroup may be
             // visible.
             for group in Path::new(path.trim_start_matches('/')).ancestors() {
-                memory.restrict(&groups.join(names.dir).join(group), &names);
+                budget = budget.min(memory.restrict(&groups.join(names.dir).join(group), &names));
             }
         }
-        Some(memory)
+        Some((memory, budget))
     }
 
-    fn restrict(&mut self, group: &Path, names: &Names) {
+    /// Applies one cgroup's limits, and returns how much it may use without being throttled.
+    fn restrict(&mut self, group: &Path, names: &Names) -> u64 {
         let read = |file| number(&group.join(file), "");
         let cache = names.cache.iter().filter_map(|name| number(&group.join("memory.stat"), name));
         let used = read(names.usage).unwrap_or(0).saturating_sub(cache.sum());
@@ -73,7 +79,14 @@ impl Memory {
             [names.limit, "memory.high"].map(|file| read(file).unwrap_or(u64::MAX));
         self.limit = self.limit.min(limit);
         self.available = self.available.min(limit.min(throttled).saturating_sub(used));
+        limit.min(throttled)
     }
+}
+
+/// Reads the current values, and the budget against which `available` is measured. That is below
+/// the limit if the kernel throttles a cgroup earlier, as with systemd's `MemoryHigh`.
+pub(crate) fn memory_with_budget() -> Option<(Memory, u64)> {
+    Memory::read_with_budget(Path::new("/proc"), Path::new("/sys/fs/cgroup"))
 }
 
 /// Returns the memory of this process's largest child, together with its descendants. Mapped files do
@@ -163,6 +176,8 @@ mod tests {
             std::fs::write(path, text).unwrap();
             let memory = Memory::read_from(dir.path(), dir.path());
             assert_eq!(memory, Some(Memory { limit, available }), "after {file}");
+            let budget = Memory::read_with_budget(dir.path(), dir.path()).unwrap().1;
+            assert_eq!(budget, if file == "a/memory.high" { 2_000 } else { limit }, "after {file}");
         }
     }
 }

@@ -10,7 +10,7 @@ use ganglion_base::files::read_system;
 
 use super::text::Text;
 use super::{float, float64};
-use crate::memory::{Memory, children_bytes};
+use crate::memory::{children_bytes, memory_with_budget};
 
 const MEMORY: &str = "ganglion_process_resident_memory_bytes";
 const CPU: &str = "ganglion_process_cpu_seconds_total";
@@ -19,6 +19,7 @@ const FDS_MAX: &str = "ganglion_process_max_fds";
 const UPTIME: &str = "ganglion_process_uptime_seconds";
 const LIMIT: &str = "ganglion_process_memory_limit_bytes";
 const AVAILABLE: &str = "ganglion_memory_available_bytes";
+const BUDGET: &str = "ganglion_memory_budget_bytes";
 const CHILDREN: &str = "ganglion_worker_memory_bytes";
 const WORKERS: &str = "ganglion_runtime_workers";
 const TASKS: &str = "ganglion_runtime_tasks";
@@ -46,7 +47,8 @@ pub(super) fn record() {
     if let Some(soft) = files.and_then(|both| both.split_whitespace().next()?.parse::<u32>().ok()) {
         gauge!(FDS_MAX).set(soft);
     }
-    if let Some(memory) = Memory::read() {
+    if let Some((memory, budget)) = memory_with_budget() {
+        gauge!(BUDGET).set(float64(budget));
         gauge!(LIMIT).set(float64(memory.limit));
         gauge!(AVAILABLE).set(float64(memory.available));
         gauge!(CHILDREN).set(float64(children_bytes()));

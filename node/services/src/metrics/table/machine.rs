@@ -335,6 +335,12 @@ pub(super) const PROCESS: Section = Section {
         )
         .since(LINUX),
         gauge(
+            "ganglion_memory_budget_bytes",
+            Unit::Bytes,
+            "Memory that the node and its worker may use before the kernel throttles or kills them",
+        )
+        .since(LINUX),
+        gauge(
             "ganglion_worker_memory_bytes",
             Unit::Bytes,
             "Memory of the processes that the node has started, without mapped files",
