@@ -55,8 +55,8 @@ fn uid_lost(known: &Membership, seen: &Observation<'_>) -> Option<(Level, String
     };
     let text = format!(
         "This node's hotkey has lost uid {}, and earns nothing. {cause}. To go on without that uid, \
-         give the node a new key with `ganglion keys new` and `ganglion keys use`, and restart it. \
-         {remedy}.",
+         give the node a new key with `ganglion keys new --name NAME` and `ganglion keys use NAME`, \
+         and restart it. {remedy}.",
         known.uid
     );
 

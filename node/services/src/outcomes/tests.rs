@@ -322,6 +322,10 @@ fn no_weights_are_due_without_miners_or_while_they_answer_nobody() {
 
 /// Runs rounds in which the miner keeps its weight, and validators report this score, if any.
 fn mine(node: &mut Node, epochs: u64, mean: Option<u32>) {
+    mine_for(node, epochs, mean, &[VALIDATOR, OTHER_VALIDATOR]);
+}
+
+fn mine_for(node: &mut Node, epochs: u64, mean: Option<u32>, reporters: &[u8]) {
     for _ in 0..epochs {
         node.open_round(Role::Miner);
         if let Some(mean) = mean {
@@ -329,7 +333,9 @@ fn mine(node: &mut Node, epochs: u64, mean: Option<u32>) {
             row.epoch = node.view.state().epoch().get() - 1;
             row.mean = mean;
             row.tasks = 2;
-            receive_rows(&node.view, &hotkey(OTHER_VALIDATOR), &[row]);
+            for validator in reporters {
+                receive_rows(&node.view, &hotkey(*validator), std::slice::from_ref(&row));
+            }
         }
         node.epoch(vec![node.weights(VALIDATOR, 0), node.weights(OTHER_VALIDATOR, 0)]);
     }
@@ -347,6 +353,16 @@ fn a_miner_with_nonsense_answers_is_not_scored_although_it_still_has_a_weight() 
     node.restart(MINER);
     mine(&mut node, 6, Some(0));
     assert_eq!(node.age(SCORED), 9.0);
+}
+
+#[test]
+fn a_minority_that_reports_zeros_does_not_make_a_paid_miner_unscored() {
+    let mut node = Node::new(MINER);
+    let state = node.view.state();
+    let stake = |key: &u8| state.participant(state.uid_of(&hotkey(*key)).unwrap()).unwrap().stake;
+    let smaller = [VALIDATOR, OTHER_VALIDATOR].into_iter().min_by_key(stake).unwrap();
+    mine_for(&mut node, 9, Some(0), &[smaller]);
+    assert_eq!(node.age(SCORED), 0.0);
 }
 
 #[test]

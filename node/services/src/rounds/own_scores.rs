@@ -133,6 +133,28 @@ fn entry_score(state: &State, uid: Uid) -> Option<u32> {
     as_leader.or_else(|| Some(entry?.scores?.own))
 }
 
+/// The median of the scores that validators have reported.
+#[derive(Clone, Copy, Debug)]
+enum Median {
+    OfMajority(f64),
+    /// Too little stake has reported for the median to predict the miner's pay.
+    OfMinority,
+}
+
+fn latest_median(view: &View, state: &State) -> Option<Median> {
+    let rounds = view.rounds().rounds();
+    let (round, score) =
+        reported_rounds(&rounds).find_map(|round| Some((round, median(round)?)))?;
+    Some(if has_majority(state, round) { Median::OfMajority(score) } else { Median::OfMinority })
+}
+
+/// Returns whether validators with more than half of the stake have reported scores for a round.
+fn has_majority(state: &State, round: &Round) -> bool {
+    let members = state.participants().filter(|(_, participant)| participant.is_member());
+    let total: u128 = members.map(|(_, member)| u128::from(member.stake_weight())).sum();
+    with_scores(round).map(|report| u128::from(report.stake)).sum::<u128>() * 2 > total
+}
+
 /// Returns whether validators give this miner a score that can earn pay. `is_subnet_idle` says that
 /// they score nobody, which the miner's operator cannot repair.
 ///
@@ -140,14 +162,16 @@ fn entry_score(state: &State, uid: Uid) -> Option<u32> {
 pub(crate) fn is_scored(view: &View, is_subnet_idle: bool) -> bool {
     let (state, uid) = view.read(|now| (now.state.clone(), now.uid()));
     let Some(uid) = uid else { return false };
-    if let Some((_, score)) = own_medians(view).first() {
+    let reported = latest_median(view, &state);
+    if let Some(Median::OfMajority(score)) = reported {
         let least = f64::from(TrackState::of_miner(&state, uid).least_score()) / 1e6;
-        return *score > 0.0 && *score >= least;
+        return score > 0.0 && score >= least;
     }
 
     // Some subnets judge answers much later. Their newcomers are immune for that long.
     let rules = state.hyperparameters();
-    let is_deferred = rules.extensions.external_weights || view.rounds().latest_scores().is_some();
+    let has_only_empty_reports = reported.is_none() && view.rounds().latest_scores().is_some();
+    let is_deferred = rules.extensions.external_weights || has_only_empty_reports;
     let age = state.epoch().get().saturating_sub(scored_since(&state, uid).get());
     if is_deferred && age < rules.immunity_period {
         return true;
@@ -215,14 +239,11 @@ pub fn update_notice(view: &View) {
 fn diagnose(view: &View) -> Option<(Level, String)> {
     let state = view.state();
     let weights = recent_weights(view);
-    let members = state.participants().filter(|(_, participant)| participant.is_member());
-    let total: u128 = members.map(|(_, member)| u128::from(member.stake_weight())).sum();
     let rounds = view.rounds().rounds();
     rounds.back().filter(|round| round.role == Some(Role::Miner))?;
     let mut reported = reported_rounds(&rounds);
     if let Some(round) = reported.next() {
-        let is_majority =
-            with_scores(round).map(|report| u128::from(report.stake)).sum::<u128>() * 2 > total;
+        let is_majority = has_majority(&state, round);
         if let Some(RoundProblem { message, .. }) = round_problem(round) {
             let is_lasting = is_majority && reported.next().and_then(round_problem).is_some();
             return Some((if is_lasting { Level::Problem } else { Level::Warning }, message));
