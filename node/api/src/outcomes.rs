@@ -19,10 +19,13 @@ pub enum IntendedRole {
     Retired,
     /// The node only follows the subnet.
     Observer,
+    /// A role that only a later release knows. No node reports this value.
+    #[serde(other)]
+    Unknown,
 }
 
 impl IntendedRole {
-    /// Every role.
+    /// Every role that a node can report.
     pub const ALL: [Self; 6] = [
         Self::Validator,
         Self::Miner,
@@ -42,6 +45,7 @@ impl IntendedRole {
             Self::Standby => "standby",
             Self::Retired => "retired",
             Self::Observer => "observer",
+            Self::Unknown => "unknown",
         }
     }
 }

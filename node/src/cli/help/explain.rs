@@ -22,7 +22,7 @@ const NOTICES: &str = include_str!("../../../../docs/operating/notices.md");
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Every error prints its code in brackets, and docs/ERRORS.md lists them all. Without a code, this
-command prints every code and its meaning. For the name of a Prometheus alert, it prints the runbook.
+command prints every code and its meaning. For a Prometheus alert, it prints the runbook.
 
 Examples:
   ganglion explain data-locked

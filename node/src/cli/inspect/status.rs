@@ -128,6 +128,7 @@ fn duty(own: &OwnOutcomes, now: u64) -> String {
         IntendedRole::Standby => "stand by, until it has a uid to mine or a seat to validate",
         IntendedRole::Retired => "observe, since its uid was rotated to another hotkey",
         IntendedRole::Observer => "observe",
+        IntendedRole::Unknown => "have a role that this version does not know",
     };
     let times = [
         ("list", own.list_certified_ms),
