@@ -25,7 +25,6 @@ background=""
 lanes=()
 scratch=""
 binary=""
-evm_binary=""
 apt_updated=""
 
 # Prints a command and runs it.
