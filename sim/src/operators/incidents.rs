@@ -129,6 +129,11 @@ impl Simulation {
         let hotkey = self.hotkey(at);
         self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
         let Some(step) = random.below(4).checked_sub(1) else { return };
+        // Cut off, it would not halt but certify epochs that only its own disk has. Losing that disk
+        // forks any subnet (`docs/spec/epoch.md`, "What can still fork").
+        if !incident.keeps_record() && self.is_quorum_alone(at) {
+            return;
+        }
         if incident == Incident::LostLog && self.plan.seed.is_multiple_of(2) {
             // Only its watermark will show its votes.
             self.net.block(1 << at, u64::MAX, self.now + 100 * EPOCH_MS);
@@ -147,6 +152,12 @@ impl Simulation {
         }
         self.users.events.count("incidents in a halt", 1);
         self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
+    }
+
+    fn is_quorum_alone(&self, at: usize) -> bool {
+        let epoch = self.closing().get();
+        let own = self.checkers.member_stake(epoch, self.hotkey(at).as_bytes());
+        self.checkers.dishonest_stake(epoch).is_some_and(|(_, total)| is_quorum(own, total))
     }
 
     fn history(&self, at: usize, disk: &FaultyDisk) -> Result<SigningHistory, AdoptError> {
