@@ -235,6 +235,7 @@
         The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }}
         fails on every call (method {{ $labels.method }})
     # It stays quiet while the last minute had only good calls.
+    # A validator's dead worker is given no work, so the last three lines count every method that finds it down.
     - severity: warning
       for: 5m
       expr: |-
@@ -242,6 +243,9 @@
         > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{$work}[15m]))
         unless ignoring (result) (increase($good_calls[1m]) > 0
           unless ignoring (result) increase(ganglion_worker_calls_total{$work,result!="ok"}[1m]) > 0)
+        or sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",result="not_ready"}[15m]))
+        > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion"}[15m]))
+        and $node ganglion_worker_up{job="ganglion"} == 0
       summary: 'More than 20% of the calls of {{ $labels.method }} to the worker of {{ $labels.instance }} fail'
   runbook: |
     The worker runs, but its calls fail or come too late. This pages if all recent calls fail, and warns above 20%. `ganglion

@@ -461,3 +461,19 @@ tests:
           - {labels: '{instance="idle",work="weights"}', value: 1}
           - {labels: '{instance="m",work="answers"}', value: 1}
           - {labels: '{instance="repaired",work="lists"}', value: 1}
+  - name: A validator's dead worker raises the warning GanglionWorkerFailing until its repair
+    interval: 1m
+    input_series:
+      - series: 'ganglion_worker_calls_total{job="ganglion",instance="v1",method="feedback",result="not_ready"}'
+        values: '0+5x20 100x20'
+      - series: 'ganglion_worker_up{job="ganglion",instance="v1"}'
+        values: '0x20 1x20'
+    promql_expr_test:
+      - expr: count by (severity) (ALERTS{alertname="GanglionWorkerFailing", alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - labels: '{severity="warning"}'
+            value: 1
+      - expr: ALERTS{alertname="GanglionWorkerFailing"}
+        eval_time: 22m
+        exp_samples: []

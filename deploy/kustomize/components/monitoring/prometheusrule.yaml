@@ -302,6 +302,9 @@ spec:
             > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh"}[15m]))
             unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[1m]) > 0
               unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[1m]) > 0)
+            or sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",result="not_ready"}[15m]))
+            > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion"}[15m]))
+            and on (job, namespace, subnet, instance) ganglion_worker_up{job="ganglion"} == 0
           for: 5m
           labels:
             severity: warning
