@@ -34,18 +34,21 @@ enum Accident {
     ShortOutages,
     /// After a second node has started, other validators are down and the subnet halts for a while.
     Halt,
+    /// A second node starts while other validators are down and the subnet is halted.
+    StartInHalt,
     /// A second node is suspended for a while, and finds its timers overdue.
     Suspension,
     /// A second node starts from a copy of the running validator's data directory.
     CopiedDirectory,
 }
 
-const ACCIDENTS: [Accident; 7] = [
+const ACCIDENTS: [Accident; 8] = [
     Accident::SecondNode,
     Accident::TwoSuccessors,
     Accident::Restarts,
     Accident::ShortOutages,
     Accident::Halt,
+    Accident::StartInHalt,
     Accident::Suspension,
     Accident::CopiedDirectory,
 ];
@@ -63,11 +66,8 @@ fn run(seed: u64, has_takeover_wait: bool) -> Result<(), String> {
     memo::forget();
     let mut random = Random::new(seed);
     let accident = ACCIDENTS[(seed % ACCIDENTS.len() as u64) as usize];
-    // Of three validators, the quorum needs each. Two successors need a subnet that goes on without them.
-    let validators = match accident {
-        Accident::SecondNode => [3, 4, 7][random.index(3)],
-        _ => [4, 7][random.index(2)],
-    };
+    // Of three validators, the quorum needs each.
+    let validators = [3, 4, 7][random.index(3)];
 
     let mut subnet = Subnet::new(validators, has_takeover_wait, random)?;
     let result = subnet.suffer(accident);
@@ -124,7 +124,7 @@ impl Subnet {
                 self.stop_between_epochs(original)?;
             }
             Accident::TwoSuccessors => {
-                self.network.switch_off(original);
+                self.stop_between_epochs(original)?;
                 self.run_randomly(0, 3 * EPOCH_MS)?;
                 self.network.switch_on(second);
                 let gap_ms = [10, EPOCH_MS][self.network.random.index(2)];
@@ -154,6 +154,12 @@ impl Subnet {
                 self.run_randomly(4 * EPOCH_MS, 5 * EPOCH_MS)?;
                 (WITNESS + 1..second).for_each(|at| self.network.restart(at, 6 * EPOCH_MS));
                 self.run_for(6 * EPOCH_MS)?;
+            }
+            Accident::StartInHalt => {
+                (WITNESS + 1..second).for_each(|at| self.network.restart(at, 8 * EPOCH_MS));
+                self.run_randomly(1, 2 * EPOCH_MS)?;
+                self.network.switch_on(second);
+                self.run_for(8 * EPOCH_MS)?;
             }
             Accident::Suspension => {
                 self.network.switch_on(second);
@@ -288,7 +294,7 @@ mod tests {
     #[test]
     fn listening_to_gossip_alone_lets_twins_sign_together() {
         for (first_seed, accident) in (0..).zip(ACCIDENTS) {
-            let mut seeds = (first_seed..70).step_by(ACCIDENTS.len());
+            let mut seeds = (first_seed..80).step_by(ACCIDENTS.len());
             let is_caught = |seed| run(seed, false).is_err_and(|it| it.contains("signed together"));
             assert!(seeds.any(is_caught), "{accident:?}");
         }

@@ -4,7 +4,7 @@ use ganglion_sim::twins::check;
 
 #[test]
 fn twins_never_resume_together_and_one_of_them_signs() {
-    for seed in 0..if crate::SLOW { 200 } else { 14 } {
+    for seed in 0..if crate::SLOW { 200 } else { 16 } {
         assert_eq!(check(seed), Ok(()), "seed {seed}");
     }
 }

@@ -46,6 +46,9 @@ impl Close {
         }
         let list = if signing.may_sign(ctx) {
             self.reusable_list(pool).or_else(|| new_list(ctx, pool, me, ctx.now().wall))
+        } else if self.first.contains_key(&me) || self.has_recovered_log() {
+            // The key has a list already, and another would make a running process stop.
+            None
         } else {
             signing.claim_key(ctx).and_then(|time| new_list(ctx, pool, me, time))
         };

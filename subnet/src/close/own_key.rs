@@ -12,7 +12,7 @@ use ganglion_types::{
 };
 
 use super::Close;
-use super::takeover::KeyUse;
+use super::takeover::{KeyUse, Overdue};
 use super::voting::Unlogged;
 use crate::context::Context;
 use crate::exchange::pool::Pool;
@@ -120,6 +120,25 @@ impl Close {
         } else {
             KeyUse::Unknown
         }
+    }
+
+    /// Describes this height's lists, if the subnet seems to be halted.
+    pub(crate) fn overdue(&self, ctx: &Context) -> Option<Overdue> {
+        let me = ctx.me()?;
+        if !self.is_halted(ctx) {
+            return None;
+        }
+
+        let of_key = self.lists.iter().filter(|(_, (list, _))| list.signer == me).map(|(id, _)| id);
+        let ids = of_key.chain(&self.earlier.logged_lists).copied();
+        let own_list = ids.clone().find(|id| self.is_own_list(&me, id));
+        let is_other =
+            |id: &ItemId| !self.is_own_list(&me, id) && !self.earlier.logged_lists.contains(id);
+        let other_list = ids.filter(is_other).min();
+
+        let members: BTreeSet<Hotkey> = self.first.keys().copied().chain([me]).collect();
+        let is_quorum_possible = ctx.committee().is_quorum(ctx.committee().stake_of_all(&members));
+        Some(Overdue { own_list, other_list, is_quorum_possible })
     }
 
     /// Whether this process signed the list, or found it in its log.

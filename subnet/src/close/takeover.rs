@@ -10,10 +10,11 @@
 //!    so only one of two nodes that claim a key together can go on.
 //!
 //! A halted subnet certifies nothing, and may need this validator to go on. The node then falls back
-//! on having listened for one epoch length, as [`super::voting`] describes.
+//! on listening, as [`super::voting`] describes. It still claims the key before it votes, and gives
+//! a process whose list it sees the time to vote first.
 
-use ganglion_types::Epoch;
 use ganglion_types::sign::tagged_hash;
+use ganglion_types::{Epoch, ItemId};
 
 use super::marks::{LOCAL_TAKEOVER, epoch_mark};
 use crate::context::Context;
@@ -24,6 +25,27 @@ const UNUSED_CUTS: u8 = 2;
 /// After so many cuts without a sign of another process, a node that has listened signs anyway.
 /// Otherwise members that hide their lists, or leave out its own, could keep it waiting for good.
 const QUIET_CUTS: u8 = 8;
+
+// During a halt, a node checks five times in each epoch length whether it may go on.
+
+/// It claims the key at the second check. At the first, it may merely have been suspended, and not
+/// have asked any peer yet.
+const CLAIM_AT_CHECK: u8 = 2;
+/// It signs at this check, by which peers have shown it any other claim.
+const SIGN_AT_CHECK: u8 = 4;
+/// If another list of its key takes precedence, it signs at this one, unless that process has voted.
+const SIGN_LATE_AT_CHECK: u8 = 8;
+
+/// The inclusion lists that a node has of an overdue epoch.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Overdue {
+    /// The list of the key that this node has signed.
+    pub(crate) own_list: Option<ItemId>,
+    /// The lowest id among the lists of the key that this node has not signed.
+    pub(crate) other_list: Option<ItemId>,
+    /// Whether the members that have lists make a quorum with this key.
+    pub(crate) is_quorum_possible: bool,
+}
 
 /// What a certified epoch shows about this node's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +71,8 @@ struct Wait {
     has_listened: bool,
     /// Whether another process has signed since this one started, and has not been seen to stop.
     is_key_in_use: bool,
+    /// The checks in a row at which the open epoch was overdue, and this node could have helped.
+    halted_checks: u8,
 }
 
 /// Decides whether a validator needs the longer wait, and when that ends.
@@ -131,6 +155,7 @@ impl Takeover {
             self.begin(ctx);
         }
         self.set_listened(false);
+        self.on_check(None);
     }
 
     pub(crate) const fn set_listened(&mut self, has_listened: bool) {
@@ -150,6 +175,7 @@ impl Takeover {
         let surely_later = self.started_at.saturating_add(ctx.schedule().epoch.saturating_mul(2));
         let began_after_start = ctx.witnessed_last_close() || cut_time > surely_later;
 
+        self.on_check(None);
         let Some(wait) = &mut self.wait else { return };
         match key_use {
             KeyUse::Elsewhere => {
@@ -174,17 +200,35 @@ impl Takeover {
         }
     }
 
+    /// Counts a check of a node that has listened, and returns whether a halt now lets it sign.
+    pub(crate) fn on_check(&mut self, overdue: Option<Overdue>) -> bool {
+        let Some(wait) = &mut self.wait else { return false };
+        // If the key has a list and no quorum is there to vote, signing would gain nothing. The
+        // process behind that list may be waiting too, and will vote when the others return.
+        let can_help = |it: &Overdue| it.other_list.is_none() || it.is_quorum_possible;
+        let Some(Overdue { own_list, other_list, .. }) = overdue.filter(can_help) else {
+            wait.halted_checks = 0;
+            return false;
+        };
+
+        wait.halted_checks = wait.halted_checks.saturating_add(1);
+
+        // Two nodes that claimed together both see both lists, so they agree on who goes first.
+        let goes_first = other_list.is_none_or(|other| own_list.is_some_and(|own| own < other));
+        wait.halted_checks >= if goes_first { SIGN_AT_CHECK } else { SIGN_LATE_AT_CHECK }
+    }
+
     /// Returns the timestamp for a list that claims the key, or `None` if it is too early for one.
     pub(crate) fn claim_time(&self, ctx: &Context) -> Option<u64> {
         let wait = self.wait?;
-        let is_due = wait.has_listened && wait.unused_cuts >= UNUSED_CUTS;
+        let seems_unused = wait.unused_cuts >= UNUSED_CUTS || wait.halted_checks >= CLAIM_AT_CHECK;
+        let is_due = wait.has_listened && seems_unused;
         is_due.then(|| ctx.now().wall.saturating_sub(self.claim_offset(ctx)))
     }
 
     /// Returns how early a claim is dated: by less than an epoch length, and differently for each
     /// start time. Two processes that list in the same millisecond would otherwise sign the same list.
-    ///
-    /// The cut's time is a median, so the list of a key that the quorum can do without barely moves it.
+    /// At worst, this makes one cut's time that much early, and no ledger rule depends on it.
     fn claim_offset(&self, ctx: &Context) -> u64 {
         let hash = tagged_hash("ganglion/claim-offset", &[&self.started_at.to_be_bytes()]);
         let number = hash.as_bytes().first_chunk().copied().map_or(0, u64::from_be_bytes);

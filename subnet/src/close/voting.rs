@@ -30,7 +30,7 @@ use ganglion_types::{CutId, Epoch};
 
 use super::marks::{LOCAL_PROVEN, LOCAL_VOTED, epoch_mark, proof_mark, proven_epoch};
 use super::signing_state::SigningState;
-use super::takeover::{KeyUse, Takeover};
+use super::takeover::{KeyUse, Overdue, Takeover};
 use crate::catch_up::vouching::{Doubt, Vouching};
 use crate::context::Context;
 use crate::effect::{Effect, Halt, Timer};
@@ -133,8 +133,6 @@ pub(crate) struct SlashingProtection {
     pub(crate) takeover: Takeover,
     /// The last epoch in which this process signed a list to claim its key.
     claimed: Option<Epoch>,
-    /// The epoch that was overdue when the takeover was last checked.
-    halted_epoch: Option<Epoch>,
     /// The last epoch that a peer has proved certified to this process.
     proven: Epoch,
     /// The same for earlier processes. The operator may overrule it, as that peer may be lost.
@@ -162,7 +160,6 @@ impl SlashingProtection {
             vouching: Vouching::default(),
             takeover,
             claimed: None,
-            halted_epoch: None,
             proven: Epoch::GENESIS,
             proven_earlier: Epoch::GENESIS,
             proof_mark: Vec::new(),
@@ -257,14 +254,9 @@ impl SlashingProtection {
 
     /// Returns whether a node that has listened must still wait for a takeover, and if so sets the
     /// timer to check again.
-    pub(crate) fn awaits_takeover(&mut self, ctx: &mut Context, is_halted: bool) -> bool {
-        // A process that was suspended finds its epoch overdue before it has asked any peer, so a
-        // halt counts only when it is seen twice.
-        let halted_epoch = is_halted.then(|| ctx.closing());
-        let stays_halted = is_halted && self.halted_epoch == halted_epoch;
-        self.halted_epoch = halted_epoch;
-
-        if stays_halted || self.is_resumed(ctx) || self.takeover.is_over_without_claim(ctx) {
+    pub(crate) fn awaits_takeover(&mut self, ctx: &mut Context, overdue: Option<Overdue>) -> bool {
+        let is_over_by_halt = self.takeover.on_check(overdue);
+        if is_over_by_halt || self.is_resumed(ctx) || self.takeover.is_over_without_claim(ctx) {
             return false;
         }
         self.takeover.set_listened(true);
@@ -504,9 +496,8 @@ impl SlashingProtection {
                 ctx.halt(Halt::Twin { epoch });
             }
             Voting::Probing | Voting::Listening { unsure: true } => {
-                // A second list is no offence, but a second vote could be slashed. If another
-                // process is known to run, it will vote after its list, however long a halt lasts.
-                let may_resume = message == Unlogged::List && !self.takeover.is_key_in_use();
+                // A second list is no offence, but a second vote could be slashed.
+                let may_resume = message == Unlogged::List;
                 inject!(RuleBug::OwnListMutes, may_resume = false);
                 inject!(RuleBug::OwnVoteOverlooked, may_resume = true);
                 if may_resume {

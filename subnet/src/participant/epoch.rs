@@ -91,8 +91,14 @@ impl Participant {
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
         }
 
-        let is_halted = self.close.is_halted(&self.ctx);
-        if self.signing.awaits_takeover(&mut self.ctx, is_halted) {
+        let overdue = self.close.overdue(&self.ctx);
+        if self.signing.awaits_takeover(&mut self.ctx, overdue) {
+            // In a halt, the deadline at which the node would claim its key has passed.
+            if overdue.is_some() {
+                let Self { ctx, pool, signing, reconciliation, close, .. } = self;
+                close.sign_list(ctx, pool, signing, reconciliation);
+                self.advance_agreement();
+            }
             return;
         }
 

@@ -158,11 +158,10 @@ fn a_restarted_validator_listens_one_epoch_length_before_it_signs() {
 #[test]
 fn a_validator_that_lost_its_disk_listens_and_then_closes_the_open_epoch() {
     let mut cluster = lost_its_disk_in_an_open_epoch(28);
-    let began = cluster.now;
-    assert!(cluster.run_until(3 * EPOCH_MS, |cluster| cluster.host(3).signing));
-    let silent = cluster.now - began;
-    assert!((EPOCH_MS..2 * EPOCH_MS).contains(&silent), "silent for {silent} ms");
+    // Without a quorum, the process that signed that list could be waiting too.
+    assert!(!cluster.run_until(4 * EPOCH_MS, |cluster| cluster.host(3).signing));
     cluster.start(1);
+    assert!(cluster.run_until(4 * EPOCH_MS, |cluster| cluster.host(3).signing));
     assert!(cluster.run_to_epoch(&[0, 1, 3], 8, 10 * EPOCH_MS));
     assert_eq!(cluster.stopped, []);
     cluster.assert_one_cut_per_epoch();

@@ -59,6 +59,18 @@ fn a_restart_after_the_claim_does_not_skip_the_wait() {
 }
 
 #[test]
+fn a_validator_that_the_quorum_needs_signs_without_any_cut() {
+    let mut cluster = stopped_after_epoch_3(6);
+    cluster.kill(2);
+    cluster.run_until(2 * EPOCH_MS, |_| false);
+    cluster.lose_disk(3);
+    cluster.start(3);
+
+    assert!(cluster.run_to_epoch(&[0, 1, 3], 4, 5 * EPOCH_MS / 2));
+    assert!(cluster.run_to_epoch(&[0, 1, 3], 7, 4 * EPOCH_MS));
+}
+
+#[test]
 fn replayed_votes_do_not_keep_a_waiting_validator_silent() {
     let mut cluster = stopped_after_epoch_3(4);
     let subnet = *cluster.state(0).subnet();

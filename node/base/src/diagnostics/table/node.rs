@@ -48,7 +48,8 @@ area! { NODE "Node startup and shutdown"
          certificate log. If it also differs, this program has a bug: compare with `ganglion epoch diff EPOCH \
          --dir DIR --with API`, update the program, and report the row.";
     DRIVER_STOPPED "driver-stopped" "The node stopped because it could not continue safely."
-        "Keep the data directory and the log, and compare this epoch with another node's.";
+        "If another process signs with this hotkey, stop one of the two for good (docs/recovery/signing.md). \
+         Otherwise keep the data directory and the log, and compare this epoch with another node's.";
     TASK_ENDED "task-ended" "An internal task of the node ended unexpectedly."
         "Read the log, and start the node again; -v logs everything.";
     NODE_HAS_EPOCHS "node-has-epochs" "A snapshot cannot be imported into a node that already has epochs."
