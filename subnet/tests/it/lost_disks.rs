@@ -116,7 +116,8 @@ fn a_proven_epoch_is_not_signed_again() {
 fn a_proof_stops_a_signing_validator_until_its_source_is_given_up() {
     let mut cluster = stopped(5, &[100]);
     start_from(&mut cluster, 0, 2, None);
-    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(0).signing));
+    // It has no signing record, so it waits until its epoch is overdue.
+    assert!(cluster.run_until(3 * EPOCH_MS, |cluster| cluster.host(0).signing));
     cluster.disk(1).items_from = LAST;
     cluster.start(1);
     assert!(!cluster.run_to_epoch(&[0], 4, 6 * EPOCH_MS));
