@@ -133,26 +133,29 @@ fn entry_score(state: &State, uid: Uid) -> Option<u32> {
     as_leader.or_else(|| Some(entry?.scores?.own))
 }
 
-/// The median of the scores that validators have reported.
-#[derive(Clone, Copy, Debug)]
-enum Median {
-    OfMajority(f64),
-    /// Too little stake has reported for the median to predict the miner's pay.
-    OfMinority,
-}
-
-fn latest_median(view: &View, state: &State) -> Option<Median> {
-    let rounds = view.rounds().rounds();
-    let (round, score) =
-        reported_rounds(&rounds).find_map(|round| Some((round, median(round)?)))?;
-    Some(if has_majority(state, round) { Median::OfMajority(score) } else { Median::OfMinority })
-}
-
-/// Returns whether validators with more than half of the stake have reported scores for a round.
-fn has_majority(state: &State, round: &Round) -> bool {
+/// Returns whether these reports come from validators with more than half of the stake.
+fn is_from_majority<'a>(state: &State, reports: impl Iterator<Item = &'a Reported>) -> bool {
     let members = state.participants().filter(|(_, participant)| participant.is_member());
     let total: u128 = members.map(|(_, member)| u128::from(member.stake_weight())).sum();
-    with_scores(round).map(|report| u128::from(report.stake)).sum::<u128>() * 2 > total
+    reports.map(|report| u128::from(report.stake)).sum::<u128>() * 2 > total
+}
+
+/// Returns the median of the newest round for which most of the stake has reported scores. Fewer
+/// reports do not predict the miner's pay.
+fn majority_median(view: &View, state: &State) -> Option<f64> {
+    let rounds = view.rounds().rounds();
+    reported_rounds(&rounds)
+        .find(|round| is_from_majority(state, with_scores(round)))
+        .and_then(median)
+}
+
+/// Returns whether most of the stake reports on a recent round without having judged its answers.
+fn is_judged_later(view: &View, state: &State) -> bool {
+    let rounds = view.rounds().rounds();
+    let lacks_scores = |round: &Round| {
+        is_from_majority(state, round.reported.iter().filter(|report| report.score.tasks == 0))
+    };
+    reported_rounds(&rounds).any(lacks_scores)
 }
 
 /// Returns whether validators give this miner a score that can earn pay. `is_subnet_idle` says that
@@ -162,16 +165,14 @@ fn has_majority(state: &State, round: &Round) -> bool {
 pub(crate) fn is_scored(view: &View, is_subnet_idle: bool) -> bool {
     let (state, uid) = view.read(|now| (now.state.clone(), now.uid()));
     let Some(uid) = uid else { return false };
-    let reported = latest_median(view, &state);
-    if let Some(Median::OfMajority(score)) = reported {
+    if let Some(score) = majority_median(view, &state) {
         let least = f64::from(TrackState::of_miner(&state, uid).least_score()) / 1e6;
         return score > 0.0 && score >= least;
     }
 
     // Some subnets judge answers much later. Their newcomers are immune for that long.
     let rules = state.hyperparameters();
-    let has_only_empty_reports = reported.is_none() && view.rounds().latest_scores().is_some();
-    let is_deferred = rules.extensions.external_weights || has_only_empty_reports;
+    let is_deferred = rules.extensions.external_weights || is_judged_later(view, &state);
     let age = state.epoch().get().saturating_sub(scored_since(&state, uid).get());
     if is_deferred && age < rules.immunity_period {
         return true;
@@ -243,7 +244,7 @@ fn diagnose(view: &View) -> Option<(Level, String)> {
     rounds.back().filter(|round| round.role == Some(Role::Miner))?;
     let mut reported = reported_rounds(&rounds);
     if let Some(round) = reported.next() {
-        let is_majority = has_majority(&state, round);
+        let is_majority = is_from_majority(&state, with_scores(round));
         if let Some(RoundProblem { message, .. }) = round_problem(round) {
             let is_lasting = is_majority && reported.next().and_then(round_problem).is_some();
             return Some((if is_lasting { Level::Problem } else { Level::Warning }, message));
