@@ -122,14 +122,16 @@
     `ganglion explain CODE` describes it.
 
     `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other
-    signs. Decide which node to keep, and stop the other for good, including its service and its target in Prometheus. If you keep
-    this one, it signs by itself a few epochs later. If the subnet halts instead and `ganglion status` says `mute`, run `ganglion
+    signs. If in doubt, stop this one: the other keeps your validator working. Stop it for good, including its service and its target
+    in Prometheus. To keep this one instead, stop the other, which is usually the machine that you are moving from. This one
+    then signs by itself a few epochs later. If the subnet halts instead and `ganglion status` says `mute`, run `ganglion
     keys history resume --yes`, but never while the other node runs.
 
     `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config
     show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND
-    starts your model, and then restart the node. If the row `package` scores 0 there too, tell the validators' operators, because
-    their scorer may be at fault.
+    starts your model, and then restart the node. `dev` may first ask you to allow the subnet's code with `ganglion package allow`.
+    If the row `package` scores 0 there too, the scorer may need data that only validators have, so restart the node and watch
+    `ganglion rounds` instead. If every miner scores 0 on the subnet, tell the validators' operators.
 
 - alert: GanglionCutOff
   rules:
@@ -141,7 +143,7 @@
         (ganglion_current{job="ganglion"} == 0
         or (time() - $last_cut > 120 + 4 * $epoch_length unless $node $is_halted)
         or (ganglion_p2p_peers_connected{job="ganglion"} == 0 and $node $is_halted))
-        unless deriv($last_cut[2m]) > 1.1
+        unless $is_gaining
         unless (changes($last_cut[2m]) > 0 unless ganglion_current{job="ganglion"} == 0)
         unless ganglion_epoch_certified{job="ganglion"} == 0
         unless $node $is_spare
@@ -258,7 +260,8 @@
 
     On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default`
     unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and
-    restart the node. If it fails for every validator since an upgrade, vote to [undo the upgrade](guides/repair-an-upgrade.md)
+    restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows
+    whether the other validators score. If it fails for every validator since an upgrade, vote to [undo the upgrade](guides/repair-an-upgrade.md)
     with `ganglion review --undo REVISION`.
 
 - alert: GanglionMemoryNearLimit

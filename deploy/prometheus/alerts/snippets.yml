@@ -44,6 +44,10 @@ is_back_at_genesis: |-
   (ganglion_epoch_certified{job="ganglion"} == 0 and max_over_time(ganglion_epoch_certified{job="ganglion"}[1d]) > 0
   and $node max_over_time(ganglion_role_intended{job="ganglion",role=~"validator|miner"}[1d]) == 1
   unless on (namespace, instance) count by (namespace, instance) (max_over_time(ganglion_subnet_info{job="ganglion"}[1d])) > 1)
+# With long epochs, a single cut looks like a gain in the short window, so the last hour must confirm it.
+is_gaining: |-
+  (deriv($last_cut[2m]) > 1.1
+  unless (max_over_time(ganglion_current{job="ganglion"}[1h]) == 0 and deriv($last_cut[1h]) < 1.1))
 gets_epochs: |-
   (ganglion_current{job="ganglion"} == 1 and time() - $last_cut < 3 * $epoch_length
   unless $node ganglion_notice{job="ganglion",code="halted"} == 1)
@@ -60,8 +64,10 @@ all_calls_fail: |-
     unless $node $epoch_length > 240)
   or (sum without (result) (increase($failed_calls[20m])) > 0 unless ignoring (result) increase($good_calls[20m]) > 0
     unless $node $epoch_length > 1000)
-  or (sum without (result) (increase($failed_calls[3h])) > 0 unless ignoring (result) increase($good_calls[3h]) > 0
-    unless $node $epoch_length > 9000))
+  or (sum without (result) (increase($failed_calls[1h])) > 0 unless ignoring (result) increase($good_calls[1h]) > 0
+    unless $node $epoch_length > 3000)
+  or (sum without (result) (increase($failed_calls[8h])) > 0 unless ignoring (result) increase($good_calls[8h]) > 0
+    unless $node $epoch_length > 24000))
 
 # Alerts always have the label `subnet`, and a node's series may lack it, so each is matched in both forms.
 worker_pages: max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])

@@ -117,9 +117,9 @@ groups:
           runbook: |-
             The node reports an urgent notice, whose code is in the label `code`. `ganglion status` prints it with its remedy, and `ganglion explain CODE` describes it.
 
-            `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. Decide which node to keep, and stop the other for good, including its service and its target in Prometheus. If you keep this one, it signs by itself a few epochs later. If the subnet halts instead and `ganglion status` says `mute`, run `ganglion keys history resume --yes`, but never while the other node runs.
+            `key_in_use` means that two nodes run with one validator's hotkey, which can get it slashed. This one waits while the other signs. If in doubt, stop this one: the other keeps your validator working. Stop it for good, including its service and its target in Prometheus. To keep this one instead, stop the other, which is usually the machine that you are moving from. This one then signs by itself a few epochs later. If the subnet halts instead and `ganglion status` says `mute`, run `ganglion keys history resume --yes`, but never while the other node runs.
 
-            `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND starts your model, and then restart the node. If the row `package` scores 0 there too, tell the validators' operators, because their scorer may be at fault.
+            `scored_zero` means that validators reject this miner's answers. `ganglion rounds` quotes their reasons, and `ganglion config show` has your `worker_command`. Correct the model until `ganglion dev --once -- COMMAND` scores it above 0, where COMMAND starts your model, and then restart the node. `dev` may first ask you to allow the subnet's code with `ganglion package allow`. If the row `package` scores 0 there too, the scorer may need data that only validators have, so restart the node and watch `ganglion rounds` instead. If every miner scores 0 on the subnet, tell the validators' operators.
           explain: "ganglion explain GanglionNodeProblem"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnodeproblem{{ end }}
@@ -128,7 +128,8 @@ groups:
           (ganglion_current{job="ganglion"} == 0
           or (time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} > 120 + 4 * ganglion_epoch_length_seconds{job="ganglion"} unless on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0))
           or (ganglion_p2p_peers_connected{job="ganglion"} == 0 and on (job, namespace, subnet, instance) (ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0)))
-          unless deriv(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[2m]) > 1.1
+          unless (deriv(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[2m]) > 1.1
+          unless (max_over_time(ganglion_current{job="ganglion"}[1h]) == 0 and deriv(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[1h]) < 1.1))
           unless (changes(ganglion_epoch_certified_timestamp_seconds{job="ganglion"}[2m]) > 0 unless ganglion_current{job="ganglion"} == 0)
           unless ganglion_epoch_certified{job="ganglion"} == 0
           unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
@@ -262,8 +263,10 @@ groups:
             unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 240)
           or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[20m])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0
             unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 1000)
-          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[3h])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[3h]) > 0
-            unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 9000))
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[1h])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[1h]) > 0
+            unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 3000)
+          or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[8h])) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[8h]) > 0
+            unless on (job, namespace, subnet, instance) ganglion_epoch_length_seconds{job="ganglion"} > 24000))
           or (sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[8h])) > 0
             and on (namespace, instance, method) ALERTS{job="ganglion",alertname="GanglionWorkerFailing",severity="critical",alertstate="firing"}
             unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[20m]) > 0 unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!~"ok|not_ready|stopped|busy"}[20m]) > 0)))
@@ -287,7 +290,7 @@ groups:
 
             On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node, because it does not reload the model.
 
-            On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
+            On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows whether the other validators score. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
           explain: "ganglion explain GanglionWorkerFailing"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}
@@ -312,7 +315,7 @@ groups:
 
             On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node, because it does not reload the model.
 
-            On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
+            On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows whether the other validators score. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
           explain: "ganglion explain GanglionWorkerFailing"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}

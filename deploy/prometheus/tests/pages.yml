@@ -174,6 +174,8 @@ tests:
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="syncing"}', values: -9000+300x20}
       - {series: 'ganglion_current{job="ganglion",instance="slow"}', values: 0x20}
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="slow"}', values: -9000+50x20}
+      - {series: 'ganglion_current{job="ganglion",instance="steps"}', values: 0x20}
+      - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="steps"}', values: 0x5 300x7 600x6}
       - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="skewed"}', values: -9000+60x20}
       - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="stuck"}', values: 10x20}
       - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="needed"}', values: 10x20}
@@ -195,6 +197,7 @@ tests:
           - {labels: '{instance="stuck"}', value: 1}
           - {labels: '{instance="needed"}', value: 1}
           - {labels: '{instance="slow"}', value: 1}
+          - {labels: '{instance="steps"}', value: 1}
   - name: A participant that is back at epoch 0 pages, unless it launches another subnet
     interval: 1m
     input_series:

@@ -279,7 +279,10 @@ pub fn stranded_text(stranded: &Stranded) -> String {
 
 fn not_signing(now: &Snapshot, state: Option<SigningState>) -> String {
     // A mute or waiting validator's reason includes its remedy.
-    if state.is_some_and(|state| state.is_mute() || state.awaits_history()) {
+    let has_remedy = |state: SigningState| {
+        state.is_mute() || state.awaits_history() || state == SigningState::KeyInUse
+    };
+    if state.is_some_and(has_remedy) {
         return format!("signs nothing: {}", now.signing_reason);
     }
     format!(

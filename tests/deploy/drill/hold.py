@@ -20,7 +20,8 @@ The machines have no systemd. In place of systemctl and journalctl, they have th
 
   node-service start | stop | restart | log
 
-A network, a disk or a clock is beyond an operator's account. Once you know what you would ask for,
+A network, a disk, a clock or a target in Prometheus is beyond an operator's account.
+Once you know what you would ask for,
 have the drill undo its fault:
 
   touch {output}/repair

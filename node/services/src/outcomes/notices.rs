@@ -51,12 +51,15 @@ fn uid_lost(known: &Membership, seen: &Observation<'_>) -> Option<(Level, String
     let (cause, remedy) = if state.was_slashed(me) {
         ("It was slashed for signing twice", "Make sure that only one node has its key")
     } else {
-        ("It was replaced by a newcomer, or deregistered", "Otherwise run `ganglion register`")
+        (
+            "It was replaced by a newcomer, or deregistered",
+            "To take part again, run `ganglion register`",
+        )
     };
     let text = format!(
-        "This node's hotkey has lost uid {}, and earns nothing. {cause}. To go on without that uid, \
-         give the node a new key with `ganglion keys new --name NAME` and `ganglion keys use NAME`, \
-         and restart it. {remedy}.",
+        "This node's hotkey has lost uid {}, and earns nothing. {cause}. {remedy}. If you left on \
+         purpose, give the node a new key with `ganglion keys new --name NAME` and `ganglion keys use \
+         NAME`, and restart it.",
         known.uid
     );
 

@@ -107,7 +107,8 @@ pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
     }
     if !registered && !behind {
         let message = "this hotkey is not registered, so it takes no part in rounds. Run \
-                       `ganglion register`, unless `ganglion join` is doing that, or it is to replace another hotkey";
+                       `ganglion register`, unless `ganglion join` is doing that, the node is a standby, \
+                       or this is the wrong hotkey";
         return Some((Cause::NotRegistered, message.into()));
     }
     let is_miner = view.read(|now| {

@@ -146,7 +146,8 @@ pub(crate) fn run(global: &Global, args: &ExplainArgs) -> Result<(), Failure> {
     let notice = notice.iter().map(|Notice { code, meaning, cure }| {
         format!("notice[{code}]\n{meaning}\n  help: {cure}\n")
     });
-    output::print(&Vec::from_iter(error.map(describe).into_iter().chain(notice)).join("\n"))
+    // The notice comes first, because a page names it, and an error of that name may be unrelated.
+    output::print(&Vec::from_iter(notice.chain(error.map(describe))).join("\n"))
 }
 
 fn value(area: &str, code: Code) -> Value {
