@@ -10,8 +10,8 @@
 //!    so only one of two nodes that claim a key together can go on.
 //!
 //! A halted subnet certifies nothing, and may need this validator to go on. The node then falls back
-//! on listening, as [`super::voting`] describes. It still claims the key before it votes, and gives
-//! a process whose list it sees the time to vote first.
+//! on listening, as [`super::voting`] describes. If it sees a list of the key, it gives that process
+//! the time to vote first. Otherwise it still claims the key before it votes.
 
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{Epoch, ItemId};
@@ -71,7 +71,7 @@ struct Wait {
     has_listened: bool,
     /// Whether another process has signed since this one started, and has not been seen to stop.
     is_key_in_use: bool,
-    /// The checks in a row at which the open epoch was overdue, and this node could have helped.
+    /// The checks at which the open epoch was overdue, and this node could have helped.
     halted_checks: u8,
 }
 
