@@ -129,9 +129,9 @@ impl Simulation {
         let hotkey = self.hotkey(at);
         self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
         let Some(step) = random.below(4).checked_sub(1) else { return };
-        // Cut off, it would not halt but certify epochs that only its own disk has. Losing that disk
-        // forks any subnet (`docs/spec/epoch.md`, "What can still fork").
-        if !incident.keeps_record() && self.is_quorum_alone(at) {
+        // Cut off, it would not halt but certify epochs that only its own disk has. No procedure
+        // can leave that disk behind (`docs/spec/epoch.md`, "What can still fork").
+        if self.is_quorum_alone(at) {
             return;
         }
         if incident == Incident::LostLog && self.plan.seed.is_multiple_of(2) {
