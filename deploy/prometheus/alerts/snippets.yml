@@ -57,17 +57,13 @@ gets_epochs: |-
 work: job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh"
 failed_calls: ganglion_worker_calls_total{$work,result!~"ok|not_ready|stopped|busy"}
 good_calls: ganglion_worker_calls_total{$work,result="ok"}
-# Any caller can also make a call fail, so a window counts only if it is long enough to contain a round's calls.
+# Any caller can also make a call fail, so failures count only once a whole epoch has passed without a good call.
+last_good_call: max_over_time(timestamp(sum without (result) (increase($good_calls[2m])) > 0)[8h:])
 all_calls_fail: |-
-  (sum without (result) (increase($failed_calls[2m])) > 0 unless $node $epoch_length > 90
-  or (sum without (result) (increase($failed_calls[5m])) > 0 unless ignoring (result) increase($good_calls[5m]) > 0
-    unless $node $epoch_length > 240)
-  or (sum without (result) (increase($failed_calls[20m])) > 0 unless ignoring (result) increase($good_calls[20m]) > 0
-    unless $node $epoch_length > 1000)
-  or (sum without (result) (increase($failed_calls[1h])) > 0 unless ignoring (result) increase($good_calls[1h]) > 0
-    unless $node $epoch_length > 3000)
-  or (sum without (result) (increase($failed_calls[8h])) > 0 unless ignoring (result) increase($good_calls[8h]) > 0
-    unless $node $epoch_length > 24000))
+  ((sum without (result) (increase($failed_calls[2m])) > 0
+  or (sum without (result) (increase($failed_calls[20m])) > 0 unless ignoring (result) increase($good_calls[20m]) > 0)
+  or (sum without (result) (increase($failed_calls[20m])) > 0 and $node $epoch_length > 600))
+  unless (time() - $last_good_call < $node group_left () $epoch_length))
 
 # Alerts always have the label `subnet`, and a node's series may lack it, so each is matched in both forms.
 worker_pages: max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])
