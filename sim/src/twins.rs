@@ -78,7 +78,7 @@ struct Subnet {
     network: Network,
     /// The original, and two more nodes with its key.
     twins: [usize; 3],
-    /// The twins that were allowed to vote in each epoch.
+    /// The twins that voted in each epoch, or were allowed to at the same time.
     voters: BTreeMap<u64, BTreeSet<usize>>,
 }
 
@@ -176,10 +176,12 @@ impl Subnet {
 
         self.run_for(TAKEOVER_EPOCHS * EPOCH_MS)?;
         // Until a cut is certified, a fresh copy cannot be told from a restart. The twins may vote
-        // together in that one epoch, and so get their key slashed.
+        // together in that one epoch, and so get their key slashed, or each see the other's vote and
+        // wait for the operator.
         let is_copy = accident == Accident::CopiedDirectory;
         self.require_shared_epochs(usize::from(is_copy))?;
-        if is_copy && !self.is_registered(original) {
+        let are_both_mute = self.is_mute(original) && self.is_mute(second);
+        if is_copy && (are_both_mute || !self.is_registered(original)) {
             return Ok(());
         }
         self.require_one_signer()
@@ -192,7 +194,6 @@ impl Subnet {
         while self.epoch(at) == epoch && self.network.now < limit {
             self.run_for(EPOCH_MS / 20)?;
         }
-        self.voters.remove(&(self.epoch(at) + 1));
         self.network.switch_off(at);
         Ok(())
     }
@@ -239,8 +240,14 @@ impl Subnet {
     fn run_for(&mut self, duration_ms: u64) -> Result<(), String> {
         let end = self.network.now + duration_ms;
         while self.network.next_notice(end)?.is_some() {
-            for at in self.signers() {
-                self.voters.entry(self.epoch(at) + 1).or_default().insert(at);
+            // One twin may hand an epoch over to the other, provided that it has not voted in it.
+            let signers = self.signers();
+            for at in signers.iter().copied() {
+                let epoch = self.epoch(at);
+                let peers = signers.iter().filter(|other| self.epoch(**other) == epoch);
+                if peers.count() > 1 || self.has_vote(at) {
+                    self.voters.entry(epoch + 1).or_default().insert(at);
+                }
             }
         }
         Ok(())
@@ -252,6 +259,17 @@ impl Subnet {
             runner.is_some_and(|runner| runner.participant().may_sign()) && self.is_registered(*at)
         };
         self.twins.into_iter().filter(may_sign).collect()
+    }
+
+    /// Returns whether a node has a vote of its key in the open epoch.
+    fn has_vote(&self, at: usize) -> bool {
+        let node = &self.network.nodes[at];
+        let progress = node.runner.as_ref().map(|runner| runner.participant().closing_progress());
+        progress.is_some_and(|progress| progress.steps.get(&node.hotkey) >= Some(&1))
+    }
+
+    fn is_mute(&self, at: usize) -> bool {
+        self.network.signing_reasons.get(&at) == Some(&SigningState::RecordLost.reason())
     }
 
     fn is_registered(&self, at: usize) -> bool {
