@@ -10,6 +10,7 @@ use ganglion_types::Manifest;
 use ganglion_worker::internal::TestData;
 use ganglion_worker::{Program, Role};
 
+use super::evaluating::evaluate;
 use super::exposure::Exposure;
 use super::plan::{PLAY_TIME, Plan};
 use super::repeating::RepeatCheck;
@@ -17,7 +18,7 @@ use super::report::Outcome;
 use super::rounds::{make_batch, play, play_all};
 use super::standings::{Standing, Standings};
 use super::starting::{name_of, spawn, start, with_package_hint};
-use super::submission::{Contestant, evaluate};
+use super::submission::Contestant;
 use super::{episodes, weighing};
 use crate::conditions::{limits_of, subnet_of};
 use crate::data::check_marking;

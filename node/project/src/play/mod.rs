@@ -1,10 +1,11 @@
 //! Plays rounds without a network, for the author's commands, reviews and a node's test rounds.
 //!
-//! A `Plan` is the subnet that is imitated. `rounds` plays workers in it, and `submission` a
+//! A `Plan` is the subnet that is imitated. `rounds` plays workers in it, and `evaluating` a
 //! competition's entries. A `Lineup` plays either on every track, and gives `Standings`.
 
 pub(crate) mod advice;
 mod episodes;
+pub(crate) mod evaluating;
 mod exposure;
 pub(crate) mod lineup;
 mod metric_advice;

@@ -1,4 +1,4 @@
-//! Evaluates a competition's submissions as validators do.
+//! A competition's submission, and the report of its results.
 
 use std::fmt::Write as _;
 use std::io::{self, Seek as _};
@@ -9,29 +9,20 @@ use ganglion_api::internal::show_metric;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::units::show_bytes;
+use ganglion_sandbox::Evaluation;
 use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_sandbox::internal::{Played, Resident};
-use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox};
-use ganglion_subnet::internal::scoring::{Tally, submission_mean};
-use ganglion_subnet::internal::triage::BatchResult;
+use ganglion_subnet::internal::scoring::submission_mean;
+use ganglion_worker::SCORE_ONE;
 use ganglion_worker::internal::{Means, Measure};
 use ganglion_worker::reasons::Reasons;
-use ganglion_worker::{self as worker, MadeTask, Role, SCORE_ONE, WorkerHandle};
 use serde_json::{Value, json};
-use tokio::time::Instant;
 
-use super::episodes::{self, RoundTasks};
 use super::plan::Plan;
+use super::reasons;
 use super::report::Problem;
-use super::rounds::make_batch;
 use super::sample::Sample;
-use super::scoring::{Attempt, response};
 use super::standings::Standing;
-use super::starting::{failed, hotkey, spawn, start};
-use super::{reasons, weighing};
-use crate::conditions::{limits_of, subnet_of};
-use crate::progress::Progress;
-use crate::replies::{disqualification_text, record_call};
 
 /// A busy validator can be this many times slower than an idle machine.
 const TIME_HEADROOM: u64 = 10;
@@ -40,41 +31,27 @@ const TIME_HEADROOM: u64 = 10;
 #[derive(Debug, Default)]
 pub struct Contestant {
     /// Where it is unpacked.
-    dir: PathBuf,
+    pub(super) dir: PathBuf,
     /// Size of the archive, if it could be made.
     bytes: Option<u64>,
     /// The stable code and the message, if the submission scores 0.
     failure: Option<(&'static str, String)>,
     rounds: Vec<Evaluation>,
-    tasks: u32,
+    pub(super) tasks: u32,
     /// Sum of what the scorer gave its answers, in millionths, before any rule of pay applies.
-    points: i64,
+    pub(super) points: i64,
     /// Its score in each round that counted, in millionths.
-    means: Vec<i64>,
-    reasons: Reasons,
+    pub(super) means: Vec<i64>,
+    /// Its score for each task of each round, as the ledger counts them. A void round has none.
+    pub(super) scores: Vec<Vec<i64>>,
+    pub(super) reasons: Reasons,
     /// The first reason why a whole round did not count for it.
-    lost_round: Option<String>,
-    sample: Option<Sample>,
-    metrics: Means,
+    pub(super) lost_round: Option<String>,
+    pub(super) sample: Option<Sample>,
+    pub(super) metrics: Means,
     /// The episodes of each round, if the subnet has them.
     episodes: Vec<Played>,
-    resident: Resident,
-}
-
-/// Evaluates submissions on the same tasks.
-///
-/// # Errors
-/// If the validator or this machine fails. A submission's own failure is in its results.
-pub async fn evaluate(
-    plan: &mut Plan,
-    sandbox: &Sandbox,
-    all: &mut [Contestant],
-    progress: &mut dyn Progress,
-) -> Result<(), Failure> {
-    let validator = spawn(plan, Role::Validator, &plan.validator)?;
-    let played = Box::pin(play_rounds(all, plan, &validator, sandbox, progress)).await;
-    validator.stop().await;
-    played
+    pub(super) resident: Resident,
 }
 
 fn unusable_temporary(error: io::Error) -> Failure {
@@ -100,160 +77,12 @@ fn repack(path: &Path, dir: &Path, max_bytes: u64) -> Result<Result<u64, Archive
     }
 }
 
-/// One round's tasks and the answers so far.
-struct Round<'a> {
-    number: u32,
-    tasks: Vec<MadeTask>,
-    answers: Vec<Answer>,
-    progress: &'a mut dyn Progress,
-}
-
-impl Batch for Round<'_> {
-    async fn next_input(&mut self) -> io::Result<Option<Vec<u8>>> {
-        Ok(self.tasks.get(self.answers.len()).map(|task| task.input.clone()))
-    }
-
-    async fn answered(&mut self, answer: Answer) -> io::Result<()> {
-        self.answers.push(answer);
-        let number = self.number;
-        let done = self.answers.len();
-        let all = self.tasks.len();
-        self.progress.show(&format!("round {number}: {done} of {all} tasks"));
-        Ok(())
-    }
-}
-
-impl Round<'_> {
-    /// Scores the answers as a validator does, and adds the round to `outcome`.
-    async fn score(
-        self,
-        plan: &Plan,
-        validator: &WorkerHandle,
-        outcome: &mut Contestant,
-    ) -> Result<(), Failure> {
-        self.progress.show(&format!("round {}: scoring", self.number));
-        let time = plan.patience.max(Duration::from_millis(plan.times.scoring_ms));
-        let deadline = Instant::now() + time;
-        let validator = validator.in_epoch(plan.epoch(self.number));
-
-        let attempt = |Answer { output, latency, .. }| {
-            output.map_or(Attempt::Failed, |output| Attempt::Answered { output, latency })
-        };
-        let mut attempts: Vec<_> = self.answers.into_iter().map(attempt).collect();
-        attempts.resize(self.tasks.len(), Attempt::Failed);
-        let responses = [response(0, &attempts)];
-        let mut tally = Tally::new(plan.scoring_rules(), &responses, attempts.len());
-        // A validator does not call its scorer for a submission without any answer.
-        let has_answers = attempts.iter().any(|attempt| attempt.output().is_some());
-        let tasks = if has_answers { self.tasks.as_slice() } else { &[] };
-
-        for (number, (task, attempt)) in tasks.iter().zip(&attempts).enumerate() {
-            let answers = vec![(hotkey(Role::Miner), attempt.answer(0))];
-            let assessed = match validator.assess(task.clone(), answers, deadline).await {
-                Ok(assessed) => assessed,
-                // The gap then counts as 0, as it should anyway.
-                Err(_) if attempt.output().is_none() => continue,
-                Err(error) => return Err(failed("the validator's score failed", &error)),
-            };
-            let is_caught =
-                !record_call(&mut tally, number, &[0], &responses, &assessed).is_empty();
-
-            let (scored, given, metrics) = assessed;
-            let reason = reasons::reason_of(&scored, &given, 0, 0);
-            if is_caught {
-                let text = disqualification_text(reason.as_deref().unwrap_or_default());
-                outcome.lose_round(text, tasks.len());
-            }
-            let Some(output) = attempt.output() else { continue };
-            if let Some(reason) = &reason {
-                outcome.reasons.add(reason);
-            }
-            let score = scored.scores.first().copied().flatten();
-            Sample::keep_worst(&mut outcome.sample, task, Some(output), score, reason);
-            metrics.iter().for_each(|sample| outcome.metrics.add(sample));
-            outcome.points += score.unwrap_or(0);
-        }
-
-        if let Some(reason) = tally.void_reason() {
-            outcome.lose_round(format!("the round is void: {reason}"), tasks.len());
-        }
-        for (_, scores) in tally.result(&BatchResult::for_all(1)).scores() {
-            outcome.means.push(submission_mean(scores.into_iter()));
-        }
-        Ok(())
-    }
-}
-
 fn seconds(ms: u64) -> String {
     format!("{:.2} s", ms as f64 / 1e3)
 }
 
 fn ms(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
-}
-
-/// Evaluates the submission in each directory on the same tasks.
-async fn play_rounds(
-    all: &mut [Contestant],
-    plan: &mut Plan,
-    validator: &WorkerHandle,
-    sandbox: &Sandbox,
-    progress: &mut dyn Progress,
-) -> Result<(), Failure> {
-    let started = start(&[("validator", validator)], progress).await?;
-    episodes::default_limits(plan, validator);
-    let mut rules = plan.rules;
-    rules.extensions.competition = Some(plan.competition);
-    weighing::check_features(validator, &rules)?;
-
-    let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
-    subnet.track.clone_from(&plan.track);
-    if subnet.task.is_empty() {
-        let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
-        let named = named.find(|task| *task != worker::protocol::ANY_TASK);
-        subnet.task = named.cloned().unwrap_or_default();
-    }
-    let limits = limits_of(&plan.competition);
-    for outcome in all.iter_mut() {
-        outcome.resident = Resident::staying();
-    }
-
-    for number in 1..=plan.rounds.unwrap_or(1) {
-        let tasks = make_batch(validator, plan, number, 0).await?;
-        plan.exposure.count(validator, &tasks);
-        episodes::check(plan, validator, None).await?;
-        for outcome in all.iter_mut().filter(|outcome| outcome.failure.is_none()) {
-            outcome.tasks += plan.task.batch_size;
-            progress.show(&format!("round {number}: loading the submission"));
-            if plan.competition.max_steps > 0 {
-                let mut round =
-                    RoundTasks { number, tasks: &tasks, progress }.episodes(plan, validator);
-                let run =
-                    outcome.resident.evaluate(sandbox, &outcome.dir, &limits, &subnet, &mut round);
-                let mut evaluation = Box::pin(run).await?;
-                let played = round.finish(&mut evaluation);
-                if let Some((task, _)) = played.environment_error {
-                    validator.clone().unblock().await;
-                    episodes::check(plan, validator, tasks.get(task).cloned()).await?;
-                }
-                outcome.add_episodes(played, tasks.len());
-                outcome.add_round(evaluation);
-                continue;
-            }
-            let mut round = Round { number, tasks: tasks.clone(), answers: Vec::new(), progress };
-            let run =
-                outcome.resident.evaluate(sandbox, &outcome.dir, &limits, &subnet, &mut round);
-            let run = Box::pin(plan.exposure.unobserved(run)).await?;
-            outcome.add_round(run);
-            if outcome.failure.is_none() {
-                round.score(plan, validator, outcome).await?;
-            }
-        }
-        if all[0].failure.is_some() {
-            break;
-        }
-    }
-    Ok(())
 }
 
 impl Contestant {
@@ -279,17 +108,25 @@ impl Contestant {
         self.failure.is_some()
     }
 
+    /// Records the scores of a round's tasks, or `None` if the round is void.
+    pub(super) fn add_scores(&mut self, scores: Option<Vec<Option<i64>>>) {
+        self.means.extend(scores.iter().map(|all| submission_mean(all.iter().copied())));
+        let counted = |score| submission_mean(std::iter::once(score));
+        self.scores.push(scores.into_iter().flatten().map(counted).collect());
+    }
+
     /// Records why the scores of a round of `tasks` tasks do not count.
-    fn lose_round(&mut self, reason: String, tasks: usize) {
+    pub(super) fn lose_round(&mut self, reason: String, tasks: usize) {
         self.reasons.add_important(&reason, tasks);
         self.lost_round.get_or_insert(reason);
     }
 
-    fn add_round(&mut self, evaluation: Evaluation) {
+    pub(super) fn add_round(&mut self, evaluation: Evaluation) {
         if let Some(failure) = evaluation.failure.clone() {
             self.failure = Some((failure.reason.code(), failure.message));
             self.points = 0;
             self.means.clear();
+            self.scores.clear();
         }
         self.rounds.push(evaluation);
     }
@@ -320,9 +157,9 @@ impl Contestant {
     }
 
     /// Adds a round of episodes, of which there were `tasks`.
-    fn add_episodes(&mut self, played: Played, tasks: usize) {
+    pub(super) fn add_episodes(&mut self, played: Played, tasks: usize) {
         let scores = (0..tasks).map(|task| played.scores.get(task).copied().flatten());
-        self.means.push(submission_mean(scores));
+        self.add_scores(Some(scores.collect()));
         self.points += played.scores.iter().flatten().sum::<i64>();
         self.metrics.merge(&played.metrics);
         for (text, count) in played.reasons.most_frequent() {

@@ -203,17 +203,37 @@ impl Joined {
             return Ok(None);
         };
         let packed = stored_package(&self.config, &id.digest).map_err(unusable)?;
-        let Project { validator, miner, runner, confined, .. } = &packed.project;
-        if validator.is_empty() && miner.is_empty() && runner.is_empty() {
+        if !has_programs(&packed.project) {
             return Ok(None);
         }
-        let enforcement = host.allowed.enforcement(*confined);
+        let enforcement = host.allowed.enforcement(packed.project.confined);
         self.obtain_consent(global, &id.digest, &packed.project, enforcement)?;
 
         output::note(&format!("Preparing the subnet's package, which runs {enforcement}."));
         let workspace = Workspace::of_node(&host.home, &self.config.data_dir)?;
         let installed = Box::pin(workspace.install(&packed, host, &mut ProgressLine::new())).await;
         installed.map(Some).map_err(unusable)
+    }
+
+    /// Returns whether [`Self::complete`] needs no consent that it would have to ask for.
+    pub(crate) fn is_allowed(&self) -> Result<bool, Failure> {
+        let Some(id) = self.manifest.task.params.as_ref().and_then(PackageId::of) else {
+            return Ok(true);
+        };
+        if crate::doctor::is_of_another_user(&self.config.data_dir) {
+            return Ok(false);
+        }
+        let Ok(packed) = stored_package(&self.config, &id.digest) else { return Ok(false) };
+        Ok(!has_programs(&packed.project) || self.has_consent(&id.digest, &packed.project)?)
+    }
+
+    fn has_consent(&self, digest: &Digest, project: &Project) -> Result<bool, Failure> {
+        // Consent to all upgrades does not cover one that drops confinement. Only the running node
+        // can detect that case.
+        let is_covered = |client| project.confined || is_allowed_by_node(client, &digest.to_hex());
+        let consents = Consents::read(&self.config.data_dir)?;
+        Ok(consents.names(digest)
+            || (consents.allows(digest) && self.client.as_ref().is_none_or(is_covered)))
     }
 
     fn obtain_consent(
@@ -231,13 +251,7 @@ impl Joined {
                 .with_hint("Run this command as the node's user."));
         }
 
-        // Consent to all upgrades does not cover one that drops confinement. Only the running node
-        // can detect that case.
-        let is_covered = |client| project.confined || is_allowed_by_node(client, &hex);
-        let consents = Consents::read(dir)?;
-        if consents.names(digest)
-            || (consents.allows(digest) && self.client.as_ref().is_none_or(is_covered))
-        {
+        if self.has_consent(digest, project)? {
             return Ok(());
         }
 
@@ -259,6 +273,10 @@ impl Joined {
         )
         .with_hint(format!("Run `ganglion package allow {hex} --data-dir {dir}`.")))
     }
+}
+
+fn has_programs(project: &Project) -> bool {
+    [&project.validator, &project.miner, &project.runner].iter().any(|words| !words.is_empty())
 }
 
 /// Returns whether the node allows the package. Polls for up to three seconds, because the node

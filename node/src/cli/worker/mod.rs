@@ -3,7 +3,7 @@
 mod calibrate;
 pub(crate) mod plan;
 pub(crate) mod self_test;
-mod submission;
+pub(crate) mod submission;
 
 use std::time::{Duration, Instant};
 

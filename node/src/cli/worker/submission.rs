@@ -6,7 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use ganglion_api::competition::Leaderboard;
 use ganglion_config::paths::command::expand_home;
-use ganglion_project::internal::{Contestant, Plan, evaluate};
+use ganglion_project::internal::{Contestant, Plan, evaluate, scratch};
 use ganglion_sandbox::{Sandbox, Settings};
 
 use super::CheckArgs;
@@ -97,6 +97,39 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
         }
     }
     outcome.problem().map_or(Ok(()), |why| Err(Failure::check(Code::SUBMISSION_FAILED, why)))
+}
+
+/// Plays one round of the entry at `path` in the competition of the selected node. It asks nothing,
+/// and returns `None` if the subnet's code is not allowed or lacks a validator or a runner.
+pub(crate) async fn play_one_round(
+    global: &Global,
+    api: &ApiArgs,
+    path: &Path,
+    track: Option<&str>,
+) -> Result<Option<Contestant>, Failure> {
+    let Some(mut node) = Joined::competition(global, api) else { return Ok(None) };
+    if !node.is_allowed()? {
+        return Ok(None);
+    }
+
+    let track = track.map(str::to_owned).or_else(|| node.track());
+    let mut plan = Plan::of(&node.manifest, track.as_deref());
+    let mut settings = Settings::default();
+    settings.private = vec![global.home().path().to_owned()];
+    let packaged = node.complete(global, &mut plan, &mut settings).await?;
+    settings.scorer = expand_home(&plan.validator.command)?;
+    if settings.scorer.is_empty() || (settings.runner.is_empty() && packaged.is_none()) {
+        return Ok(None);
+    }
+    let sandbox = packaged.unwrap_or_else(|| Sandbox::new(settings));
+
+    let temporary = scratch()?;
+    let mut entry = Contestant::packed(path, temporary.path().join("submission"), &plan)?;
+    if !entry.has_failed() {
+        let all = std::slice::from_mut(&mut entry);
+        evaluate(&mut plan, &sandbox, all, &mut ProgressLine::new()).await?;
+    }
+    Ok(Some(entry))
 }
 
 fn has_leader(client: &Client, plan: &Plan) -> Result<bool, Failure> {
