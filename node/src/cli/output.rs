@@ -94,6 +94,13 @@ pub(crate) fn note_table(table: &str) {
     let _ = writeln!(io::stderr().lock(), "{shown}");
 }
 
+/// Returns a failure's message without its code and hint, to be quoted in a note.
+pub(crate) fn cause_of(failure: &Failure) -> String {
+    let report = failure.render();
+    let first = report.lines().next().unwrap_or_default();
+    first.split_once("]: ").map_or(first, |(_, message)| message).into()
+}
+
 /// Writes an error of the argument parser, which has colours and may quote a URL, to standard error.
 pub(crate) fn note_usage(message: &str) {
     let clean = |part: &str| text::lines(&text::redact_urls(part)).into_owned();

@@ -16,7 +16,7 @@ use std::ffi::c_int;
 use std::fs::File;
 use std::io::{self, IsTerminal as _};
 use std::process::{Command, Stdio};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -35,6 +35,8 @@ const DUPLICATE: Duration = Duration::from_millis(50);
 /// The last signal, or 0. The handler itself writes it, so it is current when `raise` returns.
 static RECEIVED: LazyLock<Arc<AtomicUsize>> = LazyLock::new(Arc::default);
 static INTERCEPTED: OnceLock<Stop> = OnceLock::new();
+/// Whether [`intercept_during`] has returned, so that signals end the process again.
+static IS_RELEASED: AtomicBool = AtomicBool::new(false);
 /// The controlling terminal and its mode at start.
 static TERMINAL: OnceLock<(File, Termios)> = OnceLock::new();
 
@@ -97,7 +99,30 @@ impl Stop {
 /// Turns subsequent signals into stop requests. The process is terminated `grace` after the first
 /// one.
 pub(crate) fn intercept(grace: Duration) -> &'static Stop {
+    IS_RELEASED.store(false, Ordering::SeqCst);
     INTERCEPTED.get_or_init(|| Stop { signal: watch::Sender::new(None), grace })
+}
+
+/// Like [`intercept`], but only while `work` runs. It does not return if a stop was requested.
+///
+/// If the process intercepts signals already, as a running node does, its own shutdown ends it.
+pub(crate) fn intercept_during<T>(grace: Duration, work: impl FnOnce(&Stop) -> T) -> T {
+    let is_nested = interceptor().is_some();
+    let stop = intercept(grace);
+    let result = work(stop);
+    IS_RELEASED.store(!is_nested, Ordering::SeqCst);
+
+    match stop.received() {
+        None => result,
+        Some(signal) if !is_nested => signal.exit(),
+        Some(_) => loop {
+            pause(grace);
+        },
+    }
+}
+
+fn interceptor() -> Option<&'static Stop> {
+    if IS_RELEASED.load(Ordering::SeqCst) { None } else { INTERCEPTED.get() }
 }
 
 /// Installs the handlers. After an error, signals keep their default actions.
@@ -114,7 +139,7 @@ pub(super) fn install() -> io::Result<()> {
         for info in signals.forever() {
             let is_ignored = is_background_job
                 && info.si_signo == SIGINT
-                && (info.si_code == SI_KERNEL || INTERCEPTED.get().is_none());
+                && (info.si_code == SI_KERNEL || interceptor().is_none());
             if !is_ignored {
                 handle_signal(Signal(info.si_signo), &mut first);
             }
@@ -134,7 +159,7 @@ pub(super) fn install() -> io::Result<()> {
 /// also makes the prompt fail, and that error must not win the race against the signal thread.
 pub(super) fn exit_if_pending() {
     let signal = c_int::try_from(RECEIVED.load(Ordering::SeqCst)).unwrap_or(0);
-    if signal != 0 && INTERCEPTED.get().is_none() {
+    if signal != 0 && interceptor().is_none() {
         Signal(signal).exit();
     }
 }
@@ -144,7 +169,7 @@ fn handle_signal(signal: Signal, first: &mut Option<Instant>) {
     if signal.0 == SIGQUIT {
         signal.exit();
     }
-    let Some(stop) = INTERCEPTED.get() else { signal.exit() };
+    let Some(stop) = interceptor() else { signal.exit() };
     match first {
         Some(at) if signal.0 == SIGINT && at.elapsed() > DUPLICATE => signal.exit(),
         Some(_) => {}

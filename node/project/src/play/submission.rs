@@ -108,6 +108,13 @@ impl Contestant {
         self.failure.is_some()
     }
 
+    /// Returns why no round gave it a score, if it answered every task and so is not to blame.
+    #[must_use]
+    pub fn void_reason(&self) -> Option<&str> {
+        let is_void = !self.has_failed() && self.first_error().is_none() && self.means.is_empty();
+        if is_void { self.lost_round.as_deref() } else { None }
+    }
+
     /// Records the scores of a round's tasks, or `None` if the round is void.
     pub(super) fn add_scores(&mut self, scores: Option<Vec<Option<i64>>>) {
         self.means.extend(scores.iter().map(|all| submission_mean(all.iter().copied())));

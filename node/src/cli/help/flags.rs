@@ -81,7 +81,7 @@ const COMMON: [Row; 20] = [
         "validators miners epoch-length epochs learner genesis-in dir junit html test-data",
     ),
     ("doctor", "node offline strict"),
-    ("submit", "track coldkey payee give-up-lead dry-run yes node password-file"),
+    ("submit", "track coldkey payee give-up-lead dry-run yes node password-file no-password"),
     ("config show", "node"),
     ("db info", "node data-dir"),
     ("link", "wallet wallet-hotkey hotkey role revoke list dry-run node"),

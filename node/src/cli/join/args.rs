@@ -23,6 +23,7 @@ Repeat the command to resume: it keeps the keys and the settings, and skips what
 It chooses free ports. Unless the invitation is for loopback, it accepts peers on all interfaces.
 
 The subnet's own code runs only if you agree, on the terminal or with --allow-code.
+In a competition, a terminal shows each change of your entry's status among the lines of the log.
 
 The new hotkey is stored unencrypted, so that the node can restart unattended. The new coldkey,
 which receives the rewards, gets a password from the terminal. --password-file encrypts both.
@@ -86,7 +87,8 @@ pub(crate) struct JoinArgs {
     /// Threads for the proof of work [default: all cores]
     #[arg(long, value_name = "COUNT", conflicts_with = "burn")]
     pub(crate) threads: Option<NonZeroUsize>,
-    /// Register even if the model server fails `ganglion worker self-test --quick`
+    /// Register even if the model server fails `ganglion worker self-test --quick`, and play no
+    /// test round for --submit
     #[arg(long)]
     pub(crate) skip_self_test: bool,
     /// Apply --stake, --track and --submit only when they have changed, for a command that runs at

@@ -17,7 +17,6 @@ use crate::cli::common::api::units;
 use crate::cli::common::{key_cache, syncing};
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
-use crate::cli::submit;
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::payee;
 use crate::cli::wallet::receiver::account;
@@ -141,6 +140,7 @@ impl Enrollment {
             }
             result => result?,
         }
+        self.watch_entry(&client);
         Ok(())
     }
 
@@ -159,6 +159,7 @@ impl Enrollment {
         self.check_payee(client)?;
         package::obtain_consent(self, package.as_ref())?;
         self.test_sandbox()?;
+        self.test_entry(client)?;
         match (self.member(client)?, self.role) {
             (Some(row), _) => self.check_member(&row)?,
             (None, Some(_)) if self.manifest.registry.is_some() => {
@@ -169,12 +170,7 @@ impl Enrollment {
             }
             (None, Some(role)) => self.register(client, role, &registration)?,
             (None, None) => {
-                output::note(
-                    "This node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
-                );
-                crate::cli::model::Model::all_of(&self.manifest)
-                    .first()
-                    .inspect(|model| output::note(model.next_step()));
+                self.note_observing();
                 return Ok(());
             }
         }
@@ -197,24 +193,25 @@ impl Enrollment {
             _ => self.stake(client),
         };
         staked.unwrap_or_else(&mut go_on);
-        let submitted = match &self.args.submit {
-            Some(path) if self.args.once => {
-                let digest = submit::digest_of(client, path)?;
-                once::if_changed(dir, ("submit", digest), || self.submit(client, path))
-            }
-            Some(path) => self.submit(client, path),
-            None => Ok(()),
-        };
-        match submitted {
+        match self.submit_entry(client) {
             // Validators may still need this node for the submission that is on trial or leads.
             Err(failure) if failure.has_code(Code::RULE_FROZEN) => go_on(failure),
             other => other?,
         }
 
-        if !is_complete {
+        if is_complete {
+            self.note_joined();
+        } else {
             output::note("Joining is incomplete: a step failed. The same command tries it again.");
-            return Ok(());
         }
+        // This comes last, so that it is not lost among the lines of progress.
+        if self.role != Some(Role::Validator) {
+            payee::remind(client);
+        }
+        Ok(())
+    }
+
+    fn note_joined(&self) {
         output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
         if crate::service::has_systemd() {
             let flags = summary::flags(&self.global, &self.args);
@@ -222,7 +219,24 @@ impl Enrollment {
                 "To keep it running, stop it and run `ganglion service install{flags}`."
             ));
         }
-        Ok(())
+    }
+
+    /// Tells an observer how to take part.
+    fn note_observing(&self) {
+        if self.manifest.hyperparameters.extensions.competition.is_some() {
+            let flags = summary::flags(&self.global, &self.args);
+            return output::note(&format!(
+                "This node observes. To enter the competition, leave it running, and test and submit \
+                 from a second terminal:\n  ganglion dev --once --submission PATH{flags}\n  \
+                 ganglion submit PATH{flags}"
+            ));
+        }
+        output::note(
+            "This node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
+        );
+        crate::cli::model::Model::all_of(&self.manifest)
+            .first()
+            .inspect(|model| output::note(model.next_step()));
     }
 
     /// Lists the tracks, and checks a newcomer's choice. Revisions may have changed them, so this
@@ -254,14 +268,6 @@ impl Enrollment {
         let since = self.member(client)?.map_or(0, |row| row.registered_at);
         let choice = ("track", format!("{name} {since}"));
         once::if_changed(&self.config.data_dir, choice, || self.send_track(client, name))
-    }
-
-    fn submit(&self, client: &Client, path: &std::path::Path) -> Result<(), Failure> {
-        if submit::was_tried(client, &self.hotkey, path)? {
-            output::note("These files have had their trial. `ganglion submit` enters them again.");
-            return Ok(());
-        }
-        self.send_submission(client, path)
     }
 
     /// Tests the sandbox of a competition's validator, which must not register or stake if it
@@ -346,9 +352,7 @@ impl Enrollment {
             let is_retryable = RETRYABLE.into_iter().any(|code| failure.has_code(code));
             // An interrupted run may already have registered the hotkey.
             if is_retryable && self.member(client)?.is_none() {
-                let report = failure.render();
-                let cause = report.lines().next().unwrap_or_default();
-                let cause = cause.split_once("]: ").map_or(cause, |(_, message)| message);
+                let cause = output::cause_of(&failure);
                 output::note(&format!("Registering again in the next epoch: {cause}"));
                 let epoch = client.get::<Status>("/v1/status")?.epoch;
                 poll(client, |report| {
@@ -446,16 +450,11 @@ impl Enrollment {
     }
 
     fn publish_payee(&self, client: &Client) -> Result<(), Failure> {
+        let Some(payee) = self.args.payee else { return Ok(()) };
         let Some(row) = self.member(client)? else { return Ok(()) };
         let invalid =
             |_| Failure::environment(Code::NODE_ANSWER, "the node sent an invalid coldkey");
         let coldkey = row.coldkey.parse().map_err(invalid)?;
-        let Some(payee) = self.args.payee else {
-            if self.role == Some(Role::Miner) {
-                payee::remind(client, &coldkey);
-            }
-            return Ok(());
-        };
 
         let send = || {
             let file = keys::coldkey_file(&self.global, &self.args, &coldkey);
@@ -477,7 +476,6 @@ impl Enrollment {
                  that, run `ganglion payee ADDRESS`.",
                 later.account, later.chain_id
             ));
-            payee::remind(client, &coldkey);
             return Ok(());
         }
         if notes.contains_key(&(coldkey, wanted.0)) { Ok(()) } else { send() }

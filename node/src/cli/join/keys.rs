@@ -48,14 +48,20 @@ pub(crate) fn hotkey_with_phrase(
     Ok((pair, Some(phrase)))
 }
 
+/// Returns the address of the coldkey that an earlier `join` chose for this node.
+pub(crate) fn stored_coldkey(config: &Config) -> Result<Option<String>, Failure> {
+    let path = config.data_dir.join(COLDKEY_FILE);
+    let text = path.exists().then(|| files::read_text(&path, 256)).transpose()?;
+    Ok(text.map(|text| text.trim().into()))
+}
+
 /// Returns the coldkey from `--coldkey`, or the one stored by an earlier run.
 pub(super) fn chosen_coldkey(
     global: &Global,
     args: &JoinArgs,
     config: &Config,
 ) -> Result<Option<Coldkey>, Failure> {
-    let path = config.data_dir.join(COLDKEY_FILE);
-    let stored = || path.exists().then(|| files::read_text(&path, 256)).transpose();
+    let stored = || stored_coldkey(config);
     let named = args.coldkey.clone().map_or_else(stored, |given| Ok(Some(given)))?;
     let Some(named) = named else { return Ok(None) };
     let coldkey = address::coldkey(global, named.trim())?;
@@ -89,7 +95,7 @@ pub(crate) fn local_coldkey(
     source: &PasswordSource,
 ) -> Result<Coldkey, Failure> {
     match global.home().key_names(KeyKind::Coldkey)?.as_slice() {
-        [] => create_coldkey(global, no_password, source),
+        [] => create_coldkey(global, no_password, source).map(|pair| pair.coldkey()),
         [only] => address::coldkey(global, only),
         names if names.iter().any(|name| name == COLDKEY_NAME) => {
             address::coldkey(global, COLDKEY_NAME)
@@ -110,26 +116,37 @@ pub(super) fn coldkey_file(global: &Global, args: &JoinArgs, coldkey: &Coldkey) 
     found.find(|(_, public)| public == coldkey.as_bytes()).map(|(path, _)| path)
 }
 
-fn create_coldkey(
+/// Returns whether a new coldkey can get its password, or needs none.
+pub(crate) fn can_create_coldkey(
     global: &Global,
     no_password: bool,
     source: &PasswordSource,
-) -> Result<Coldkey, Failure> {
+) -> bool {
+    no_password || matches!(source, PasswordSource::File(_)) || terminal::is_interactive(global)
+}
+
+/// Creates the coldkey `default`, and tells the user how to back it up.
+pub(crate) fn create_coldkey(
+    global: &Global,
+    no_password: bool,
+    source: &PasswordSource,
+) -> Result<KeyPair, Failure> {
+    if !can_create_coldkey(global, no_password, source) {
+        let message = "cannot create a coldkey: there is no terminal to ask for its password";
+        return Err(Failure::input(Code::NO_PASSWORD, message).with_hint(
+            "Add --coldkey ADDRESS to keep the coldkey elsewhere, --password-file FILE, or \
+             --no-password.",
+        ));
+    }
+
     let is_interactive = terminal::is_interactive(global);
     let _paused = terminal::pause_log();
     let password = match source {
         _ if no_password => Password::none(),
         PasswordSource::File(_) => source.fresh()?,
-        _ if is_interactive => {
+        _ => {
             output::note("Choose a password for your new coldkey, which will hold your rewards.");
             source.fresh()?
-        }
-        _ => {
-            let message = "cannot create a coldkey: there is no terminal to ask for its password";
-            return Err(Failure::input(Code::NO_PASSWORD, message).with_hint(
-                "Add --coldkey ADDRESS to keep the coldkey elsewhere, --password-file FILE, or \
-                 --no-password.",
-            ));
         }
     };
 
@@ -147,13 +164,13 @@ fn create_coldkey(
 
     let path = global.home().key_file(KeyKind::Coldkey, COLDKEY_NAME)?;
     write(KeyKind::Coldkey, &path, &pair, &password)?;
-    if !is_interactive {
-        output::note(
-            "That file is the only copy of the coldkey. Back it up, or print its secret with \
-             `ganglion keys export default --role coldkey`.",
-        );
-    }
-    Ok(pair.coldkey())
+    output::note(if is_interactive {
+        "Back up that file, or keep the phrase safe: nothing else can recover your rewards."
+    } else {
+        "That file is the only copy of the coldkey. Back it up, or print its secret with \
+         `ganglion keys export default --role coldkey`."
+    });
+    Ok(pair)
 }
 
 fn write(kind: KeyKind, path: &Path, pair: &KeyPair, password: &Password) -> Result<(), Failure> {

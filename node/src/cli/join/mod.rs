@@ -2,13 +2,14 @@
 //!
 //! ```text
 //! manifest ► keys ► data directory ► run the node
-//!                                      └► sync ► consent ► register ► track ► name ► stake or submit
+//!                                      └► sync ► consent ► test ► register ► track ► name ► stake or submit
 //! ```
 //! Each step looks at the disk or the ledger first, so the command can be repeated at any point.
 
 pub(crate) mod args;
 pub(crate) mod commands;
 pub(crate) mod enroll;
+mod entry;
 pub(crate) mod keys;
 pub(crate) mod nodes;
 mod once;
@@ -16,6 +17,7 @@ pub(crate) mod package;
 mod successor;
 pub(crate) mod summary;
 pub(crate) mod terminal;
+mod watch;
 
 use std::time::Duration;
 
@@ -266,7 +268,7 @@ pub(crate) fn prepare(
     if args.founding.is_none() {
         let checkpoint =
             invitation.checkpoint.filter(|new| is_new || config.checkpoint != Some(*new));
-        summary::note_subnet(manifest, checkpoint);
+        summary::note_subnet(manifest, checkpoint, role);
     }
 
     let hotkey = keys::hotkey(&config.hotkey, &config.password, is_new)?;

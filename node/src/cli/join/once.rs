@@ -9,6 +9,12 @@ use crate::files::{self, Access};
 
 const FILE: &str = "joined.json";
 
+/// Returns the value of each flag with which its step last succeeded.
+pub(super) fn applied(data_dir: &Path) -> BTreeMap<String, String> {
+    let text = files::read_text(&data_dir.join(FILE), 4 << 10).unwrap_or_default();
+    serde_json::from_str(&text).unwrap_or_default()
+}
+
 /// Runs `step`, unless it last succeeded with this `value` of the flag `name`.
 pub(super) fn if_changed(
     data_dir: &Path,
@@ -16,8 +22,7 @@ pub(super) fn if_changed(
     step: impl FnOnce() -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let path = data_dir.join(FILE);
-    let text = files::read_text(&path, 4 << 10).unwrap_or_default();
-    let mut applied: BTreeMap<String, String> = serde_json::from_str(&text).unwrap_or_default();
+    let mut applied = applied(data_dir);
     if applied.insert(name.into(), value.clone()) == Some(value) {
         return Ok(());
     }

@@ -4,6 +4,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
+use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest, Role};
@@ -62,7 +63,8 @@ fn no_program(role: Role) -> Failure {
         .with_hint("Give your own with --worker-command, --worker-url or --worker.")
 }
 
-fn current(client: &Client) -> Result<Option<PackageStatus>, Failure> {
+/// Returns the package in force, if the subnet has one.
+pub(crate) fn current(client: &Client) -> Result<Option<PackageStatus>, Failure> {
     match unless_busy(|| client.get::<SubnetPackages>("/v1/package")) {
         Err(error) if error.status() == Some(404) => Ok(None),
         packages => Ok(packages?.current),
@@ -76,7 +78,9 @@ pub(crate) fn fetched(
     client: &Client,
 ) -> Result<Option<PackageStatus>, Failure> {
     let began = Instant::now();
-    let is_needed = join.config.package_worker().is_some();
+    // A host's question needs the package. Its warning does not, so a script is not held up.
+    let is_needed = join.config.package_worker().is_some()
+        || (hosts_with_package(join) && terminal::is_interactive(&join.global));
     wait(|| {
         let waits = is_needed || began.elapsed() < DESCRIPTION_WAIT;
         Ok(match current(client)? {
@@ -98,12 +102,51 @@ pub(super) fn description(package: &PackageStatus) -> Vec<(&'static str, String)
     lines.chain(links).collect()
 }
 
-/// Asks before the package's program runs, unless it is allowed already.
+/// Returns whether the node hosts a competition's leader, and needs the package's runner for that.
+fn hosts_with_package(join: &Enrollment) -> bool {
+    let settings = join.config.competition();
+    settings.host_leader
+        && settings.runner_command.is_empty()
+        && join.manifest.hyperparameters.extensions.competition.is_some()
+}
+
+/// Asks before any of the package's programs runs, unless it is allowed already.
 pub(crate) fn obtain_consent(
     join: &Enrollment,
     package: Option<&PackageStatus>,
 ) -> Result<(), Failure> {
-    let Some(role) = join.config.package_worker() else { return Ok(()) };
+    match (join.config.package_worker(), package) {
+        (Some(role), _) => consent_to_worker(join, package, role),
+        (None, Some(package)) if hosts_with_package(join) => consent_to_runner(join, package),
+        (None, _) => Ok(()),
+    }
+}
+
+/// Without consent, a host only warns, because its node is still of use as an observer.
+fn consent_to_runner(join: &Enrollment, package: &PackageStatus) -> Result<(), Failure> {
+    if package.runner.is_none() && package.state != PackageState::Fetching {
+        let reason = package.problem.as_deref().unwrap_or("it has no runner; add --runner-command");
+        output::note(&format!(
+            "Warning: this node cannot host the leader with the subnet's package: {}.",
+            line(reason)
+        ));
+    } else if !is_agreed(join, package, None)? {
+        let digest = line(&package.digest);
+        let flags = summary::flags(&join.global, &join.args);
+        output::note(&format!(
+            "Warning: this node does not host the leader, because the subnet's code needs your \
+             consent. Add --allow-code {digest}, or run `ganglion package allow {digest}{flags}` \
+             while the node runs."
+        ));
+    }
+    Ok(())
+}
+
+fn consent_to_worker(
+    join: &Enrollment,
+    package: Option<&PackageStatus>,
+    role: Role,
+) -> Result<(), Failure> {
     let no_program = |role| match Model::all_of(&join.manifest).first() {
         Some(model) => no_program(role).with_hint(model.next_step()),
         None => no_program(role),
@@ -112,9 +155,30 @@ pub(crate) fn obtain_consent(
     let command = if role == Role::Validator { &package.validator } else { &package.miner };
     let command =
         command.clone().ok_or_else(|| failed(package).unwrap_or_else(|| no_program(role)))?;
+    if is_agreed(join, package, Some(command))? {
+        return Ok(());
+    }
+
+    let yes = if join.args.yes { "" } else { " --yes registers without a question." };
+    let message = "the subnet's code was not run: it needs your consent";
+    Err(Failure::check(Code::JOIN_UNCONFIRMED, message).with_hint(format!(
+        "Add --allow-code {}, or --allow-code all to include upgrades; in a container, set \
+         GANGLION_ALLOW_CODE.{yes}",
+        package.digest
+    )))
+}
+
+/// Shows what would run, and returns whether the package is allowed, after asking on a terminal if
+/// necessary. `worker` is the command of the node's worker, if the package provides it.
+fn is_agreed(
+    join: &Enrollment,
+    package: &PackageStatus,
+    worker: Option<String>,
+) -> Result<bool, Failure> {
     let invalid = || Failure::environment(Code::NODE_ANSWER, "the node sent an invalid digest");
     let digest = Digest::from_hex(&package.digest).ok_or_else(invalid)?;
-    let mut rows = vec![("package", digest.to_hex()), ("it runs", command)];
+    let mut rows = vec![("package", digest.to_hex())];
+    rows.extend(worker.map(|command| ("it runs", command)));
     rows.extend(package.runner.clone().map(|runner| ("its runner", runner)));
     rows.extend(package.requirements.clone().map(|file| ("it installs", file)));
     let code = summary::columns(&rows);
@@ -125,11 +189,12 @@ pub(crate) fn obtain_consent(
     );
     if package.allowed && Consents::read(dir)?.allows(&digest) {
         output::note(&code);
-        return Ok(());
+        return Ok(true);
     }
     if join.is_confirmed(package) {
         output::note(&code);
-        return Ok(package::allow(dir, Consent::Package(digest))?);
+        package::allow(dir, Consent::Package(digest))?;
+        return Ok(true);
     }
 
     let flags = summary::flags(&join.global, &join.args);
@@ -145,17 +210,10 @@ pub(crate) fn obtain_consent(
     match answer.as_str() {
         "y" | "yes" => {}
         "a" | "all" | "also" => package::allow(dir, Consent::All)?,
-        _ => {
-            let yes = if join.args.yes { "" } else { " --yes registers without a question." };
-            let message = "the subnet's code was not run: it needs your consent";
-            return Err(Failure::check(Code::JOIN_UNCONFIRMED, message).with_hint(format!(
-                "Add --allow-code {digest}, or --allow-code all to include upgrades; in a container, \
-                 set GANGLION_ALLOW_CODE.{yes}",
-                digest = digest.to_hex()
-            )));
-        }
+        _ => return Ok(false),
     }
-    Ok(package::allow(dir, Consent::Package(digest))?)
+    package::allow(dir, Consent::Package(digest))?;
+    Ok(true)
 }
 
 fn failed(package: &PackageStatus) -> Option<Failure> {

@@ -7,7 +7,7 @@ use ganglion_api::competition::Leaderboard;
 use ganglion_api::seats::Seats;
 use ganglion_base::text::line;
 use ganglion_types::internal::Tracks;
-use ganglion_types::{Hotkey, Manifest, Rao};
+use ganglion_types::{Hotkey, Manifest, Rao, Role};
 use serde_json::json;
 
 use super::args::JoinArgs;
@@ -19,6 +19,7 @@ use crate::cli::exit::Failure;
 use crate::cli::inspect::scoreboard::target_text;
 use crate::cli::model::Model;
 use crate::cli::subnet::current::Current;
+use crate::cli::subnet::safety::{self, Advice};
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -36,7 +37,7 @@ pub(crate) fn columns(rows: &[(&str, String)]) -> String {
 }
 
 /// Prints a summary of the manifest and the checkpoint to standard error.
-pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
+pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>, role: Option<Role>) {
     let mut rows = vec![
         ("subnet", format!("{} ({})", manifest.name, manifest.subnet_id())),
         ("task", manifest.task.task_type.clone()),
@@ -56,7 +57,9 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
         None => {}
     }
     output::note(&columns(&rows));
-    crate::cli::subnet::safety::note(manifest, "at genesis");
+    // Only validators have a say in the subnet's settings.
+    let advice = if role == Some(Role::Validator) { Advice::Shown } else { Advice::Omitted };
+    safety::note_with(manifest, "at genesis", advice);
 }
 
 /// Prints the rows about the synced ledger. If that has other values than the manifest, this also
@@ -64,7 +67,7 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
 pub(super) fn note_ledger(client: &Client, manifest: &Manifest, rows: &[(&str, String)]) {
     output::note(&columns(rows));
     match Current::in_force(client, manifest) {
-        Ok(Some(current)) => crate::cli::subnet::safety::note_changes(manifest, &current),
+        Ok(Some(current)) => safety::note_changes(manifest, &current),
         _ => output::note("Note: `ganglion subnet show` says what cheating pays after revisions."),
     }
 }

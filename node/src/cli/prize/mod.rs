@@ -4,7 +4,7 @@ mod accept;
 mod create;
 mod deploy;
 mod referee;
-mod show;
+pub(crate) mod show;
 
 use std::path::PathBuf;
 
@@ -18,7 +18,7 @@ use ganglion_services::internal::prizes::{
 
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::payee::reminder;
+use crate::cli::wallet::payee::reminder_of_node;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::units::show_time;
@@ -271,7 +271,5 @@ pub(crate) fn lines(client: &crate::api::Client) -> Vec<(&'static str, String)> 
 
 /// Returns a line for a miner's node that a prize cannot reach.
 pub(crate) fn missing_payee(client: &crate::api::Client) -> Option<(&'static str, String)> {
-    let report: PrizesReport = client.get("/v1/prizes").ok()?;
-    report.prizes.first()?;
-    Some(("warning", reminder(client, &show::own_coldkey(client)?)?.into()))
+    Some(("warning", reminder_of_node(client)?.into()))
 }

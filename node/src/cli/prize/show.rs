@@ -119,7 +119,7 @@ pub(super) fn to_json(prize: &Prize, doubts: &[Doubt]) -> Value {
     })
 }
 
-pub(super) fn own_coldkey(client: &Client) -> Option<Coldkey> {
+pub(crate) fn own_coldkey(client: &Client) -> Option<Coldkey> {
     let hotkey = client.get::<Status>("/v1/status").ok()?.hotkey;
     let rows = client.get::<Metagraph>("/v1/metagraph").ok()?.rows;
     rows.into_iter().find(|row| row.hotkey == hotkey && row.role == "miner")?.coldkey.parse().ok()

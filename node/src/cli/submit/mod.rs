@@ -1,6 +1,8 @@
 //! `ganglion submit`: enters a file or directory into a competition.
 
+pub(crate) mod preflight;
 pub(crate) mod recording;
+mod rewards;
 pub(crate) mod upload;
 
 use std::num::NonZeroUsize;
@@ -20,15 +22,18 @@ use ganglion_types::internal::Declaration;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use serde_json::json;
 
+use self::preflight::Preflight;
 use self::recording::Recorder;
+use self::rewards::Owner;
 use crate::api::Client;
 use crate::api::types::InForce;
-use crate::cli::common::address::{coldkey, local_key, local_name};
+use crate::cli::common::address::{coldkey, local_key};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::key_cache;
 use crate::cli::common::progress::ProgressLine;
+use crate::cli::join::terminal;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::submission::{archive_failure, is_recorded, status, submission_error, terms};
 use crate::cli::subnet::tracks;
@@ -52,10 +57,17 @@ const UNREACHABLE_MAX: Duration = Duration::from_secs(60);
 
 /// Enter a model or a program into a competition.
 #[derive(Debug, Args)]
+#[command(mut_arg("yes", |flag| {
+    flag.help("Do not ask about a submission that fails its test, or a coldkey without an account")
+}))]
 #[command(after_help = "\
 Packs PATH, hands it to your running node, does a proof of work and records the submission in the
-ledger. A hotkey that is not registered is registered as a miner first. The command returns once
-validators with over 2/3 of the stake hold the bytes; the node may then go offline.
+ledger. A hotkey that is not registered is registered as a miner first, with a new coldkey for its
+rewards if you have none. The command returns once validators with over 2/3 of the stake hold the
+bytes; the node may then go offline.
+
+If you have allowed the subnet's code and this machine has a sandbox, one round is played first.
+If the submission fails it, a terminal asks whether to go on; a script gets a warning and goes on.
 
 It is safe to interrupt and repeat: the same files keep their place in the queue. Other files
 replace them and go to the back, unless the submission is on trial or leads.
@@ -76,9 +88,13 @@ pub(crate) struct SubmitArgs {
     #[arg(long, value_name = "NAME")]
     hotkey: Option<String>,
     /// Coldkey that receives the rewards, if the hotkey has to be registered: an address or a name
-    /// [default: the local coldkey named like the hotkey, or `default`, or the only one]
+    /// [default: the one given to `join`, the local one named like the hotkey, `default`, the only
+    /// one, or a new one]
     #[arg(long, value_name = "ADDRESS")]
     coldkey: Option<String>,
+    /// Store a new coldkey unencrypted
+    #[arg(long, conflicts_with = "password_file")]
+    no_password: bool,
     /// EVM account that receives prizes, or a note from `ganglion payee --offline`
     #[arg(long, value_name = "[CHAIN:]ADDRESS|NOTE")]
     payee: Option<Payee>,
@@ -88,6 +104,9 @@ pub(crate) struct SubmitArgs {
     /// Replace a leading submission: its lead and its pay end at once (rules = 2 or later)
     #[arg(long)]
     give_up_lead: bool,
+    /// Do not play a test round first
+    #[arg(long)]
+    skip_test: bool,
     /// Check the submission and show its files and cost, without sending or signing anything
     #[arg(long)]
     dry_run: bool,
@@ -103,6 +122,19 @@ pub(crate) struct SubmitArgs {
 }
 
 pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
+    submit(global, args)?;
+    // This comes last, so that it is not lost among the lines of progress.
+    if !args.dry_run
+        && args.payee.is_none()
+        && let Ok(client) = args.api.client(global)
+    {
+        payee::remind(&client);
+    }
+    Ok(())
+}
+
+/// Submits and prints the result, without the reminder of a prize, which `join` gives at its own end.
+pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     if !args.path.exists() {
         return Err(FileError::Missing { path: args.path.clone() }.into());
     }
@@ -130,9 +162,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     if let Some(name) = &args.track {
         tracks::require_active(&tracks::in_force(client)?, name)?;
     }
-    if let Some(payee) = args.payee {
-        check_payee(global, args, &sender, payee)?;
-    }
+    rewards::check_payee(args, &sender)?;
 
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index, args)?;
@@ -150,20 +180,24 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
                 output::note(&format!("The miner would move to track {name}, unless it is there."));
             }
             warn_of_missing_keys(global, args, &sender)?;
+            test(args, &sender)?;
         }
         return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
     }
 
+    let mut payee = args.payee;
     let row = match current {
         Some(row) => {
             output::note("These files are already submitted; resuming.");
             upload::upload(client, &args.path, &index)?;
             row
         }
-        None => enter(global, args, &sender, &index)?,
+        None => enter(global, args, &sender, &index, &mut payee)?,
     };
 
-    settle_payee(args, &sender)?;
+    if let Some(payee) = payee {
+        rewards::publish_payee(args, &sender, payee)?;
+    }
     if !args.no_wait {
         let place =
             row.place.map_or_else(String::new, |place| format!(" as number {place} in the queue"));
@@ -176,45 +210,20 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     report(global, args, client, &reports)
 }
 
-/// Returns the coldkey that the node's rewards go, or will go, to: a name, a path or an address.
-fn rewarded(global: &Global, args: &SubmitArgs, sender: &Sender<'_>) -> Result<String, Failure> {
-    let hotkey = own_hotkey(sender)?;
-    let registered = sender.member(&hotkey).ok().map(|row| row.coldkey);
-    let names_it =
-        |name: &String| coldkey(global, name).is_ok_and(|key| Some(key.to_string()) == registered);
-    let given = args.coldkey.clone().filter(|name| registered.is_none() || names_it(name));
-    given.or(registered).map_or_else(|| default_coldkey(global, &hotkey), Ok)
-}
-
-fn check_payee(
-    global: &Global,
-    args: &SubmitArgs,
-    sender: &Sender<'_>,
-    payee: Payee,
-) -> Result<(), Failure> {
-    let name = rewarded(global, args, sender)?;
-    payee.require_signer(
-        &coldkey(global, &name)?,
-        local_key(global, KeyKind::Coldkey, &name).is_ok(),
-    )?;
-    payee.resolve(&sender.client).map(drop)
-}
-
-/// Publishes `--payee` before the node may go offline, or says that a prize needs it.
-fn settle_payee(args: &SubmitArgs, sender: &Sender<'_>) -> Result<(), Failure> {
-    let name = rewarded(sender.global, args, sender);
-    let Some(payee) = args.payee else {
-        if let Ok(key) = name.and_then(|name| coldkey(sender.global, &name)) {
-            payee::remind(&sender.client, &key);
-        }
+/// Plays a test round, unless `--skip-test` is given.
+fn test(args: &SubmitArgs, sender: &Sender<'_>) -> Result<(), Failure> {
+    if args.skip_test {
         return Ok(());
+    }
+    let preflight = Preflight {
+        global: sender.global,
+        api: &args.api,
+        client: &sender.client,
+        path: &args.path,
+        track: args.track.as_deref(),
+        may_ask: terminal::is_interactive(sender.global) && !args.confirm.yes && !args.dry_run,
     };
-    payee::publish(
-        sender,
-        args.hotkey.as_ref().unwrap_or(&sender.status.hotkey),
-        Some(&name?),
-        payee,
-    )
+    preflight.run()
 }
 
 /// Returns the content digest that these files have as a submission.
@@ -224,19 +233,27 @@ pub(crate) fn digest_of(client: &Client, path: &Path) -> Result<String, Failure>
 
 /// Returns whether the hotkey's latest submission has these files, and no longer competes or leads.
 pub(crate) fn was_tried(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
-    let route = format!("/v1/submissions/{hotkey}");
-    let row: SubmissionDetail = match unless_busy(|| client.get(&route)) {
-        Err(error) if error.status() == Some(404) => return Ok(false),
-        row => row?,
-    };
+    let Some(row) = latest(client, hotkey)? else { return Ok(false) };
     let is_over = !matches!(row.status.as_str(), "queued" | "on_trial" | "leading");
     Ok(is_over && is_recorded(&upload::index_of(path, terms(client)?.max_bytes)?, &row))
 }
 
+/// Returns whether these files differ from the hotkey's latest submission, and may replace it.
+pub(crate) fn is_new_entry(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
+    let index = upload::index_of(path, terms(client)?.max_bytes)?;
+    Ok(latest(client, hotkey)?.is_none_or(|row| {
+        !matches!(row.status.as_str(), "on_trial" | "leading") && !is_recorded(&index, &row)
+    }))
+}
+
 /// Returns the node's latest submission, if it has one.
 fn recorded(sender: &Sender<'_>) -> Result<Option<SubmissionDetail>, Failure> {
-    let route = format!("/v1/submissions/{}", own_hotkey(sender)?);
-    match unless_busy(|| sender.client.get(&route)) {
+    latest(&sender.client, &own_hotkey(sender)?)
+}
+
+fn latest(client: &Client, hotkey: &Hotkey) -> Result<Option<SubmissionDetail>, Failure> {
+    let route = format!("/v1/submissions/{hotkey}");
+    match unless_busy(|| client.get(&route)) {
         Err(error) if error.status() == Some(404) => Ok(None),
         row => Ok(Some(row?)),
     }
@@ -329,10 +346,17 @@ fn warn_of_missing_keys(
     let name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
     let mut missing = key_file(global, name, &hotkey).err();
     if missing.is_none() && sender.status.uid.is_none() {
-        let chosen = args.coldkey.clone().map_or_else(|| default_coldkey(global, &hotkey), Ok);
-        let key = chosen.and_then(|name| coldkey(global, &name));
         let node = (&sender.client, sender.args);
-        missing = key.and_then(|key| Receiver::check(global, node, "coldkey", key)).err();
+        let checked = Owner::find(args, sender).and_then(|owner| match owner {
+            Owner::Known(name) => {
+                Receiver::check(global, node, "coldkey", coldkey(global, &name)?).map(drop)
+            }
+            Owner::New => {
+                output::note("A coldkey for the rewards would be created.");
+                Ok(())
+            }
+        });
+        missing = checked.err();
     }
 
     if let Some(failure) = missing {
@@ -344,31 +368,40 @@ fn warn_of_missing_keys(
     Ok(())
 }
 
-/// Uploads the files, registers the hotkey if necessary, and gets the record certified.
+/// Tests and uploads the files, registers the hotkey if necessary, and gets the record certified.
 fn enter(
     global: &Global,
     args: &SubmitArgs,
     sender: &Sender<'_>,
     index: &SubmissionIndex,
+    payee: &mut Option<Payee>,
 ) -> Result<SubmissionDetail, Failure> {
     let hotkey = own_hotkey(sender)?;
     let name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
     let key_file = key_file(global, name, &hotkey)?;
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = args.threads.map_or_else(cores, NonZeroUsize::get);
-    let newcomer = sender.status.uid.is_none().then(|| {
-        let coldkey = args.coldkey.clone().map_or_else(|| default_coldkey(global, &hotkey), Ok)?;
+    let owner = sender.status.uid.is_none().then(|| Owner::find(args, sender)).transpose()?;
+    // The round can take minutes, so a mistyped coldkey is refused before it.
+    if let Some(Owner::Known(name)) = &owner {
+        coldkey(global, name)?;
+    }
+    test(args, sender)?;
+
+    let newcomer = owner.map(|owner| {
+        let coldkey = owner.obtain(args, sender, payee)?;
         NewMiner::check(global, sender, hotkey, &coldkey, args.confirm)
     });
     let newcomer = newcomer.transpose()?;
     let pair = key_cache::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
+    // The hotkey also signs a change of tracks and the payout address.
+    key_cache::keep(pair.clone());
     note_replacement(sender, index)?;
     upload::upload(&sender.client, &args.path, index)?;
     if let Some(newcomer) = newcomer {
         newcomer.register(sender, pair.clone(), threads)?;
     }
     if let Some(wanted) = &args.track {
-        key_cache::keep(pair.clone());
         set_track::ensure(sender, &sender.hotkey(name)?.0, wanted)?;
     }
 
@@ -401,19 +434,6 @@ fn key_file(global: &Global, name: &str, hotkey: &Hotkey) -> Result<PathBuf, Fai
     }
     let message = format!("cannot submit as {}: the node runs as {hotkey}", Hotkey::new(public));
     Err(Failure::input(Code::SUBMISSION_NODE, message))
-}
-
-fn default_coldkey(global: &Global, hotkey: &Hotkey) -> Result<String, Failure> {
-    let names = global.home().key_names(KeyKind::Coldkey).unwrap_or_default();
-    let preferred =
-        [local_name(global, KeyKind::Hotkey, hotkey.as_bytes()), Some("default".into())];
-    let preferred = preferred.into_iter().flatten().find(|name| names.contains(name));
-    preferred.or_else(|| (names.len() == 1).then(|| names[0].clone())).ok_or_else(|| {
-        let message = format!("cannot register {hotkey}: no coldkey was chosen for its rewards");
-        Failure::input(Code::NO_SUCH_KEY, message).with_hint(
-            "Name one with --coldkey; `ganglion keys new --help` shows how to create it.",
-        )
-    })
 }
 
 fn show_plan(

@@ -17,9 +17,10 @@ use crate::cli::common::address::{coldkey_or_default, local_key};
 use crate::cli::common::api::with_hint;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
+use crate::cli::prize::show::own_coldkey;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::keys::{KeyFile, KeyKind};
+use crate::keys::{KeyFile, KeyKind, KeyPair};
 use crate::units::{now_ms, show_time};
 
 /// Four times the pages that a node can have.
@@ -137,8 +138,14 @@ pub(crate) fn reminder(client: &Client, coldkey: &Coldkey) -> Option<&'static st
     (!known_notes(client).ok()?.contains_key(&(*coldkey, chain))).then_some(text)
 }
 
-pub(crate) fn remind(client: &Client, coldkey: &Coldkey) {
-    reminder(client, coldkey).into_iter().for_each(output::note);
+/// Like [`reminder`], for the coldkey of the node's own participant.
+pub(crate) fn reminder_of_node(client: &Client) -> Option<&'static str> {
+    prizes(client).ok()?.prizes.first()?;
+    reminder(client, &own_coldkey(client)?)
+}
+
+pub(crate) fn remind(client: &Client) {
+    reminder_of_node(client).into_iter().for_each(output::note);
 }
 
 impl Payee {
@@ -176,6 +183,12 @@ impl Payee {
             output::note(&format!("Warning: no prize of this subnet is on chain {chain}."));
         }
         Ok((chain, account))
+    }
+
+    /// Signs the account with a coldkey that is already unlocked.
+    pub(crate) fn signed_by(self, coldkey: &KeyPair, client: &Client) -> Result<Self, Failure> {
+        let (chain, account) = self.resolve(client)?;
+        Ok(Self::Signed(Note::sign(coldkey.signing_key(), chain, account, now_ms())))
     }
 
     /// Fails unless the coldkey has signed this, or `can_sign` here.

@@ -21,7 +21,7 @@ const ANSWER_BYTES_MAX: u64 = 256;
 pub(crate) struct ConfirmArgs {
     /// Do not ask before naming a coldkey that has no account yet
     #[arg(long, short)]
-    yes: bool,
+    pub(crate) yes: bool,
 }
 
 /// A coldkey that passed the checks.

@@ -4,6 +4,7 @@
 //! Once a request may have reached a node, the operation is reported as having no effect only if it
 //! is permanently inadmissible and absent from every cut since it was signed.
 
+use std::io::IsTerminal as _;
 use std::time::{Duration, Instant};
 
 use ganglion_api::internal::OutcomeKind;
@@ -152,12 +153,15 @@ impl Tracker<'_> {
             began: None,
         };
         if self.accepted {
-            output::note(&format!(
-                "Accepted and gossiped as {}; waiting for the cut of epoch {}. It stays valid if \
-                 you interrupt this command.",
-                self.signed.id(),
-                self.signed.since
-            ));
+            let id = self.signed.id();
+            // Scripts may wait for the released wording, so only a terminal gets the plain one.
+            let sent = if std::io::stderr().is_terminal() {
+                format!("Sent as operation {id}; waiting for the validators to record it")
+            } else {
+                let epoch = self.signed.since;
+                format!("Accepted and gossiped as {id}; waiting for the cut of epoch {epoch}")
+            };
+            output::note(&format!("{sent}. It stays valid if you interrupt this command."));
         }
 
         let mut answered = Instant::now();

@@ -226,7 +226,8 @@ pub(super) fn describe_pay(seen: &Observation, detail: &EpochDetail) -> String {
 async fn submit(fleet: Arc<Fleet>, entry: Entry) -> String {
     let name = &entry.node;
     let mut command = process::command(&fleet.ganglion, &fleet.layout);
-    command.args(["submit", "--node", name]).arg(&entry.path);
+    // A test round would only delay the entry, which is submitted whatever its result.
+    command.args(["submit", "--skip-test", "--node", name]).arg(&entry.path);
     command.stdin(Stdio::null()).kill_on_drop(true);
     let limit = SUBMIT_TIME + Duration::from_millis(fleet.seen().epoch_ms) * SUBMIT_EPOCHS;
     let why = match tokio::time::timeout(limit, command.output()).await {

@@ -1,0 +1,141 @@
+//! Plays one round of a submission before anything is spent on it.
+//!
+//! A submission that cannot load still takes a trial, and cannot be replaced until the verdict. The
+//! round is only advice: it never asks for consent to run code, and never stops a script.
+
+use std::path::Path;
+use std::time::Duration;
+
+use ganglion_api::package::PackageState;
+use ganglion_base::exit::Failure;
+use ganglion_base::text::line;
+use ganglion_project::internal::Contestant;
+use ganglion_runtime::sandbox::limits_of;
+use ganglion_sandbox::internal::check_bubblewrap;
+use ganglion_types::Competition;
+
+use crate::api::Client;
+use crate::cli::common::api::ApiArgs;
+use crate::cli::join::{package, terminal};
+use crate::cli::worker::submission::play_one_round;
+use crate::cli::{Global, output, signals};
+use crate::diagnostics::Code;
+use crate::files::shell_word;
+
+/// How long the scorer and the sandbox get to stop after Ctrl-C.
+const STOP_GRACE: Duration = Duration::from_secs(2);
+
+/// The test of one submission, with the package and the settings of a local node.
+pub(crate) struct Preflight<'a> {
+    pub(crate) global: &'a Global,
+    pub(crate) api: &'a ApiArgs,
+    pub(crate) client: &'a Client,
+    pub(crate) path: &'a Path,
+    /// The track to play, if it is not the one that the miner is on.
+    pub(crate) track: Option<&'a str>,
+    /// Whether a failing submission leads to a question, rather than to a warning.
+    pub(crate) may_ask: bool,
+}
+
+enum Outcome {
+    Played(Box<Contestant>),
+    /// No round was played, for a reason that is not the submission's fault.
+    Untested(String),
+}
+
+impl Preflight<'_> {
+    /// Plays the round and reports it. Fails only if the user declines to submit a failing entry.
+    pub(crate) fn run(&self) -> Result<(), Failure> {
+        let name = line(&self.path.display().to_string()).into_owned();
+        let entry = match self.play() {
+            Outcome::Played(entry) => entry,
+            Outcome::Untested(reason) => {
+                let command = self.command();
+                output::note(&format!("Not tested: {}. To test it: `{command}`.", line(&reason)));
+                return Ok(());
+            }
+        };
+        let Some(problem) = entry.problem() else {
+            output::note(&format!("Tested: {name} loads, and answers a round's tasks in time."));
+            return Ok(());
+        };
+
+        let mut report = format!("Warning: {name} failed a test round: {}", line(&problem));
+        if !entry.log().is_empty() {
+            report += "\nThe runner's last output:";
+            report.extend(entry.log().iter().map(|text| format!("\n  {}", line(text))));
+        }
+        report +=
+            "\nIt will probably fail on validators too, and cannot be replaced during its trial.";
+
+        if !self.may_ask {
+            output::note(&report);
+        } else if !terminal::agrees(&report, "Submit it anyway?") {
+            let message = format!("{name} was not submitted, and nothing was signed");
+            let hint = format!("Correct it, and test it with `{}`.", self.command());
+            return Err(Failure::check(Code::SUBMISSION_FAILED, message).with_hint(hint));
+        }
+        Ok(())
+    }
+
+    /// Returns the command that tests the submission, and asks for consent if necessary.
+    fn command(&self) -> String {
+        let path = shell_word(&self.path.to_string_lossy());
+        // That command reads the node's files, which it cannot find by an address.
+        let node = match self.api.local_config(self.global) {
+            Some(_) => self.api.flags(self.global),
+            None => " --node NAME".into(),
+        };
+        format!("ganglion dev --once --submission {}{node}", line(&path))
+    }
+
+    fn play(&self) -> Outcome {
+        let Some(config) = self.api.local_config(self.global) else {
+            return Outcome::Untested("the node was selected by its address".into());
+        };
+        let uses_bubblewrap = config.competition().sandbox_command.is_empty();
+
+        let round = async {
+            // Installing the package can take minutes, which would be wasted without a sandbox.
+            if uses_bubblewrap {
+                Box::pin(check_bubblewrap(&limits_of(&Competition::DEFAULT), 0)).await?;
+            }
+            Box::pin(play_one_round(self.global, self.api, self.path, self.track)).await
+        };
+        match until_interrupted(round) {
+            Ok(Some(entry)) => match entry.void_reason() {
+                Some(reason) => Outcome::Untested(reason.into()),
+                None => Outcome::Played(Box::new(entry)),
+            },
+            Ok(None) => Outcome::Untested(self.missing_code().into()),
+            Err(failure) => Outcome::Untested(output::cause_of(&failure)),
+        }
+    }
+
+    /// Says why there was no scorer or no runner to play with.
+    fn missing_code(&self) -> &'static str {
+        match package::current(self.client).ok().flatten() {
+            Some(package) if !package.allowed => {
+                "you have not yet allowed the subnet's code to run"
+            }
+            Some(package) if package.state == PackageState::Fetching => {
+                "the node is still fetching the subnet's code"
+            }
+            _ => "this node has no scorer and runner that you may run",
+        }
+    }
+}
+
+/// Runs `round` to completion. On a signal, kills its processes before this one ends.
+fn until_interrupted<T>(round: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    signals::intercept_during(STOP_GRACE, |stop| {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        // Dropping the runtime kills the processes.
+        runtime.map_err(anyhow::Error::new)?.block_on(async {
+            tokio::select! {
+                played = round => played,
+                signal = stop.requested() => Err(anyhow::anyhow!(signal.description()).into()),
+            }
+        })
+    })
+}
