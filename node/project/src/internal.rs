@@ -14,6 +14,8 @@ pub use crate::install::{InstallError, Site, note_quoted, prepare, sample, unpac
 pub use crate::installer::PIP_INSTALL;
 pub use crate::pack::{Packed, describe, index_of, parts};
 pub use crate::play::evaluating::evaluate;
+pub use crate::play::headroom::Reader;
+pub use crate::play::limits::size_hint;
 pub use crate::play::lineup::{Entry, Lineup, Player, check_track};
 pub use crate::play::plan::{PLAY_TIME, Plan};
 pub use crate::play::report::{DECLARE_LIVE_DATA, Started};

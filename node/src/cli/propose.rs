@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use ganglion_config::internal::HostArgs;
 use ganglion_config::package::{self, Consent};
-use ganglion_project::internal::Host;
+use ganglion_project::internal::{Host, Reader};
 use ganglion_types::internal::{Rules, Tracks};
 use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, TaskParams};
@@ -87,7 +87,8 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     // The node's own test set is only for the scorer in force.
     let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
     Host::of(&node.config).check_published(&project.dir, &project.packed.selection.files)?;
-    project.check(&host, &manifest, args.host.test_data.is_some()).inspect_err(|_| {
+    let subnet = (&manifest, Reader::Validator);
+    project.check(&host, subnet, args.host.test_data.is_some()).inspect_err(|_| {
         output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
     })?;
     node.warn_of_unfit_data(&project.packed.project);

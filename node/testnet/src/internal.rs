@@ -109,6 +109,34 @@ pub fn submission_of(parts: &Entrants, node: &str) -> Option<PathBuf> {
     parts.entries.iter().find(|entry| entry.node == node).map(|entry| entry.path.clone())
 }
 
+/// A submission of a testnet file that cannot be read.
+#[derive(Debug)]
+pub struct MissingSubmission {
+    /// The action that failed, which follows "cannot".
+    pub action: String,
+    /// Why it failed.
+    pub error: std::io::Error,
+    /// Every edit that the testnet file needs.
+    pub hint: String,
+}
+
+/// Checks that a miner's submission exists, if it has one.
+#[must_use]
+pub fn missing_submission(spec: &Spec, parts: &Entrants, node: &str) -> Option<MissingSubmission> {
+    let path = submission_of(parts, node)?;
+    let error = path.metadata().err()?;
+    let naming = spec.assertions.iter().find(|it| it.subject.node.as_deref() == Some(node));
+    let assertion = naming.map(|it| format!(" and the [[assert]] {:?}", it.name));
+    Some(MissingSubmission {
+        action: format!("read the submission {} of node {node}", path.display()),
+        error,
+        hint: format!(
+            "In the testnet file, correct that `submission`, or delete the [[node]] {node:?}{}.",
+            assertion.unwrap_or_default()
+        ),
+    })
+}
+
 /// Starts the file's services, with their logs below `dir`. Dropping the result kills them.
 ///
 /// # Errors

@@ -3,8 +3,8 @@
 use ganglion_base::diagnostics::Code;
 use ganglion_packs::{Pack, pack_of};
 
+use super::headroom::Reader;
 use super::plan::Plan;
-use super::report::time;
 use super::standings::{Standing, USELESS};
 
 /// A useless miner may earn this much of what the best one earns.
@@ -24,8 +24,7 @@ pub(super) fn show_score(score: f64) -> String {
 }
 
 /// Warns of the lesser miners' failures, and of time that is short. `rows` has the best paid first.
-/// Only an author can change the limits.
-pub(super) fn of_each(rows: &[Standing], is_author: bool) -> Vec<String> {
+pub(super) fn of_each(rows: &[Standing], reader: &Reader) -> Vec<String> {
     let mut warnings = Vec::new();
     for (rank, row) in rows.iter().enumerate() {
         // An error of the validator is in every row, and the best one reports it.
@@ -34,26 +33,37 @@ pub(super) fn of_each(rows: &[Standing], is_author: bool) -> Vec<String> {
         if let Some(problem) = problems.find(|it| is_own(it.message.clone()))
             && !row.is_vital(rank)
         {
-            warnings
-                .push(format!("{}: {}. Correct or remove that miner.", row.name, problem.message));
+            let hint = row.hint.as_deref().unwrap_or("Correct or remove that miner.");
+            warnings.push(format!("{}: {}. {hint}", row.name, problem.message));
         }
     }
 
-    let Some(row) = rows.iter().find(|row| row.is_main).or(rows.first()) else { return warnings };
-    for (field, used, limit) in &row.times {
-        if *used * 2 > *limit && used <= limit {
-            let longer = format!(", or raise {field} to {}s", (*used * 3).as_secs() + 1);
-            warnings.push(format!(
-                "time is short: with {}, {field} is {} of {}. Other machines are slower; make it \
-                 faster{}.",
-                row.name,
-                time(*used),
-                time(*limit),
-                if is_author { &longer } else { "" }
-            ));
-        }
+    if let Some(row) = rows.get(main_rank(rows)) {
+        warnings.extend(row.times.iter().filter_map(|time| time.warning(&row.name, reader)));
     }
     warnings
+}
+
+/// Returns the rank of the miner that the user asked about, or else of the best paid one.
+fn main_rank(rows: &[Standing]) -> usize {
+    rows.iter().position(|row| row.is_main).unwrap_or(0)
+}
+
+/// Names the shortages of headroom that do not fail `--strict`: those of memory and scratch space,
+/// and for a reader who can raise the limits, those of the other miners' time.
+pub(super) fn headroom_notes(rows: &[Standing], reader: &Reader) -> Vec<String> {
+    let mut notes = Vec::new();
+    for (rank, row) in rows.iter().enumerate().filter(|(_, row)| row.problems.is_empty()) {
+        let is_main = rank == main_rank(rows);
+        if !is_main && *reader == Reader::Miner {
+            continue;
+        }
+        if !is_main {
+            notes.extend(row.times.iter().filter_map(|time| time.warning(&row.name, reader)));
+        }
+        notes.extend(row.spaces.iter().filter_map(|space| space.warning(&row.name, reader)));
+    }
+    notes
 }
 
 /// Warns if pay does not follow the quality of the models. `rows` has the best paid first.
@@ -93,6 +103,10 @@ fn has_one_model(plan: &Plan) -> bool {
 
 fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
     let Some(row) = rows.iter().find(|row| row.is_useless()) else {
+        // A competition pays only its leader, so its author may do without such an entry.
+        if plan.rules.extensions.competition.is_some() {
+            return None;
+        }
         return Some(format!(
             "nothing shows what useless answers earn. Add a miner named {USELESS} to testnet.toml, \
              with the best answer that needs no model."

@@ -12,6 +12,7 @@ use ganglion_worker::{Program, Role};
 
 use super::evaluating::evaluate;
 use super::exposure::Exposure;
+use super::headroom::Reader;
 use super::plan::{PLAY_TIME, Plan};
 use super::repeating::RepeatCheck;
 use super::report::Outcome;
@@ -78,6 +79,8 @@ pub struct Lineup<'a> {
     pub players: Vec<Player>,
     /// Whether the players stand for all miners, so that their shares of pay can be told.
     pub is_whole: bool,
+    /// Who reads the advice about limits.
+    pub reader: Reader,
     /// The directory of the workers' state, which is emptied for each track.
     state: PathBuf,
     /// No further round begins after this long.
@@ -108,6 +111,7 @@ impl<'a> Lineup<'a> {
             installed,
             validators: 1,
             is_whole: false,
+            reader: Reader::Miner,
             state,
             time: PLAY_TIME,
             startup_ms: None,
@@ -163,6 +167,7 @@ impl<'a> Lineup<'a> {
                 validator: scorer.clone(),
                 validators: self.validators,
                 startup_ms: self.startup_ms,
+                reader: self.reader.clone(),
                 enough: (ROUNDS, self.time),
                 dir: Some(self.state.clone()),
                 exposure: if self.is_whole {

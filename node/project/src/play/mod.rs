@@ -7,6 +7,8 @@ pub(crate) mod advice;
 mod episodes;
 pub(crate) mod evaluating;
 mod exposure;
+pub(crate) mod headroom;
+pub(crate) mod limits;
 pub(crate) mod lineup;
 mod metric_advice;
 pub(crate) mod plan;

@@ -11,6 +11,7 @@ use ganglion_worker::Program;
 use ganglion_worker::internal::TestData;
 
 use super::exposure::Exposure;
+use super::headroom::Reader;
 use super::repeating::RepeatCheck;
 use crate::programs::Installed;
 
@@ -59,6 +60,8 @@ pub struct Plan {
     pub rules: Hyperparameters,
     /// Limits on a submission.
     pub competition: Competition,
+    /// Who reads the advice about limits.
+    pub reader: Reader,
     /// The runner's command, if a testnet file names it.
     pub runner: Vec<String>,
     /// The directory with one directory of state for each role.
@@ -92,6 +95,7 @@ impl Plan {
             startup_ms: None,
             rules: Hyperparameters::default(),
             competition: Competition::DEFAULT,
+            reader: Reader::Miner,
             runner: Vec::new(),
             dir: None,
             exposure: Exposure::default(),

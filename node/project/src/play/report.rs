@@ -14,6 +14,7 @@ use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{MadeTask, WorkerInfo};
 use serde_json::{Value, json};
 
+use super::headroom::{TimeUse, advised_limit};
 use super::plan::Plan;
 use super::reasons;
 use super::sample::Sample;
@@ -204,7 +205,30 @@ impl Outcome {
         self.scoring + self.weighing_time() <= Duration::from_millis(plan.times.scoring_ms)
     }
 
-    pub(super) fn weighing_time(&self) -> Duration {
+    /// Returns what the miner and the scorer used of their times.
+    pub(super) fn times(&self, plan: &Plan) -> [TimeUse; 2] {
+        let scoring = self.scoring + self.weighing_time();
+        let limit = Duration::from_millis;
+        [
+            TimeUse::new(
+                "answer_time",
+                self.needed.unwrap_or_default(),
+                limit(plan.times.answer_ms),
+            ),
+            TimeUse::new("scoring_time", scoring, limit(plan.times.scoring_ms)),
+        ]
+    }
+
+    /// Names the times that another machine could exceed. Default times are nobody's limits.
+    fn warnings(&self, plan: &Plan) -> Vec<String> {
+        if !plan.enforced {
+            return Vec::new();
+        }
+        let times = self.times(plan).into_iter().zip(["the miner", "the scorer"]);
+        times.filter_map(|(time, subject)| time.warning(subject, &plan.reader)).collect()
+    }
+
+    fn weighing_time(&self) -> Duration {
         self.weighing.as_ref().map_or(Duration::ZERO, |weighing| weighing.slowest)
     }
 
@@ -228,7 +252,7 @@ impl Outcome {
         if self.miner_fits(plan) {
             return format!("the miner fits: {took} of {limit}");
         }
-        let enough = (needed + needed / 2).as_secs() + 1;
+        let enough = advised_limit(needed).as_secs();
         format!("the miner is too slow for {limit}: {took}; an answer time of {enough}s would do")
     }
 
@@ -364,7 +388,7 @@ impl Outcome {
             if pending > 0 { format!("; {pending} answers left to weigh") } else { String::new() };
         line("mean score", mean + &left);
         self.metric_lines().into_iter().for_each(|text| line("metric", text));
-        if let Some(warning) = self.below_least_score(plan) {
+        for warning in self.below_least_score(plan).into_iter().chain(self.warnings(plan)) {
             line("warning", warning);
         }
         for (name, reason) in reasons::lines(&self.reasons) {
@@ -433,6 +457,7 @@ impl Outcome {
             "schema": "ganglion/round-check/1",
             "ok": problems.is_empty(),
             "problems": listed.collect::<Vec<_>>(),
+            "warnings": self.warnings(plan),
             "task": self.task,
             "validator": worker(&self.validator, &self.scorer_errors),
             "miner": worker(&self.miner, &self.miner_errors),

@@ -14,6 +14,7 @@ use ganglion_types::average;
 use ganglion_worker::internal::Means;
 use serde_json::{Value, json};
 
+use super::headroom::{SpaceUse, TimeUse};
 use super::plan::Plan;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
@@ -38,9 +39,11 @@ pub(super) struct Standing {
     pub(super) share: f64,
     /// Its longest round.
     pub(super) time: Option<Duration>,
-    /// The fields of the testnet file that limit time, each with the time used and allowed.
-    pub(super) times: Vec<(&'static str, Duration, Duration)>,
+    pub(super) times: Vec<TimeUse>,
+    pub(super) spaces: Vec<SpaceUse>,
     pub(super) problems: Vec<Problem>,
+    /// What to change, if its problem is that it exceeded a limit.
+    pub(super) hint: Option<String>,
     pub(super) breaks_scorer: bool,
     /// The scorer's most frequent reason.
     pub(super) reason: Option<String>,
@@ -57,16 +60,11 @@ fn metric_values(means: &Means) -> Vec<MetricValue> {
 
 impl Standing {
     pub(super) fn of(outcome: Outcome, plan: &Plan) -> Self {
-        let answering = outcome.needed.unwrap_or_default();
-        let scoring = outcome.scoring + outcome.weighing_time();
         Self {
             score: outcome.mean_score(plan).unwrap_or(0.0),
             weighed: outcome.weighing.as_ref().map(|weighing| weighing.share.unwrap_or(0.0)),
             time: outcome.needed,
-            times: vec![
-                ("answer_time", answering, Duration::from_millis(plan.times.answer_ms)),
-                ("scoring_time", scoring, Duration::from_millis(plan.times.scoring_ms)),
-            ],
+            times: outcome.times(plan).into(),
             problems: outcome.problems(plan),
             breaks_scorer: outcome.scorer_errors.count > 0,
             reason: outcome.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
@@ -112,8 +110,9 @@ impl Standings {
         divide_pay(plan, &mut rows);
         rows.sort_by(|one, other| other.share.total_cmp(&one.share));
 
-        let mut warnings = advice::of_each(&rows, is_whole);
+        let mut warnings = advice::of_each(&rows, &plan.reader);
         let mut notes: Vec<_> = rows.iter().filter_map(Standing::lost_round_note).collect();
+        notes.extend(advice::headroom_notes(&rows, &plan.reader));
         if is_whole {
             warnings.extend(advice::of_pay(plan, &rows));
             // Only the author, whose play has all the miners, can change the scorer's metrics.
@@ -138,6 +137,9 @@ impl Standings {
     pub fn check(&self) -> Result<(), Failure> {
         let Some((row, problem)) = self.problem() else { return Ok(()) };
         let failure = Failure::check(problem.code, format!("{}: {}", row.name, problem.message));
+        if let Some(hint) = &row.hint {
+            return Err(failure.with_hint(hint.clone()));
+        }
         let is_unread = row.sample.as_ref().is_some_and(Sample::is_unread_array);
         Err(match problem.code {
             Code::WORKER_ZERO if is_unread => failure

@@ -18,21 +18,20 @@ use ganglion_worker::internal::{Means, Measure};
 use ganglion_worker::reasons::Reasons;
 use serde_json::{Value, json};
 
+use super::headroom::{SpaceUse, TimeUse};
+use super::limits::Exceeded;
 use super::plan::Plan;
 use super::reasons;
 use super::report::Problem;
 use super::sample::Sample;
 use super::standings::Standing;
 
-/// A busy validator can be this many times slower than an idle machine.
-const TIME_HEADROOM: u64 = 10;
-
 /// A submission, with its results over all rounds.
 #[derive(Debug, Default)]
 pub struct Contestant {
     /// Where it is unpacked.
     pub(super) dir: PathBuf,
-    /// Size of the archive, if it could be made.
+    /// Size of the archive, unless the submission breaks a rule of the format.
     bytes: Option<u64>,
     /// The stable code and the message, if the submission scores 0.
     failure: Option<(&'static str, String)>,
@@ -99,7 +98,11 @@ impl Contestant {
     pub fn packed(path: &Path, dir: PathBuf, plan: &Plan) -> Result<Self, Failure> {
         let repacked = repack(path, &dir, plan.competition.max_bytes)?;
         let failure = repacked.as_ref().err().map(|why| (why.code(), why.to_string()));
-        Ok(Self { bytes: repacked.ok(), failure, ..Self::unpacked(dir) })
+        let bytes = match repacked {
+            Ok(bytes) | Err(ArchiveError::TooLarge { bytes, .. }) => Some(bytes),
+            Err(_) => None,
+        };
+        Ok(Self { bytes, failure, ..Self::unpacked(dir) })
     }
 
     /// Returns whether it scores 0, whatever it answers.
@@ -141,19 +144,12 @@ impl Contestant {
     pub(super) fn standing(self, plan: &Plan) -> Standing {
         let has_answered = self.failure.is_none() && self.answered() == self.tasks;
         let code = if has_answered { Code::WORKER_ZERO } else { Code::SUBMISSION_FAILED };
-        let timed = self.resources(plan).into_iter().filter(|(key, ..)| key.ends_with("_ms"));
-        let times = timed.filter_map(|(key, _, used, limit, _)| {
-            let setting = match key {
-                "time_ms" => "time_limit",
-                "load_ms" => "load_time",
-                _ => "environment_time",
-            };
-            Some((setting, Duration::from_millis(used?), Duration::from_millis(limit)))
-        });
         Standing {
             score: self.score(),
             time: self.peak(|round| Some(ms(round.time))).map(Duration::from_millis),
-            times: times.collect(),
+            times: self.times(plan),
+            spaces: self.spaces(plan),
+            hint: self.hint(plan),
             problems: Vec::from_iter(self.problem().map(|message| Problem { code, message })),
             reason: self.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
             metrics: self.metrics,
@@ -295,25 +291,68 @@ impl Contestant {
         all
     }
 
-    /// Names the limits that the submission could exceed on a validator.
-    pub fn warnings(&self, plan: &Plan) -> Vec<String> {
-        let warning = |(key, name, used, limit, show): Resource| {
-            let used = used?;
-            let (advised, reason) = match key {
-                "time_ms" | "load_ms" | "environment_ms" => {
-                    (limit / TIME_HEADROOM, "a busy validator can be ten times slower")
-                }
-                "memory_bytes" | "scratch_bytes" => (limit / 5 * 4, "other tasks may need more"),
+    /// Returns what it used of each time limit.
+    fn times(&self, plan: &Plan) -> Vec<TimeUse> {
+        let loading = self.rounds.iter().map(|round| round.load_time).max().unwrap_or_default();
+        let time_use = |(key, _, used, limit, _): Resource| {
+            let (setting, loading) = match key {
+                "time_ms" if plan.competition.load_time_ms == 0 => ("time_limit", loading),
+                "time_ms" => ("time_limit", Duration::ZERO),
+                "load_ms" => ("load_time", Duration::ZERO),
+                "environment_ms" => ("environment_time", Duration::ZERO),
                 _ => return None,
             };
-            let [amount, most, aim] = [used, limit, advised].map(show);
-            (used > advised && self.failure.is_none()).then(|| {
-                format!(
-                    "little headroom: {name} is {amount} of {most}, and {reason}. Aim for {aim}."
-                )
+            let [used, limit] = [used?, limit].map(Duration::from_millis);
+            Some(TimeUse { setting, used, limit, loading })
+        };
+        self.resources(plan).into_iter().filter_map(time_use).collect()
+    }
+
+    /// Returns what it used of its memory and scratch space.
+    fn spaces(&self, plan: &Plan) -> Vec<SpaceUse> {
+        let space_use = |(key, setting, used, limit, _): Resource| {
+            let used = used?;
+            matches!(key, "memory_bytes" | "scratch_bytes").then_some(SpaceUse {
+                setting,
+                used,
+                limit,
             })
         };
-        self.resources(plan).into_iter().filter_map(warning).collect()
+        self.resources(plan).into_iter().filter_map(space_use).collect()
+    }
+
+    /// Names the limits that the submission could exceed on a validator.
+    pub fn warnings(&self, plan: &Plan) -> Vec<String> {
+        if self.failure.is_some() {
+            return Vec::new();
+        }
+        let times = self.times(plan).into_iter().map(|it| it.warning("the entry", &plan.reader));
+        let spaces = self.spaces(plan).into_iter().map(|it| it.warning("the entry", &plan.reader));
+        times.chain(spaces).flatten().collect()
+    }
+
+    /// Says what to change, if its [problem](Self::problem) is that it exceeded a limit.
+    pub fn hint(&self, plan: &Plan) -> Option<String> {
+        let limits = &plan.competition;
+        let in_episodes = || self.episodes.iter().find_map(|round| round.problem.as_ref());
+        let (code, _) = self.failure.as_ref().or_else(in_episodes)?;
+        // Answering adds to a round's time, so a round without that time ended while loading.
+        let is_loading = self.rounds.last().is_some_and(|round| {
+            round.time == if limits.load_time_ms > 0 { Duration::ZERO } else { round.load_time }
+        });
+        let exceeded = match *code {
+            "too_large" => Exceeded::Size(self.bytes?),
+            "timeout" if is_loading && limits.load_time_ms > 0 => Exceeded::LoadTime,
+            "timeout" if is_loading => Exceeded::TimeWhileLoading,
+            "timeout" => Exceeded::Time,
+            "environment_slow" => Exceeded::EnvironmentTime,
+            "too_many_steps" => Exceeded::Steps,
+            "memory" => Exceeded::Memory,
+            "processes" => Exceeded::Processes,
+            "scratch" => Exceeded::Scratch,
+            _ => return None,
+        };
+        Some(exceeded.hint(limits, &plan.reader))
     }
 
     fn loads(&self) -> usize {

@@ -181,7 +181,7 @@ async fn a_package_that_cannot_be_unpacked_leaves_nothing_and_runs_nothing() {
     let valid = archive_of(&[("a", "x"), ("ganglion.toml", "validator = 'true'")]);
     for (archive, cause) in [
         (with_header(valid.clone(), 0, b"../escaped"), "contains a path with `..`"),
-        (with_header(valid, 124, b"77777777777"), "takes at least 8589935103 bytes"),
+        (with_header(valid, 124, b"77777777777"), "takes at least 8.0 GiB"),
         (archive_of(&[("a", "x")]), "it has no ganglion.toml"),
         (archive_of(&[("ganglion.toml", "requirements = '/r'")]), "ganglion.toml is invalid"),
     ] {

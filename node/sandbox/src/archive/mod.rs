@@ -12,6 +12,7 @@ mod unpack;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::units::show_bytes;
 use ganglion_worker::printable;
 
 pub use pack::{pack, pack_files, packed_size};
@@ -60,9 +61,15 @@ impl ArchiveError {
     /// contents.
     pub fn about(&self, subject: &str) -> String {
         match self {
-            Self::TooLarge { bytes, max_bytes } => format!(
-                "{subject} takes at least {bytes} bytes as an archive; the limit is {max_bytes}"
-            ),
+            Self::TooLarge { bytes, max_bytes } => {
+                let mut sizes = [*bytes, *max_bytes].map(show_bytes);
+                // Rounding must not hide the excess.
+                if sizes[0] == sizes[1] {
+                    sizes = [bytes, max_bytes].map(|size| format!("{size} bytes"));
+                }
+                let [size, limit] = sizes;
+                format!("{subject} takes at least {size} as an archive; the limit is {limit}")
+            }
             Self::Invalid(why) => format!("{subject} {why}"),
             Self::Io { .. } => self.to_string(),
         }

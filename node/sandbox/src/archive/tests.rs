@@ -168,3 +168,10 @@ fn a_snapshot_may_link_only_to_files_in_the_blobs_of_its_model() {
         fs::remove_file(snapshot.join("other")).expect("removes");
     }
 }
+
+#[test]
+fn sizes_are_rounded_unless_that_would_hide_the_excess() {
+    let text = |bytes| ArchiveError::TooLarge { bytes, max_bytes: 1 << 20 }.to_string();
+    assert!(text(91_137_536).ends_with("86 MiB as an archive; the limit is 1.0 MiB"));
+    assert!(text(1_049_088).ends_with("1049088 bytes as an archive; the limit is 1048576 bytes"));
+}

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use comfy_table::Cell;
 use ganglion_project::internal::{
-    Entry, Host, Installed, Lineup, Packed, Standings, Workspace, note_stand_in, scratch,
+    Entry, Host, Installed, Lineup, Packed, Reader, Standings, Workspace, note_stand_in, scratch,
 };
 use ganglion_runtime::internal::stored_package;
 use ganglion_testnet::internal as testnet;
@@ -74,6 +74,8 @@ impl Project {
 
     /// Installs the package in the project's workspace.
     pub(super) async fn install(&self, host: &Host) -> Result<Installed, Failure> {
+        // Installing can take minutes, so a missing file is reported first.
+        self.tested.as_ref().map_or(Ok(()), Tested::require_submissions)?;
         let workspace = Workspace::of_author(&host.home, &self.dir)?;
         workspace.install_own(&self.dir, &self.packed, host, &mut ProgressLine::new()).await
     }
@@ -83,11 +85,12 @@ impl Project {
         &self,
         installed: &Installed,
         data: Option<&TestData>,
-        manifest: &Manifest,
+        (manifest, reader): (&Manifest, Reader),
         time: Duration,
     ) -> Result<Vec<Standings>, Failure> {
         let mut lineup = Lineup::of_package(manifest.clone(), installed, data);
         lineup.time = time;
+        lineup.reader = reader;
         let Some(Tested { mut spec, parts, .. }) = self.tested.clone() else {
             return play(&lineup).await;
         };
@@ -103,7 +106,7 @@ impl Project {
     pub(crate) fn check(
         &self,
         host: &Host,
-        manifest: &Manifest,
+        subnet: (&Manifest, Reader),
         uses_data: bool,
     ) -> Result<(), Failure> {
         output::note("Playing the project as nodes will run it.");
@@ -115,7 +118,7 @@ impl Project {
         }
         until_stopped(Box::pin(async {
             let installed = self.install(host).await?;
-            note_all(&self.play(&installed, data.as_ref(), manifest, CHECK_TIME).await?)
+            note_all(&self.play(&installed, data.as_ref(), subnet, CHECK_TIME).await?)
         }))
     }
 
@@ -161,6 +164,7 @@ pub(crate) fn try_confined(
         let installed = installed.map_err(unusable)?;
         let mut lineup = node.lineup(manifest, &installed)?;
         lineup.time = CHECK_TIME;
+        lineup.reader = Reader::Validator;
         if let Some(path) = submission {
             lineup.add_own(Entry::Submission(path.into()));
         }

@@ -218,7 +218,8 @@ impl Session<'_> {
 
         let data = self.host.data_for_play(&project.packed.project, &mut ProgressLine::new())?;
         let installed = project.install(&self.host).await?;
-        let play = Box::pin(project.play(&installed, data.as_ref(), &manifest, time));
+        let play =
+            Box::pin(project.play(&installed, data.as_ref(), (&manifest, tested::author()), time));
         until_edited(watched, play).await
     }
 

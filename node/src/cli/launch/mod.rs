@@ -92,7 +92,8 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
             let name = args.name.unwrap_or_else(|| default_name(&project.dir));
             let time = args.genesis_time.unwrap_or_else(units::now_ms);
             let manifest = public::manifest(global, (project, tested), (&name, time), founders)?;
-            project.check(&host_of(global, &join, project, &manifest)?, &manifest, true)?;
+            let host = host_of(global, &join, project, &manifest)?;
+            project.check(&host, (&manifest, tested::author()), true)?;
             let about = project.packed.project.description.as_deref().unwrap_or_default();
             output::note(&format!(
                 "Miners will read README.md, and this description from ganglion.toml: {about}"

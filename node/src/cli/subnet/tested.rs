@@ -3,13 +3,16 @@
 use std::path::{Path, PathBuf};
 use std::sync::Once;
 
-use ganglion_testnet::internal::{package_dir, submission_of};
+use ganglion_project::internal::Reader;
+use ganglion_testnet::behaviour::Behaviour;
+use ganglion_testnet::internal::{missing_submission, package_dir, submission_of};
 use ganglion_testnet::setup::base_manifest;
 use ganglion_testnet::spec::{Entrants, Flags, Model, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
 
 use crate::cli::exit::Failure;
 use crate::cli::output;
+use crate::diagnostics::Code;
 
 /// The name of a project's testnet file.
 pub(crate) const FILE_NAME: &str = "testnet.toml";
@@ -32,6 +35,11 @@ pub(crate) fn file_in(project: &Path) -> Option<PathBuf> {
     Some(project.join(FILE_NAME)).filter(|file| is_own && file.exists())
 }
 
+/// Returns the reader of advice about the limits in a project's own testnet file.
+pub(crate) fn author() -> Reader {
+    Reader::Author(FILE_NAME.into())
+}
+
 /// The subnet of a testnet file.
 #[derive(Clone)]
 pub(crate) struct Tested {
@@ -49,6 +57,16 @@ impl Tested {
 
     pub(super) fn package(&self) -> Option<PathBuf> {
         package_dir(&self.parts)
+    }
+
+    /// Fails if a submission that a play needs cannot be read. Only honest miners are played.
+    pub(crate) fn require_submissions(&self) -> Result<(), Failure> {
+        let mut played = self.spec.nodes.iter().filter(|node| node.behaviour == Behaviour::Honest);
+        let missing =
+            played.find_map(|node| missing_submission(&self.spec, &self.parts, &node.name));
+        let Some(missing) = missing else { return Ok(()) };
+        let message = format!("cannot {}: {}", missing.action, missing.error);
+        Err(Failure::input(Code::EVALUATION_FILES, message).with_hint(missing.hint))
     }
 
     /// Returns the submissions, and the scripts that commands name in `dir`, even if they are missing.

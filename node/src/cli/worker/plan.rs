@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_project::internal::Plan;
+use ganglion_project::internal::{Plan, Reader};
 use ganglion_testnet::internal::{runner_of, stand_in_of};
 use ganglion_types::{Manifest, Phases, Role};
 
@@ -92,6 +92,7 @@ impl RoundArgs {
         }
         if let Some(tested) = &tested {
             take_nodes(&mut plan, &tested.spec);
+            plan.reader = Reader::Author(testnet.unwrap_or(Path::new("")).display().to_string());
             plan.validator.data = stand_in_of(&tested.parts);
         }
 

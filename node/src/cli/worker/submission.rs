@@ -96,7 +96,9 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
             output::note(&format!("The runner's last output:\n  {}", outcome.log().join("\n  ")));
         }
     }
-    outcome.problem().map_or(Ok(()), |why| Err(Failure::check(Code::SUBMISSION_FAILED, why)))
+    let Some(why) = outcome.problem() else { return Ok(()) };
+    let hint = outcome.hint(&plan).unwrap_or_else(|| Code::SUBMISSION_FAILED.hint().into());
+    Err(Failure::check(Code::SUBMISSION_FAILED, why).with_hint(hint))
 }
 
 /// Plays one round of the entry at `path` in the competition of the selected node. It asks nothing,

@@ -10,6 +10,7 @@ use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
+use crate::internal::MissingSubmission;
 use crate::layout::Layout;
 use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
@@ -106,6 +107,13 @@ struct CodedError {
 
 pub(crate) fn coded_error(what: String, code: Code, reason: String) -> UpError {
     UpError::System { what, source: io::Error::other(CodedError { code, reason, hint: None }) }
+}
+
+pub(super) fn missing_error(missing: MissingSubmission) -> UpError {
+    let MissingSubmission { action, error, hint } = missing;
+    let error =
+        CodedError { code: Code::TESTNET_SYSTEM, reason: error.to_string(), hint: Some(hint) };
+    UpError::System { what: action, source: io::Error::other(error) }
 }
 
 pub(super) fn project_error(failure: &Failure) -> UpError {

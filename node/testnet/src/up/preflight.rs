@@ -1,16 +1,20 @@
 //! Starts every distinct worker once before the nodes do, and estimates the time until genesis.
 
 use std::collections::BTreeMap;
+use std::io::sink;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use ganglion_project::internal::{Plan, limits_of, subnet_of};
+use ganglion_project::internal::{Plan, Reader, limits_of, size_hint, subnet_of};
+use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_sandbox::{Limits, Sandbox};
 use ganglion_types::Manifest;
 use ganglion_worker as worker;
 use tokio::time::{Instant, interval_at, timeout};
 
 use super::UpError;
+use super::error::missing_error;
+use crate::internal::missing_submission;
 use crate::screen::Screen;
 use crate::spec::tracks::TrackPlan;
 use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
@@ -137,19 +141,37 @@ impl Preflight {
     }
 }
 
-/// Fails before any node starts if a submission is missing, or the runner or the sandbox does not work.
-pub(super) async fn check_competition(
-    sandbox: &ganglion_sandbox::Settings,
+/// Fails if a submission is missing, and warns of one that the subnet will refuse for its size.
+pub(super) fn check_submissions(
+    spec: &Spec,
     entrants: &Entrants,
     manifest: &Manifest,
+    screen: &mut Screen,
 ) -> Result<(), UpError> {
     let Some(rules) = manifest.hyperparameters.extensions.competition else { return Ok(()) };
     for entry in &entrants.entries {
-        std::fs::metadata(&entry.path).map_err(|source| UpError::System {
-            what: format!("read {}, the submission of {}", entry.path.display(), entry.node),
-            source,
-        })?;
+        if let Some(missing) = missing_submission(spec, entrants, &entry.node) {
+            return Err(missing_error(missing));
+        }
+        // With a limit of 0, packing returns the size without reading any contents.
+        if let Err(ArchiveError::TooLarge { bytes, .. }) = archive::pack(&entry.path, sink(), 0)
+            && bytes > rules.max_bytes
+        {
+            let error = ArchiveError::TooLarge { bytes, max_bytes: rules.max_bytes };
+            let problem = error.about(&format!("the submission of {}", entry.node));
+            let hint = size_hint(bytes, &rules, &Reader::Author("the testnet file".into()));
+            screen.warn(&format!("{problem}. {hint}"));
+        }
     }
+    Ok(())
+}
+
+/// Fails before any node starts if the runner or the sandbox does not work.
+pub(super) async fn check_competition(
+    sandbox: &ganglion_sandbox::Settings,
+    manifest: &Manifest,
+) -> Result<(), UpError> {
+    let Some(rules) = manifest.hyperparameters.extensions.competition else { return Ok(()) };
     let plan = Plan::of(manifest, None);
     let mut subnet = subnet_of(&plan.subnet, &plan.task, &rules);
     subnet.track = plan.track;

@@ -53,6 +53,7 @@ impl Run {
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
+        preflight::check_submissions(&spec, &entrants, &base, screen)?;
         if let Some(source) = &entrants.package {
             source.publish(&spec, &layout, &mut base)?;
         }
@@ -68,8 +69,7 @@ impl Run {
             Launcher { programs, ..Launcher::before_genesis(ganglion, base.task.clone(), &spec) };
         let is_external = spec.has_external_weights();
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
-        Box::pin(preflight::check_competition(&launcher.programs.sandbox, &entrants, &base))
-            .await?;
+        Box::pin(preflight::check_competition(&launcher.programs.sandbox, &base)).await?;
         let (tried, tracks) = with_later_workers(scope);
         let preflight =
             Preflight::run(&launcher, &tried, &tracks, genesis_in.is_some(), screen).await?;

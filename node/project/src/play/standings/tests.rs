@@ -1,6 +1,7 @@
 use ganglion_types::PayoutRules;
 
 use super::*;
+use crate::play::headroom::Reader;
 
 fn plan() -> Plan {
     Plan::of_task("")
@@ -71,11 +72,43 @@ fn the_advised_power_ends_the_warning() {
 fn only_a_lesser_miner_may_fail_and_short_time_is_named() {
     let mut table = table(&plan(), &[("a", 0.9), ("b", 0.1), ("useless", 0.0)]);
     table.rows[1].problems = vec![Problem { code: Code::WORKER_FAILED, message: "oops".into() }];
-    table.rows[0].times = vec![("answer_time", Duration::from_secs(3), Duration::from_secs(4))];
-    let warnings = advice::of_each(&table.rows, true);
-    assert!(warnings[0].starts_with("b: oops") && warnings[1].ends_with("answer_time to 10s."));
+    table.rows[0].times =
+        vec![TimeUse::new("answer_time", Duration::from_secs(3), Duration::from_secs(4))];
+    let warnings = advice::of_each(&table.rows, &Reader::Author("testnet.toml".into()));
+    assert!(warnings[0].starts_with("b: oops") && warnings[1].contains("answer_time to 10s"));
     assert!(table.check().is_ok());
 
     table.rows[1].is_main = true;
     assert!(table.check().is_err());
+}
+
+#[test]
+fn only_the_main_miners_time_can_fail_a_strict_play() {
+    let row = |name: &str, score, seconds| Standing {
+        name: name.into(),
+        copies: 1,
+        score,
+        times: vec![TimeUse::new(
+            "time_limit",
+            Duration::from_secs(seconds),
+            Duration::from_secs(4),
+        )],
+        spaces: vec![SpaceUse { setting: "memory", used: 90 << 20, limit: 100 << 20 }],
+        ..Standing::default()
+    };
+    let mut plan = plan();
+    plan.reader = Reader::Author("testnet.toml".into());
+    let table = Standings::new(&plan, vec![row("a", 0.9, 2), row("useless", 0.0, 3)], true);
+
+    assert_eq!(table.warnings, [""; 0]);
+    let notes = table.notes.join("\n");
+    assert!(notes.contains("useless takes 3.0 s") && notes.contains("a uses 90 MiB"), "{notes}");
+}
+
+#[test]
+fn a_competition_needs_no_useless_entry() {
+    let mut plan = plan();
+    plan.rules.extensions.payout = Some(PayoutRules::LEADER);
+    plan.rules.extensions.competition = Some(ganglion_types::Competition::DEFAULT);
+    assert_eq!(table(&plan, &[("a", 0.9), ("b", 0.4)]).warnings, [""; 0]);
 }
