@@ -32,7 +32,7 @@ ANSWERS = {
     "Password for ": PASSWORD,
     "Press Enter when you have written it down.": "",
     "Launch? [y/N]": "y",
-    "Found it? [y/N]": "y",
+    "Become a founder of this subnet? [y/N]": "y",
     "Run it? [y]es": "y",
     "Register? [y/N]": "y",
     "Propose? [y/N]": "y",

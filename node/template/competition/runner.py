@@ -7,9 +7,13 @@ from pathlib import Path
 import ganglion_sdk
 
 
-# A submission is a Python file, or a directory with a main.py and whatever that needs.
-# Replace this function to accept another format, such as ONNX models. The type hints validate
-# each task and answer. If it raises an exception, the submission scores 0.
+# A submission is a Python file, or a folder with a main.py and the weights that it loads.
+# To accept only weights, load them here from `path`, which is then the submitted folder:
+#
+#     model = onnxruntime.InferenceSession(path / "model.onnx")
+#     return lambda series: float(model.run(None, {"series": [series]})[0].item())
+#
+# The type hints validate each task and answer. After an exception here, the submission scores 0.
 @ganglion_sdk.runner
 def load(path: Path) -> Callable[[list[float]], float]:
     forecast: Callable[[list[float]], float] = ganglion_sdk.import_submission(path).forecast

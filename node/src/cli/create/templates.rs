@@ -49,8 +49,15 @@ const APPROVAL: &str = "[committee]
 approval = true       # validators read private entries, so a new one must be admitted
 ";
 
+const MODEL_SIZE: &str = r#"max_bytes = "256MiB"  # of a submitted file or folder"#;
+const LOADING: &str = r#"this and trials set the epoch length
+# load_time = "30s"   # a limit of its own for a model that loads slowly
+# keep_loaded = true  # with load_time: load it once per trial, and not in every round
+# memory = "2GiB"
+"#;
+
 /// What `create` replaces in the released files.
-const EDITS: [(&str, &str, &str); 12] = [
+const EDITS: [(&str, &str, &str); 14] = [
     ("testnet.toml", "\npackage = \".\"\n", INSTALLED),
     // Room for a photograph, because size limits cannot change after the launch.
     ("testnet.toml", "max_input_bytes = 65536", "max_input_bytes = 2097152"),
@@ -67,6 +74,9 @@ const EDITS: [(&str, &str, &str); 12] = [
     ("testnet.toml", "on average over this many epochs", "the shortest trial; 16 against a leader"),
     // Nobody can copy an entry while it waits.
     ("testnet.toml", "\ntrials = 2 ", PRIVATE),
+    // Room for a small model. Nodes reserve disk space and memory by an entry's actual size.
+    ("testnet.toml", r#"max_bytes = "1MiB""#, MODEL_SIZE),
+    ("testnet.toml", "this and trials set the epoch length\n", LOADING),
     // On a busy machine, Python needs a second to start in the sandbox.
     ("testnet.toml", r#"time_limit = "2s""#, r#"time_limit = "5s""#),
 ];
@@ -193,10 +203,8 @@ mod tests {
         let has = |all: &Template, part| all.0.iter().filter(|it| it.text.contains(part)).count();
         for kind in [Kind::Competition, Kind::Episodes] {
             let created = Template::recommended(kind);
-            assert_eq!(
-                ["\nprivate_epochs = ", "approval = true"].map(|it| has(&created, it)),
-                [2, 1]
-            );
+            let parts = ["\nprivate_epochs = ", "\nprivacy = \"1d\"", "approval = true"];
+            assert_eq!(parts.map(|it| has(&created, it)), [1, 1, 1]);
             assert_eq!(has(&Template::released(kind), "private_epochs"), 0);
         }
         assert_eq!(has(&Template::recommended(Kind::Task), "approval = true"), 0);

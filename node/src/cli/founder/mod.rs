@@ -122,7 +122,8 @@ pub(crate) fn run(global: &Global, args: FounderArgs) -> Result<(), Failure> {
         let Some(manifest) = crate::cli::join::locate(global, &mut join, &mut invitation)? else {
             return Ok(());
         };
-        let is_confirmed = confirm(global, &mut join, (&invitation, &manifest), "Found it?")?;
+        let question = "Become a founder of this subnet?";
+        let is_confirmed = confirm(global, &mut join, (&invitation, &manifest), question)?;
         return start(global, join, (&invitation, manifest), is_confirmed);
     }
 

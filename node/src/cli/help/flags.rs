@@ -53,7 +53,7 @@ const SUBNET_NEW: [Row; 6] = [
     (
         "Competition",
         "competition time-limit load-time keep-loaded max-steps environment-time \
-         max-submission-bytes cores private-epochs submission-work fetch-epochs",
+         max-submission-bytes cores privacy private-epochs submission-work fetch-epochs",
     ),
     ("Committee", "absence absence-epochs no-entry-limit approval"),
     ("Bittensor", "external-weights links registry-netuid registry-genesis registry-every"),

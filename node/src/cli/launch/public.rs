@@ -46,6 +46,8 @@ const fn field(key: &'static str, unit: &'static str, bounds: &'static str) -> F
 
 const STAKE: Field = field("stake", "units", "above 0, such as \"1000\"");
 const RESERVE: Field = field("reserve", "units", "such as \"300\"");
+const PRIVACY: Field = field("privacy", "a duration", "above 0, such as \"1d\"");
+const PRIVATE_EPOCHS: Field = field("private_epochs", "a number", "0 makes all entries public");
 const DURATIONS: [&str; 5] = ["notice", "voting", "unbonding", "immunity", "absence"];
 const COUNTS: [&str; 4] = ["halving_epochs", "hold", "submission_work", "fetch_epochs"];
 
@@ -84,6 +86,7 @@ impl Values {
             let value = root.read(&mut notes, &field, read);
             flags.extend(value.map(|value| flag(&field.key.replace('_', "-"), value)));
         }
+        flags.extend(privacy_flag(&mut root, &mut notes));
         root.finish(&mut notes);
         if !notes.is_clean() {
             return Err(notes.into_problems(&name).into());
@@ -92,13 +95,30 @@ impl Values {
     }
 }
 
+/// Reads the period of privacy, which is either a duration or a number of epochs.
+fn privacy_flag(root: &mut Section<'_>, notes: &mut Notes) -> Option<OsString> {
+    let ms = root.read(notes, &PRIVACY, take::duration_ms);
+    let epochs = root.read(notes, &PRIVATE_EPOCHS, take::number::<u64>("", 0, u32::MAX.into()));
+    let (rule, hint) = match (ms, epochs) {
+        (None, epochs) => return epochs.map(|count| flag("private-epochs", count.to_string())),
+        (Some(_), Some(_)) => {
+            ("cannot be combined with private_epochs", "Both set the same period, so delete one.")
+        }
+        (Some(0), None) => {
+            ("must be above 0", "To publish every entry, write private_epochs = 0 instead.")
+        }
+        (Some(ms), None) => return Some(flag("privacy", show_ms(ms))),
+    };
+    notes.broken(PRIVACY.key, rule.into(), hint.into());
+    None
+}
+
 /// Reads a field as the value of its flag.
 type Read = fn(&Found<'_>) -> Result<String, String>;
 
 fn flag_fields() -> Vec<(Field, Read)> {
     let duration: Read = |found| take::duration_ms(found).map(show_ms);
     let count: Read = |found| Ok(take::number::<u64>("", 1, u32::MAX.into())(found)?.to_string());
-    let epochs: Read = |found| Ok(take::number::<u64>("", 0, u32::MAX.into())(found)?.to_string());
     let share: Read = |found| Ok(show_millionths(take::millionths(found)?.into()));
     let amount: Read = |found| Ok(take::amount(found)?.to_string());
 
@@ -108,7 +128,6 @@ fn flag_fields() -> Vec<(Field, Read)> {
     all.extend(
         ["least_stake", "margin"].map(|key| (field(key, "a decimal", "such as 0.02"), share)),
     );
-    all.push((field("private_epochs", "a number", "0 makes all entries public"), epochs));
     all.push((field("emission", "units per epoch", "such as \"0.005\""), amount));
     all.push((field("owner", "a coldkey", "an address, or a local key's name"), take::text));
     all

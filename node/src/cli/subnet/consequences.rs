@@ -22,7 +22,7 @@ const RULES: &Declaration = Declaration::known("rules");
 const EPOCH_LENGTH: &Declaration = Declaration::known("epoch_length");
 const MARKS: &Declaration = Declaration::known("marking.marks");
 const CORES: &Declaration = Declaration::known("competition.cores");
-const PRIVATE_EPOCHS: &Declaration = Declaration::known("competition.private_epochs");
+pub(super) const PRIVATE_EPOCHS: &Declaration = Declaration::known("competition.private_epochs");
 const APPROVAL: &Declaration = Declaration::known("committee.approval");
 const STAKE_THRESHOLD: &Declaration = Declaration::known("stake_threshold");
 

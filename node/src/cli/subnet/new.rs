@@ -233,7 +233,7 @@ pub(crate) fn build(
         manifest.hyperparameters.marking = tested_marking.or(manifest.hyperparameters.marking);
     }
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
-    args.payout.complete(&mut manifest.hyperparameters, base.is_some())?;
+    args.payout.complete(&mut manifest.hyperparameters, epoch_ms, base.is_some())?;
     if args.lifecycle.open && manifest.hyperparameters.extensions.committee.approval {
         return Err(Failure::input(
             Code::USAGE,

@@ -5,13 +5,13 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::competition::{CompetitionRule, PayoutRule, describe_payout, show_percent};
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::Rules;
-use ganglion_types::internal::Tracks;
+use ganglion_types::internal::{Rules, Tracks};
 use ganglion_types::{
     Change, Competition, Extensions, Hyperparameters, Parameter, PayoutRules, Uid,
 };
 use serde_json::{Value, json};
 
+use super::consequences::PRIVATE_EPOCHS;
 use super::current::Current;
 use crate::api::types::{InForce, ParameterRow};
 use crate::cli::exit::Failure;
@@ -82,8 +82,12 @@ pub(super) struct PayoutFlags {
     /// default: 1]
     #[arg(long, value_name = "N", requires = "has_competition")]
     cores: Option<u16>,
-    /// Keep submissions private until one has led for this many epochs; needs --rules 2 or later, and
-    /// implies --approval unless there is a stake threshold
+    /// Keep submissions private until one has led for this long, such as 1d; needs --rules 2 or
+    /// later, and implies --approval unless there is a stake threshold
+    #[arg(long, value_name = "DURATION", value_parser = parse_privacy, requires = "has_competition")]
+    #[arg(conflicts_with = "private_epochs")]
+    privacy: Option<u64>,
+    /// Like --privacy, but in epochs; 0 makes all submissions public
     #[arg(long, value_name = "EPOCHS", requires = "has_competition")]
     private_epochs: Option<u32>,
     /// Expected hashes for a submission to an empty queue [default: 10000000]
@@ -94,12 +98,38 @@ pub(super) struct PayoutFlags {
     fetch_epochs: Option<u16>,
 }
 
+fn parse_privacy(text: &str) -> Result<u64, String> {
+    match units::parse_ms(text).map_err(|error| error.to_string())? {
+        0 => Err("must be above zero; --private-epochs 0 makes all submissions public".into()),
+        ms => Ok(ms),
+    }
+}
+
+/// Converts a period of privacy to epochs, rounding up.
+fn privacy_epochs(ms: u64, epoch_ms: u64) -> Result<u32, Failure> {
+    let epochs = ms.div_ceil(epoch_ms.max(1));
+    let (_, most) = PRIVATE_EPOCHS.range;
+    match u32::try_from(epochs) {
+        Ok(count) if epochs <= most => Ok(count),
+        _ => {
+            let [given, length, longest] =
+                [ms, epoch_ms, most.saturating_mul(epoch_ms)].map(units::show_ms);
+            let message = format!(
+                "a privacy of {given} is too long: with epochs of {length}, the longest is \
+                 {longest} ({most} epochs)"
+            );
+            Err(Failure::input(Code::USAGE, message).with_hint("Use a shorter duration."))
+        }
+    }
+}
+
 impl PayoutFlags {
-    /// Sets the defaults that depend on the version of the rules and on the committee. `is_tested`
-    /// means that the limits come from a testnet file.
+    /// Sets the values that depend on the version of the rules, the committee and the epoch length.
+    /// `is_tested` means that the limits come from a testnet file.
     pub(super) fn complete(
         &self,
         rules: &mut Hyperparameters,
+        epoch_ms: u64,
         is_tested: bool,
     ) -> Result<(), Failure> {
         let extensions = &mut rules.extensions;
@@ -107,6 +137,9 @@ impl PayoutFlags {
         let Some(table) = &mut extensions.competition else { return Ok(()) };
         if !is_tested {
             table.cores = self.cores.unwrap_or(is_known.into());
+        }
+        if let Some(ms) = self.privacy {
+            table.private_epochs = privacy_epochs(ms, epoch_ms)?;
         }
         if table.private_epochs > 0
             && rules.stake_threshold.is_zero()
@@ -120,6 +153,7 @@ impl PayoutFlags {
 
         let flags = [
             ("--cores", table.cores > 0),
+            ("--privacy", self.privacy.is_some()),
             ("--private-epochs", table.private_epochs > 0),
             ("--load-time", table.load_time_ms > 0),
             ("--max-steps", table.max_steps > 0),
@@ -150,7 +184,7 @@ impl PayoutFlags {
         let table = self.limits(base.competition.unwrap_or(Competition::DEFAULT));
         if self.competition || base.competition.is_some() {
             extensions.competition = Some(table);
-        } else if table != Competition::DEFAULT {
+        } else if table != Competition::DEFAULT || self.privacy.is_some() {
             return Err(Failure::input(Code::USAGE, "the testnet file has no [competition]")
                 .with_hint("Add --competition, or remove the flags about submissions."));
         }
@@ -228,7 +262,6 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
         return if is_idle { vec![idle.to_owned()] } else { Vec::new() };
     };
 
-    let fetch = extensions.competition.and_then(|table| short_fetch(current, &table));
     let samples = if extensions.external_weights {
         long_hold(&rules)
     } else if extensions.competition.is_some() && extensions.rules.number() >= 4 {
@@ -237,7 +270,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     } else {
         few_samples(current, &rules)
     };
-    [samples, remainder(&rules), fetch].into_iter().flatten().collect()
+    [samples, remainder(&rules), short_fetch(current)].into_iter().flatten().collect()
 }
 
 /// Warns if a trial has too few tasks for its margin. With pass-or-fail scores near 90 %, the lead
@@ -284,7 +317,8 @@ fn remainder(rules: &PayoutRules) -> Option<String> {
     })
 }
 
-fn short_fetch(current: &Current, table: &Competition) -> Option<String> {
+pub(super) fn short_fetch(current: &Current) -> Option<String> {
+    let table = current.manifest.hyperparameters.extensions.competition?;
     let epoch_ms = current.manifest.epoch_ms.max(1);
     let needed = table.max_bytes.div_ceil(UPLOAD_BYTES_PER_MS * epoch_ms);
     (u64::from(table.fetch_epochs) < needed).then(|| {

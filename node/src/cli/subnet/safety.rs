@@ -49,7 +49,13 @@ pub(crate) fn note_with(manifest: &Manifest, when: &str, advice: Advice) {
         current.members.miners = None;
     }
 
-    for warning in warnings(manifest, &current) {
+    let mut warnings = warnings(manifest, &current);
+    if matches!(advice, Advice::Omitted) {
+        // This one is about the largest possible entry, which few contestants have.
+        let fetch = payout::short_fetch(&current);
+        warnings.retain(|warning| Some(warning) != fetch.as_ref());
+    }
+    for warning in warnings {
         output::note(&format!("Warning: {}", advice.apply(&warning)));
     }
     output::note(&format!("Founders: {}.", tolerance(&committee)));
