@@ -4,9 +4,9 @@ pub use crate::agreement::engine::set_longest_wait;
 pub use crate::agreement::wal::logged_signature;
 pub use crate::ledger::contest::outage::Outage;
 pub use crate::ledger::contest::{
-    EXPIRED_WEIGHTS, Entrant, PrizeError, Recipient, RoundScores, Settlement, fetch_epochs,
-    has_payout, history_roots, longest_sequential_trial, longest_trial, shortest_win, steady_pay,
-    track_results, waiting, winning_submission,
+    EXPIRED_WEIGHTS, Entrant, Judge, PrizeError, Recipient, RoundScores, Settlement, fetch_epochs,
+    has_payout, history_roots, longest_sequential_trial, longest_trial, score_to_exceed,
+    steady_pay, track_results, waiting, winning_submission,
 };
 pub use crate::ledger::eras::{
     ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, all_eras, closed_eras, complete_era, epoch_row,

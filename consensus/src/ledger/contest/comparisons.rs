@@ -9,6 +9,7 @@ use ganglion_types::internal::{TrackId, inject};
 
 use super::super::external::stake_of;
 use super::super::state::State;
+use super::stakes::Stakes;
 use super::trials::{decide, mean_scores, median};
 use super::{Evaluations, Submission, Tally, TrialScores, recent};
 
@@ -79,7 +80,11 @@ pub(super) fn compare(
             add(trial.tallies.entry(*validator).or_default(), *own, leader);
         }
     }
+    summarise(state, trial);
+}
 
+/// Sets a trial's epochs, lead and scores from its tallies.
+pub(super) fn summarise(state: &impl Stakes, trial: &mut Submission) {
     let epochs = median(state, trial.tallies.iter().map(|(uid, tally)| (*uid, tally.epochs)));
     let lead = median(state, trial.tallies.iter().map(|(uid, tally)| (*uid, tally.mean())));
     trial.epochs = epochs.unwrap_or(0);
@@ -116,13 +121,13 @@ fn needs_second_trial(state: &State, trial: &Submission) -> bool {
 
 /// Whether `holds` is true of the tallies of members with over two thirds of the stake.
 pub(super) fn has_quorum(
-    state: &State,
+    state: &impl Stakes,
     trial: &Submission,
     holds: impl Fn(&Tally) -> bool,
 ) -> bool {
     let members = trial.tallies.iter().filter(|(_, tally)| holds(tally));
     let stake = stake_of(members.map(|(uid, _)| state.voting_stake(*uid)));
-    stake.saturating_mul(3) > u128::from(state.committee_stake().get()).saturating_mul(2)
+    stake.saturating_mul(3) > state.total_stake().saturating_mul(2)
 }
 
 /// By how much `own` exceeds `leader` plus the margin.
@@ -132,7 +137,7 @@ fn excess(own: u64, leader: u64, margin: u32) -> i128 {
 }
 
 /// `own / leader − 1` in millionths, saturating. Equal scores give 0, also at zero.
-fn lead(own: u64, leader: u64) -> i32 {
+pub(super) fn lead(own: u64, leader: u64) -> i32 {
     if own == leader {
         return 0;
     }

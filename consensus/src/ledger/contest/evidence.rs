@@ -54,7 +54,7 @@ pub(super) fn margin_at(margin: u32, score: u32) -> u32 {
 }
 
 /// What a challenger must achieve. Fractions are in millionths.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Terms {
     pub(super) hold: u16,
     /// The margin in score, before [`margin_at`].

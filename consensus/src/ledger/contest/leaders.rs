@@ -9,6 +9,11 @@ use super::super::state::State;
 use super::super::tracks::{TrackState, tracks};
 use super::{FORMER_LEADERS_MAX, Lead, Reign, Streak, SubmissionStatus, WinningEntry};
 
+/// Converts a margin in weight to one in score.
+pub(super) fn margin_in_score(margin: u32, score_power: u32) -> u32 {
+    margin.checked_div(score_power).unwrap_or(margin)
+}
+
 impl<'a> TrackState<'a> {
     /// The current leader, if any.
     #[must_use]
@@ -59,7 +64,7 @@ impl<'a> TrackState<'a> {
             rules.margin_at(state.next_epoch().get().saturating_sub(reign.since.get()))
         });
         if state.compares_mean_scores() {
-            return margin.checked_div(state.manifest().task.score_power).unwrap_or(margin);
+            return margin_in_score(margin, state.manifest().task.score_power);
         }
         margin
     }

@@ -8,6 +8,7 @@
 mod claims;
 mod comparisons;
 mod evidence;
+mod judge;
 mod leaders;
 mod monotone;
 pub(crate) mod outage;
@@ -16,6 +17,7 @@ mod queue;
 mod recent;
 mod round_scores;
 mod sequential;
+mod stakes;
 mod standings;
 mod streaks;
 mod trials;
@@ -31,7 +33,8 @@ use ganglion_types::{Digest, Epoch, Hotkey, Role, Uid};
 pub use claims::steady_pay;
 pub(super) use claims::{TOTAL_INCENTIVE, redistribute};
 pub use evidence::longest as longest_sequential_trial;
-pub use monotone::shortest_win;
+pub use judge::Judge;
+pub use monotone::score_to_exceed;
 pub use prize::{Entrant, PrizeError, Recipient, Settlement, waiting};
 pub use queue::{Submission, SubmissionStatus, Tally, fetch_epochs};
 pub(super) use recent::RecentScore;
@@ -45,7 +48,7 @@ pub use verdicts::longest_trial;
 pub(super) use winners::WinningEntry;
 pub use winners::winning_submission;
 
-use super::external::stake_of;
+use self::stakes::Stakes as _;
 use super::state::State;
 use super::tracks::TrackState;
 
@@ -184,12 +187,6 @@ impl State {
         }
     }
 
-    /// Whether the members among `uids` have over half of the committee's stake.
-    fn is_majority(&self, uids: impl Iterator<Item = Uid>) -> bool {
-        let stake = stake_of(uids.map(|uid| self.voting_stake(uid)));
-        stake.saturating_mul(2) > u128::from(self.committee_stake().get())
-    }
-
     /// Returns whether this epoch counts for the leader rule: a majority of the stake has a new
     /// evaluation. Validators of live miners need not evaluate in the same epochs, so with external
     /// weights or under `rules = 2`, their new vectors accumulate until they form a majority.
@@ -209,12 +206,6 @@ impl State {
         }
         inject!(RuleBug::EvaluationsForgotten, self.lead_mut(track).evaluated.clear());
         counts
-    }
-
-    fn voting_stake(&self, uid: Uid) -> u64 {
-        self.participant(uid)
-            .filter(|participant| participant.is_member())
-            .map_or(0, |member| member.stake.get())
     }
 
     pub(super) fn is_miner(&self, uid: Uid) -> bool {

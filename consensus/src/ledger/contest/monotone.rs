@@ -9,10 +9,12 @@
     reason = "`Sums::new` keeps sums below 2^36, so products fit; no divisor is 0"
 )]
 
-use ganglion_types::internal::inject;
+use ganglion_types::internal::{Rules, inject};
+use ganglion_types::{Extensions, PayoutRules};
 
 use super::Tally;
 use super::evidence::{EARLY_WIN, ONE, Terms, UNSEEN_SUCCESSES};
+use super::leaders::margin_in_score;
 
 /// How much evidence a verdict needs. Half of the stake may be a cartel and one honest validator,
 /// so it needs more than two thirds do.
@@ -33,8 +35,7 @@ const PACE: i128 = 16;
 const OVER_SHORTFALLS: i128 = 8;
 
 /// The least number of comparisons with which a challenger can win.
-#[must_use]
-pub fn shortest_win(hold: u16) -> u16 {
+fn shortest_win(hold: u16) -> u16 {
     hold.max(OF_TWO_THIRDS.win)
 }
 
@@ -56,6 +57,21 @@ fn to_exceed(sum: i128, rounds: i128, terms: Terms) -> i128 {
     let of_score = i128::from(terms.margin) * sum;
     let of_error = (10 * i128::from(terms.margin)).min(ONE / 2) * (rounds * ONE - sum);
     (sum + of_score.min(of_error) / ONE).max(rounds * i128::from(terms.least_score) - 1)
+}
+
+/// The mean score that a challenger must exceed against one of `score`, in millionths. The leader
+/// has led for `age` epochs. Before `rules = 3` the margin is in weight, and this is close to it.
+#[must_use]
+pub fn score_to_exceed(extensions: &Extensions, score_power: u32, age: u64, score: u32) -> u32 {
+    let rules = extensions.leader_rule().unwrap_or(PayoutRules::LEADER);
+    let margin = margin_in_score(rules.margin_at(age), score_power);
+    let score = i128::from(score);
+    let needed = if extensions.rules >= Rules::V4 {
+        to_exceed(score, 1, Terms { hold: rules.hold, margin, unproven_score: 0, least_score: 0 })
+    } else {
+        score + score * i128::from(margin) / ONE
+    };
+    needed.try_into().unwrap_or(u32::MAX)
 }
 
 /// One validator's tally, in millionths.

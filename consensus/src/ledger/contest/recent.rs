@@ -9,6 +9,7 @@ use ganglion_types::internal::{TrackId, inject};
 use super::super::state::State;
 use super::super::tracks::TrackState;
 use super::comparisons::SURE;
+use super::stakes::Stakes as _;
 use super::trials::median;
 use super::{Evaluations, Submission};
 

@@ -11,16 +11,13 @@ use super::super::tracks::TrackState;
 use super::comparisons::{compare, has_quorum};
 use super::evidence::{self, DEFEAT, EARLY_DEFEAT, EARLY_WIN, Evidence, Terms, USUAL_HOLD};
 use super::monotone::{OF_HALF, OF_TWO_THIRDS, Sums};
+use super::stakes::Stakes;
 use super::trials::decide;
 use super::{Evaluations, Submission, Tally, recent};
 
 impl State {
     pub(super) fn has_sequential_trials(&self) -> bool {
         self.rules() >= Rules::V4 && self.compares_mean_scores()
-    }
-
-    fn has_monotone_trials(&self) -> bool {
-        self.rules() >= Rules::V5
     }
 }
 
@@ -43,16 +40,12 @@ pub(super) fn advance(state: &mut State, track: TrackId, hold: u16, evaluations:
     let mut is_first = true;
     for uid in state.track(track).on_trial() {
         let Some(mut row) = state.submissions.get(&uid).cloned() else { continue };
-        let terms = Trial::new(state.track(track), &row, hold).terms;
+        let rule = TrialRule::of(state.track(track), &row, hold);
         compare(state, uid, &mut row, evaluations, |tally, own, leader| {
-            if state.has_monotone_trials() {
-                tally.count_round(own, leader, terms);
-            } else {
-                tally.compare(own, leader, 0);
-            }
+            rule.count(tally, own, leader);
         });
 
-        let trial = Trial::new(state.track(track), &row, hold);
+        let trial = Trial::new(&*state, &row, rule);
         match trial.verdict() {
             Some(false) => {
                 let score = trial.unproven_score();
@@ -91,36 +84,65 @@ fn bind_later_entries(state: &mut State, loser: Uid, score: u32) {
     }
 }
 
-/// A submission on trial, after this epoch's comparisons.
-struct Trial<'a> {
-    track: TrackState<'a>,
-    row: &'a Submission,
-    terms: Terms,
+/// What a verdict depends on, besides the tallies and the committee.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TrialRule {
+    pub(super) version: Rules,
+    /// The score with which the leader won; `None` without a leader.
+    pub(super) leader_score: Option<u32>,
+    pub(super) terms: Terms,
 }
 
-impl<'a> Trial<'a> {
-    fn new(track: TrackState<'a>, row: &'a Submission, hold: u16) -> Self {
+impl TrialRule {
+    pub(super) fn of(track: TrackState<'_>, row: &Submission, hold: u16) -> Self {
         let least_score = track.least_score();
         inject!(RuleBug::LowScoreWins, least_score = 0);
         let unproven_score = if track.leader().is_some() { row.unproven_score } else { 0 };
         let terms = Terms { hold, margin: track.full_margin(), unproven_score, least_score };
-        Self { track, row, terms }
+        let leader_score = track.leader().map(|reign| reign.scores.map_or(0, |scores| scores.own));
+        Self { version: track.state.rules(), leader_score, terms }
+    }
+
+    fn is_monotone(self) -> bool {
+        self.version >= Rules::V5
+    }
+
+    /// Adds a round to a validator's tally.
+    pub(super) fn count(self, tally: &mut Tally, own: u32, leader: u32) {
+        if self.is_monotone() {
+            tally.count_round(own, leader, self.terms);
+        } else {
+            tally.compare(own, leader, 0);
+        }
+    }
+}
+
+/// A submission on trial, after this epoch's comparisons.
+pub(super) struct Trial<'a, S> {
+    stakes: &'a S,
+    row: &'a Submission,
+    rule: TrialRule,
+}
+
+impl<'a, S: Stakes> Trial<'a, S> {
+    pub(super) const fn new(stakes: &'a S, row: &'a Submission, rule: TrialRule) -> Self {
+        Self { stakes, row, rule }
     }
 
     /// Whether the challenger has passed; `None` while the trial goes on.
-    fn verdict(&self) -> Option<bool> {
-        let Some(leader) = self.track.leader() else { return self.verdict_without_leader() };
-        if self.track.state.has_monotone_trials() {
+    pub(super) fn verdict(&self) -> Option<bool> {
+        let Some(proven) = self.rule.leader_score else { return self.verdict_without_leader() };
+        if self.rule.is_monotone() {
             return self.monotone_verdict();
         }
 
-        let hold = self.terms.hold;
+        let hold = self.rule.terms.hold;
         let is_held = self.row.epochs >= hold;
         inject!(RuleBug::ThirdVetoesTrial, is_held = false);
 
         // A leader that is impaired for a while must not lose early to an entry that is worse than it
         // was in its own trial.
-        let is_record = self.score() > leader.scores.map_or(0, |scores| scores.own);
+        let is_record = self.score() > proven;
         let wins_early = is_record
             && self.row.epochs <= hold.max(USUAL_HOLD)
             && self.has_quorum(|sums| sums.is_ahead(EARLY_WIN) && sums.has_reserve());
@@ -149,7 +171,7 @@ impl<'a> Trial<'a> {
         // An unproven score comes from other tasks, and the leader can cause one by failing. So it
         // can delay a win, but only the deadline makes it a defeat.
         let judged = self.unbound();
-        let is_old = self.row.epochs >= evidence::longest(self.terms.hold) / 4;
+        let is_old = self.row.epochs >= evidence::longest(self.rule.terms.hold) / 4;
         let is_behind =
             |sums: &Sums| sums.is_behind(OF_TWO_THIRDS) || (is_old && !sums.exceeds_margin());
         let is_lost = self.is_out_of_time()
@@ -160,10 +182,10 @@ impl<'a> Trial<'a> {
 
     /// Pay is burned meanwhile and nobody is displaced, so any working entry passes.
     fn verdict_without_leader(&self) -> Option<bool> {
-        if self.row.epochs >= self.terms.hold {
-            return Some(self.score() >= self.terms.least_score.max(1));
+        if self.row.epochs >= self.rule.terms.hold {
+            return Some(self.score() >= self.rule.terms.least_score.max(1));
         }
-        let works = if self.track.state.has_monotone_trials() {
+        let works = if self.rule.is_monotone() {
             self.quorum_finds(Sums::works)
         } else {
             self.has_quorum(|sums| sums.is_ahead(EARLY_WIN))
@@ -172,12 +194,12 @@ impl<'a> Trial<'a> {
             return Some(true);
         }
         let is_broken = |tally: &Tally| tally.epochs >= EARLY_WIN && tally.own == 0;
-        has_quorum(self.track.state, self.row, is_broken).then_some(false)
+        has_quorum(self.stakes, self.row, is_broken).then_some(false)
     }
 
     /// The score of an entry that lost only for lack of evidence or to an earlier entry, or else 0.
     fn unproven_score(&self) -> u32 {
-        let has_margin = if self.track.state.has_monotone_trials() {
+        let has_margin = if self.rule.is_monotone() {
             self.unbound().majority_finds(Sums::exceeds_margin)
         } else {
             self.unbound().has_majority(Evidence::exceeds_margin)
@@ -188,12 +210,13 @@ impl<'a> Trial<'a> {
 
     /// This trial against the leader alone.
     const fn unbound(&self) -> Self {
-        Self { terms: Terms { unproven_score: 0, ..self.terms }, ..*self }
+        let terms = Terms { unproven_score: 0, ..self.rule.terms };
+        Self { rule: TrialRule { terms, ..self.rule }, ..*self }
     }
 
     fn is_out_of_time(&self) -> bool {
         inject!(RuleBug::TrialNeverEnds, return false);
-        self.row.epochs >= evidence::longest(self.terms.hold)
+        self.row.epochs >= evidence::longest(self.rule.terms.hold)
     }
 
     fn score(&self) -> u32 {
@@ -201,23 +224,23 @@ impl<'a> Trial<'a> {
     }
 
     fn has_quorum(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
-        has_quorum(self.track.state, self.row, |tally| holds(&Evidence::new(tally, self.terms)))
+        has_quorum(self.stakes, self.row, |tally| holds(&Evidence::new(tally, self.rule.terms)))
     }
 
     fn has_majority(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
-        self.is_majority(|tally| holds(&Evidence::new(tally, self.terms)))
+        self.is_majority(|tally| holds(&Evidence::new(tally, self.rule.terms)))
     }
 
     fn quorum_finds(&self, holds: impl Fn(&Sums) -> bool) -> bool {
-        has_quorum(self.track.state, self.row, |tally| holds(&Sums::new(tally, self.terms)))
+        has_quorum(self.stakes, self.row, |tally| holds(&Sums::new(tally, self.rule.terms)))
     }
 
     fn majority_finds(&self, holds: impl Fn(&Sums) -> bool) -> bool {
-        self.is_majority(|tally| holds(&Sums::new(tally, self.terms)))
+        self.is_majority(|tally| holds(&Sums::new(tally, self.rule.terms)))
     }
 
     fn is_majority(&self, holds: impl Fn(&Tally) -> bool) -> bool {
         let members = self.row.tallies.iter().filter(|(_, tally)| holds(tally));
-        self.track.state.is_majority(members.map(|(uid, _)| *uid))
+        self.stakes.is_majority(members.map(|(uid, _)| *uid))
     }
 }

@@ -8,6 +8,7 @@ use ganglion_types::{PayoutRules, Uid};
 
 use super::super::state::State;
 use super::super::tracks::TrackState;
+use super::stakes::Stakes;
 use super::verdicts::{EXCUSED_FAILURES, Terms, verdict};
 use super::{Contender, Evaluations, Submission, SubmissionStatus, Tally, relative, round_scores};
 
@@ -137,7 +138,7 @@ fn weight_of(row: &[(u16, u16)], uid: Uid) -> u16 {
     at.and_then(|at| row.get(at)).map_or(0, |(_, weight)| *weight)
 }
 
-pub(super) fn mean_scores(state: &State, trial: &Submission) -> TrialScores {
+pub(super) fn mean_scores(state: &impl Stakes, trial: &Submission) -> TrialScores {
     TrialScores {
         own: median_of_means(state, trial, |tally| tally.own),
         leader: median_of_means(state, trial, |tally| tally.leader),
@@ -145,7 +146,7 @@ pub(super) fn mean_scores(state: &State, trial: &Submission) -> TrialScores {
     }
 }
 
-fn median_of_means(state: &State, trial: &Submission, sum: fn(&Tally) -> u64) -> u32 {
+fn median_of_means(state: &impl Stakes, trial: &Submission, sum: fn(&Tally) -> u64) -> u32 {
     let means = trial.tallies.iter().filter_map(|(uid, tally)| {
         Some((*uid, u32::try_from(sum(tally).checked_div(tally.epochs.into())?).ok()?))
     });
@@ -166,10 +167,13 @@ fn update_leader_score(state: &mut State, evaluations: &Evaluations) {
 }
 
 /// The highest value that members with over half of the committee's stake reach.
-pub(super) fn median<T: Ord>(state: &State, values: impl Iterator<Item = (Uid, T)>) -> Option<T> {
+pub(super) fn median<T: Ord>(
+    state: &impl Stakes,
+    values: impl Iterator<Item = (Uid, T)>,
+) -> Option<T> {
     let mut values: Vec<_> = values.map(|(uid, value)| (Reverse(value), uid)).collect();
     values.sort_unstable();
-    let total = u128::from(state.committee_stake().get());
+    let total = state.total_stake();
     let mut stake = 0u128;
     values.into_iter().find_map(|(Reverse(value), uid)| {
         stake = stake.saturating_add(state.voting_stake(uid).into());

@@ -5,6 +5,7 @@ use ganglion_types::internal::{Rules, inject};
 
 use super::super::state::State;
 use super::comparisons::has_quorum;
+use super::stakes::Stakes as _;
 use super::{Submission, Tally};
 
 /// A submission is clearly behind once it has lost as much as this many failed epochs.
