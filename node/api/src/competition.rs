@@ -6,6 +6,7 @@ use ganglion_types::{Competition, PayoutRules};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::estimate::{Estimate, WinTime};
 use super::history::{EpochGaps, Payouts};
 use super::links::LinkedUid;
 pub use super::payout_text::{describe_payout, show_lead, show_percent};
@@ -65,6 +66,9 @@ pub struct Leaderboard {
     /// Every miner's score, metrics and pay, and the best score over time; null from nodes before 0.6.0.
     #[serde(default)]
     pub ranking: Option<Ranking>,
+    /// How long a win takes; omitted outside a competition, and by nodes up to 0.6.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub win_time: Option<WinTime>,
     /// The track that this leaderboard is for; omitted without tracks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
@@ -246,6 +250,9 @@ pub struct ChallengerRow {
     pub second_trial: bool,
     /// Scores and metrics of the trial; null if none are known.
     pub scores: Option<EntryScores>,
+    /// When the verdict is expected; omitted for a live miner without a streak.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub estimate: Option<Estimate>,
 }
 
 /// One validator's comparison of a submission with the leader.
@@ -284,6 +291,9 @@ pub struct QueueRow {
     /// Maximum number of epochs until the trial, if every epoch counts and the leader does not
     /// change.
     pub longest_wait: u64,
+    /// When the verdict is expected; omitted by nodes up to 0.6.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub estimate: Option<Estimate>,
 }
 
 /// A submission whose trial has ended.

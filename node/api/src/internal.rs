@@ -3,12 +3,15 @@
 #[cfg(feature = "consensus")]
 pub use crate::entry_scores::{EntryId, Medians, Reported, TrackReports, entry_scores};
 #[cfg(feature = "consensus")]
+pub use crate::estimate::{projection::Duel, rules::TrialRules};
+#[cfg(feature = "consensus")]
 pub use crate::leaderboard::track_result;
 pub use crate::ledger::LedgerReport;
 pub use crate::outcome_kind::OutcomeKind;
 pub use crate::outcomes::{IntendedRole, OwnOutcomes};
 pub use crate::package_readme::{PackageReadme, ReadmeElement};
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
+pub use crate::payout_text::{describe_pay, show_progress};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{Privacy, former_winners, private_epochs, reads_all, reigns};
 pub use crate::prizes::{PayeesReport, PrizeFit, PrizeRow, PrizesReport, RefereeRow};

@@ -1,6 +1,7 @@
 //! Converts the ledger's leader, streaks and submissions to their API types.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use ganglion_base::text;
 use ganglion_consensus::internal::{
@@ -13,9 +14,13 @@ use ganglion_types::{Competition, Epoch, PayoutRules, Uid};
 
 use crate::competition::{
     ChallengerRow, CompetitionRule, Contender, DisplayName, LeaderRow, Leaderboard, PayoutOutcome,
-    QueueRow, Standings, ValidatorLead, VerdictRow, describe_payout,
+    QueueRow, Standings, ValidatorLead, VerdictRow,
 };
 use crate::entry_scores::{Reported, best_scores, entry_scores, reign_scores, score_to_beat, task};
+use crate::estimate::Estimate;
+use crate::estimate::queue::{estimates, of_streak};
+use crate::estimate::rules::TrialRules;
+use crate::payout_text::describe_pay;
 use crate::privacy::Privacy;
 use crate::ranks::ranking;
 use crate::types::Amount;
@@ -83,8 +88,13 @@ impl Leaderboard {
         };
 
         let rules = extensions.leader_rule();
-        let builder =
-            RowBuilder { state, track, reported, rules: rules.unwrap_or(PayoutRules::OFF) };
+        let builder = RowBuilder {
+            state,
+            track,
+            reported,
+            rules: rules.unwrap_or(PayoutRules::OFF),
+            estimates: estimates(state, track),
+        };
         let (mode, challengers) = match (rules, extensions.competition) {
             (None, _) => ("proportional", Vec::new()),
             (Some(_), None) => ("live", builder.streaks(result, standings)),
@@ -92,12 +102,14 @@ impl Leaderboard {
         };
         let (leader, former_leaders) = builder.leaders();
         let within = track.name().map(|_| WITHIN_TRACKS.to_owned());
+        let trial_rules = TrialRules::in_force(state);
+        let pay = describe_pay(&extensions, trial_rules.score_power, trial_rules.epoch_ms);
         let pending = state.queue().len();
         Self {
             epoch: state.epoch().get(),
             cut: state.head().to_hex(),
             mode: mode.into(),
-            rule: within.into_iter().chain(describe_payout(&extensions)).collect(),
+            rule: within.into_iter().chain(pay).collect(),
             payout: extensions.payout.map(Into::into),
             competition: extensions.competition.map(|table| CompetitionRule::new(&table, pending)),
             margin_ppm: track.margin(),
@@ -114,6 +126,7 @@ impl Leaderboard {
             rules: extensions.rules.number(),
             hosts_leader: false,
             ranking: Some(ranking(state, track, result, reported)),
+            win_time: trial_rules.win_time(),
             track: track.track().map(Into::into),
             tracks: TrackState::active(state)
                 .filter_map(TrackState::name)
@@ -146,6 +159,7 @@ struct RowBuilder<'a> {
     track: TrackState<'a>,
     reported: &'a Reported,
     rules: PayoutRules,
+    estimates: BTreeMap<Uid, Estimate>,
 }
 
 impl RowBuilder<'_> {
@@ -219,6 +233,7 @@ impl RowBuilder<'_> {
             validators: Vec::new(),
             second_trial: false,
             scores: None,
+            estimate: self.estimates.get(&uid).cloned(),
         }
     }
 
@@ -227,10 +242,12 @@ impl RowBuilder<'_> {
         result: &EpochResult,
         standings: Option<ledger::Standings>,
     ) -> Vec<ChallengerRow> {
-        let streaks = self.track.streaks().iter();
-        let mut rows: Vec<_> = streaks
-            .map(|(uid, streak)| self.challenger(*uid, streak.epochs, streak.lead))
-            .collect();
+        let streaks = self.track.streaks().iter().map(|(uid, streak)| {
+            let lead = self.track.leader().map(|_| streak.lead);
+            let estimate = Some(of_streak(self.state, streak.epochs, lead));
+            ChallengerRow { estimate, ..self.challenger(*uid, streak.epochs, streak.lead) }
+        });
+        let mut rows: Vec<_> = streaks.collect();
         rows.sort_by_key(|row| Reverse((row.epochs, row.lead_ppm)));
         if rows.is_empty() {
             // The uid may have been reassigned, or have switched tracks, after the epoch was paid.
@@ -290,6 +307,7 @@ impl RowBuilder<'_> {
                 submitted_at: submission.submitted_at.get(),
                 starts,
                 longest_wait,
+                estimate: self.estimates.get(&uid).cloned(),
             }
         };
         self.pending(SubmissionStatus::Queued).map(row).collect()

@@ -15,6 +15,7 @@ pub mod competition;
 pub mod condition;
 #[cfg(feature = "consensus")]
 mod entry_scores;
+pub mod estimate;
 mod explanation;
 pub mod gateways;
 pub mod history;

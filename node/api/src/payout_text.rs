@@ -5,8 +5,13 @@ use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::Rules;
 use ganglion_types::{Competition, Extensions, PayoutRules};
 
-use crate::competition::{Contender, Standings};
+use crate::competition::{ChallengerRow, Contender, Leaderboard, Standings};
+use crate::estimate::Period;
 use crate::score_text::show_capped_lead;
+
+/// The least `hold` in the standings of a trial that ends once validators are sure. It is then a
+/// distant deadline, and no measure of progress.
+const DISTANT_DEADLINE: u16 = 768;
 
 /// Formats millionths as an exact percentage: `2 %`, `0.25 %`.
 #[must_use]
@@ -20,16 +25,45 @@ pub fn show_lead(millionths: i32) -> String {
     format!("{:+.2} %", f64::from(millionths) / 10_000.0)
 }
 
-fn epochs(count: impl Into<u64>) -> String {
+pub(crate) fn epochs(count: impl Into<u64>) -> String {
     match count.into() {
         1 => "1 epoch".into(),
         count => format!("{count} epochs"),
     }
 }
 
+/// Formats a challenger's counted epochs: `2 of 48` in a streak, and only `2` in a trial that ends
+/// once validators are sure, because its `hold` is a distant deadline.
+#[must_use]
+pub fn show_progress(board: &Leaderboard, row: &ChallengerRow) -> String {
+    if board.competition.is_some() && board.rules >= Rules::V4.number() {
+        return row.epochs.to_string();
+    }
+    format!("{} of {}", row.epochs, row.hold)
+}
+
 /// Explains in sentences how miners are paid.
 #[must_use]
 pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
+    describe(extensions, None, None)
+}
+
+/// Like [`describe_payout`], but gives a competition's margin as a percentage of the score, and
+/// periods as times.
+#[must_use]
+pub fn describe_pay(extensions: &Extensions, score_power: u32, epoch_ms: u64) -> Vec<String> {
+    describe(extensions, Some(score_power), Some(epoch_ms))
+}
+
+fn describe(
+    extensions: &Extensions,
+    score_power: Option<u32>,
+    epoch_ms: Option<u64>,
+) -> Vec<String> {
+    let period = |count: u32| match epoch_ms {
+        Some(epoch_ms) => Period::new(count.into(), epoch_ms).to_string(),
+        None => epochs(count),
+    };
     let Some(rules) = extensions.payout else {
         return vec![
             "This subnet has no [payout]: there is no leader, and miners are paid in proportion \
@@ -53,7 +87,7 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
             sentences.push(format!(
                 "Submissions are private: only the author and the committee get one, until it has \
                  led for {} or {}. This trusts the validators.",
-                epochs(table.private_epochs),
+                period(table.private_epochs),
                 if extensions.rules >= Rules::V3 {
                     "its lead ends"
                 } else {
@@ -72,7 +106,7 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
 
     if rules.leader {
         sentences.push(describe_shares(&rules));
-        sentences.push(describe_challenge(&rules, extensions));
+        sentences.push(describe_challenge(&rules, extensions, score_power, period));
     } else {
         sentences.push(
             "The leader rule is off: miners are paid in proportion to their incentive.".into(),
@@ -111,14 +145,27 @@ fn describe_shares(rules: &PayoutRules) -> String {
     text + ". While there is no leader, all of it is burned."
 }
 
-fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
-    let margin = show_percent(rules.margin);
-    let hold = epochs(rules.hold);
+fn describe_challenge(
+    rules: &PayoutRules,
+    extensions: &Extensions,
+    score_power: Option<u32>,
+    period: impl Fn(u32) -> String,
+) -> String {
+    let is_in_score = extensions.competition.is_some() && extensions.rules >= Rules::V3;
+    let show_margin = |margin: u32| match score_power {
+        _ if !is_in_score => show_percent(margin),
+        Some(power) => show_percent(margin / power.max(1)),
+        None => format!("{} divided by score_power", show_percent(margin)),
+    };
+    let margin = show_margin(rules.margin);
+    let hold = period(rules.hold.into());
     let how = if extensions.competition.is_some() {
         format!("on average over {hold}")
     } else if extensions.external_weights {
+        // Validators post at their own pace, so this is no fixed time.
         format!(
-            "in {hold} that count. An epoch counts only once over half of the stake has posted a new vector"
+            "in {} that count. An epoch counts only once over half of the stake has posted a new vector",
+            epochs(rules.hold)
         )
     } else {
         format!("for {hold} in a row")
@@ -128,18 +175,15 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     );
 
     if extensions.competition.is_some() && extensions.rules >= Rules::V4 {
-        // This crate can be built without the ledger, whose `shortest_win` this is.
-        let clear = if extensions.rules >= Rules::V5 { rules.hold.max(16) } else { 12 };
         text = format!(
             "A challenger takes the lead once validators are sure that its mean score on the same \
-             tasks exceeds the leader's by more than {margin} divided by score_power, or by less \
-             near a perfect score. A clear win takes about {clear} epochs, and a close one hundreds."
+             tasks exceeds the leader's by more than {margin}. Near a perfect score, less is enough."
         );
-    } else if extensions.competition.is_some() && extensions.rules >= Rules::V3 {
+    } else if is_in_score {
         text = format!(
             "A challenger takes the lead if, over {hold} on the same tasks, its mean score exceeds \
-             the leader's by more than {margin} divided by score_power. A second trial must confirm \
-             a lead under 25 %. A clear result can end a trial early."
+             the leader's by more than {margin}. A second trial must confirm a lead under 25 %. A \
+             clear result can end a trial early."
         );
     } else if extensions.competition.is_some() && extensions.rules >= Rules::V2 {
         text += " Its mean score must also lead by half of the margin in score. A clear result can \
@@ -147,9 +191,9 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     }
 
     if rules.margin_decay > 0 {
-        let floor = show_percent(rules.margin_floor);
-        let age = epochs(rules.margin_decay);
-        text += &format!(" The margin falls to {floor} over the first {age} of a lead.");
+        let floor = show_margin(rules.margin_floor);
+        let age = period(rules.margin_decay);
+        text += &format!(" The margin falls to {floor} over {age} of a lead.");
     }
     text
 }
@@ -170,13 +214,18 @@ impl Standings {
         }
     }
 
-    /// Describes the challenger, its lead and its progress towards `hold`.
+    /// Describes the challenger, its lead and its counted epochs.
     #[must_use]
     pub fn challenger_text(&self) -> String {
         let Some(Contender { uid, epochs: counted, lead_ppm }) = self.challenger else {
             return "none".into();
         };
-        let progress = format!("{counted} of {}", epochs(self.hold));
+        // The first leader's trial can end long before `hold` too.
+        let progress = if self.leader.is_some() && self.hold < DISTANT_DEADLINE {
+            format!("{counted} of {}", epochs(self.hold))
+        } else {
+            format!("after {}", epochs(counted))
+        };
         match self.leader {
             None => format!("uid {uid}, {progress}"),
             Some(_) => format!(
@@ -193,6 +242,33 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_margin_is_a_percentage_of_the_score_and_privacy_is_a_time() {
+        let mut extensions = Extensions::default();
+        extensions.payout.insert(PayoutRules::LEADER).margin_decay = 100;
+        extensions.competition.insert(Competition::DEFAULT).private_epochs = 3_928;
+        extensions.rules = Rules::V5;
+        let text = describe_pay(&extensions, 2, 22_000).concat();
+        assert!(text.contains("by more than 1 %.") && text.contains("falls to 0.5 %"), "{text}");
+        assert!(text.contains("led for about 1 day (3928 epochs) or its lead ends"), "{text}");
+    }
+
+    #[test]
+    fn a_trials_deadline_is_not_shown_as_progress() {
+        let contender = Some(Contender { uid: 3, epochs: 3, lead_ppm: 362_300 });
+        let standings = Standings {
+            counted: true,
+            margin_ppm: 10_000,
+            hold: 768,
+            leader: contender,
+            challenger: contender,
+        };
+        assert_eq!(
+            standings.challenger_text(),
+            "uid 3, lead +36.23 % (needs over 1 %), after 3 epochs"
+        );
+    }
+
+    #[test]
     fn the_description_accounts_for_the_whole_pay() {
         let mut rules = PayoutRules::LEADER;
         rules.burn = 2_500;
@@ -207,7 +283,7 @@ mod tests {
                 "The leader gets 70 % of the rest, and the last former leader 20 %; 10 % is split \
                  by incentive. While there is no leader, all of it is burned.",
                 "A challenger takes the lead if its weight exceeds the leader's by more than 2 % \
-                 for 48 epochs in a row. The margin falls to 1 % over the first 100 epochs of a lead.",
+                 for 48 epochs in a row. The margin falls to 1 % over 100 epochs of a lead.",
             ]
         );
     }

@@ -14,6 +14,9 @@ use utoipa::ToSchema;
 
 #[cfg(feature = "consensus")]
 use super::entry_scores::{Reported, entry_scores};
+use super::estimate::Estimate;
+#[cfg(feature = "consensus")]
+use super::estimate::queue::estimates;
 #[cfg(feature = "consensus")]
 use super::privacy::{Privacy, private_epochs, reigns};
 use super::rounds::ScoreReason;
@@ -97,6 +100,9 @@ pub struct SubmissionDetail {
     /// The track to which the place and the margin refer; absent in a subnet without tracks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track: Option<String>,
+    /// When the verdict is expected; omitted once there is one, and by nodes up to 0.6.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub estimate: Option<Estimate>,
 }
 
 /// How much of a submission the queried node stores.
@@ -317,6 +323,7 @@ impl SubmissionDetail {
             private: privacy.is_private,
             released_at: privacy.released_at,
             track: track.name().map(String::from),
+            estimate: ahead.and_then(|_| estimates(state, track).remove(&uid)),
         }
     }
 }

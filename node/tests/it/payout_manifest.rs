@@ -147,7 +147,11 @@ fn show_says_how_long_a_win_takes_and_how_submissions_load() {
         &manifest,
         "[competition]\ntrials = 1\nload_time = '5s'\nkeep_loaded = true",
     );
-    let parts = ["a win takes 2h (60 epochs)", "48m (24 epochs)", "5s to load, and may stay"];
+    let parts = [
+        "up to about 2 hours (60 epochs)",
+        "about 50 minutes (24 epochs)",
+        "5s to load, and may stay",
+    ];
     assert_shows(&ganglion.ok(&["subnet", "show", &file]), &parts);
     let shown = ganglion.json(&["subnet", "show", &file]);
     assert_eq!(shown["win_time"]["ms"], 7_200_000);

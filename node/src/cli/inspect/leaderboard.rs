@@ -4,7 +4,8 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::internal::{TracksReport, show_capped_lead};
+use ganglion_api::estimate::Period;
+use ganglion_api::internal::{TracksReport, show_capped_lead, show_progress};
 use ganglion_api::package::SubnetPackages;
 use ganglion_base::units::show_millionths;
 
@@ -32,7 +33,7 @@ A submission's SCORE is its mean in its trial, and AGAINST is the leader's in th
 LEAD is how far the first exceeds the second. Without scores, and BY VALIDATOR, it compares weights.
 The leader's own SCORE is its recent one, which challengers must beat.
 EPOCHS are the counted epochs of its streak or trial. A NAME is the miner's own record `name`;
-anyone can choose any. LONGEST WAIT is in epochs, if every epoch counts and the leader stays.
+anyone can choose any. Waits are estimates, and the LONGEST WAIT holds if the leader stays.
 
 Examples:
   ganglion leaderboard
@@ -141,6 +142,7 @@ impl Page<'_> {
             None => scoreboard::heading(board, self.description.as_deref()),
         };
         text.push_str(&wrapped(&board.rule.join(" ")));
+        text.extend(board.win_time.iter().map(|time| wrapped(&time.text)));
         if board.burned_pay_rao.0 > 0 {
             let burned = units(board.burned_pay_rao);
             let _ = writeln!(text, "This epoch burned {burned} units of the miners' pay.");
@@ -247,12 +249,12 @@ impl Page<'_> {
         let has_validators = self.long && board.competition.is_some();
         let mut headers = vec![">LEAD", ">EPOCHS"];
         headers.extend(has_validators.then_some("BY VALIDATOR"));
-        self.table((&title, &headers), &board.challengers, |row: &ChallengerRow| {
+        let table = self.table((&title, &headers), &board.challengers, |row: &ChallengerRow| {
             let is_compared = board.leader.is_some() && (row.starts.is_none() || row.epochs > 0);
             let lead = scoreboard::lead(board, row.scores.as_ref(), row.lead_ppm);
             let lead = or_dash(is_compared.then_some(lead));
             let trial = if row.second_trial { ", second trial" } else { "" };
-            let mut cells = vec![lead, format!("{} of {}{trial}", row.epochs, row.hold)];
+            let mut cells = vec![lead, show_progress(board, row) + trial];
             let means = row.validators.iter();
             let means = means.map(|mean| {
                 format!("uid {} {}", mean.uid, show_capped_lead(mean.lead_ppm, board.margin_ppm))
@@ -261,14 +263,26 @@ impl Page<'_> {
             let name = row.name.as_deref();
             let commitment = row.commitment.as_deref();
             ((Some(row.uid), &row.hotkey, name, commitment, row.size), cells)
-        })
+        });
+
+        let shown = board.challengers.iter().take(if self.long { usize::MAX } else { ROWS_SHOWN });
+        let estimates = shown.filter_map(|row| {
+            Some(wrapped(&format!("uid {}: {}", row.uid, row.estimate.as_ref()?.text)))
+        });
+        table + &estimates.collect::<String>()
     }
 
     fn queue(&self) -> String {
-        let headers = [">PLACE", ">SUBMITTED", ">EARLIEST START", ">LONGEST WAIT"];
-        self.table(("Queue", &headers), &self.board.queue, |row: &QueueRow| {
-            let place = row.place.to_string();
-            let submitted = row.submitted_at.to_string();
+        let period = |period: Option<&Period>| {
+            period.map(|period| if self.long { period.to_string() } else { period.text.clone() })
+        };
+        let headers = [">PLACE", ">SUBMITTED", ">LIKELY WAIT", ">LONGEST WAIT"];
+        let table = self.table(("Queue", &headers), &self.board.queue, |row: &QueueRow| {
+            let estimate = row.estimate.as_ref();
+            let likely = period(estimate.and_then(|it| it.start.as_ref()));
+            // An older node gives no estimate.
+            let longest = period(estimate.and_then(|it| it.latest_start.as_ref()))
+                .unwrap_or_else(|| format!("{} epochs", row.longest_wait));
             (
                 (
                     Some(row.uid),
@@ -277,9 +291,10 @@ impl Page<'_> {
                     Some(&row.commitment),
                     Some(row.size),
                 ),
-                vec![place, submitted, or_dash(row.starts), row.longest_wait.to_string()],
+                vec![row.place.to_string(), row.submitted_at.to_string(), or_dash(likely), longest],
             )
-        })
+        });
+        if table.is_empty() { table } else { table + "The waits for a trial are estimates.\n" }
     }
 
     fn decided(&self) -> String {

@@ -6,16 +6,20 @@ use clap::Args;
 use ganglion_api::competition::show_percent;
 use ganglion_api::condition::{NoticeLevel, Scoring, StatusReport};
 use ganglion_api::internal::{IntendedRole, OwnOutcomes, OwnTrack};
+use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::internal::counted;
 use ganglion_base::text;
 use ganglion_services::condition::missing_text;
 use ganglion_services::internal::{reached_text, unreachable_text};
 use serde_json::json;
 
+use crate::api::Client;
 use crate::api::rounds::RoundsWithScores;
 use crate::api::types::{Amount, JoinStatus, Ready, Status, SyncStatus};
 use crate::cli::common::api::{ApiArgs, short_hash, short_units};
+use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
+use crate::cli::submission::status::status_text;
 use crate::cli::{Global, output, prize};
 use crate::diagnostics::Code;
 use crate::units::{now_ms, show_ms, show_time};
@@ -61,8 +65,15 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     // An older node has no round report.
     let rounds: RoundsWithScores = client.get("/v1/rounds?limit=2").unwrap_or_default();
     let prizes = prize::lines(&client).into_iter().chain(prize::missing_payee(&client));
-    let prizes = prizes.map(|(name, value)| format!("{name:10} {}\n", text::line(&value)));
-    output::print(&(text(&status, &ready, &rounds) + &prizes.collect::<String>()))
+    let more = entry(&client, &status.status).into_iter().chain(prizes);
+    let more = more.map(|(name, value)| format!("{name:10} {}\n", text::line(&value)));
+    output::print(&(text(&status, &ready, &rounds) + &more.collect::<String>()))
+}
+
+/// Returns the line on the node's own submission, if it has one.
+fn entry(client: &Client, status: &Status) -> Option<(&'static str, String)> {
+    let row: SubmissionDetail = client.get(&format!("/v1/submissions/{}", status.uid?)).ok()?;
+    Some(("entry", status_text(&row, EpochClock::of(status))))
 }
 
 /// Reports readiness through the exit code, and prints the reasons if the node is not ready.

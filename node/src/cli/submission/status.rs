@@ -7,6 +7,7 @@ use comfy_table::Cell;
 use ganglion_api::internal::{show_capped_lead, show_score, show_true_lead};
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
 use ganglion_base::exit::Failure;
+use ganglion_base::internal::counted;
 use ganglion_base::text::line;
 use serde_json::{Value, json};
 
@@ -80,11 +81,11 @@ pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let margin = percent(row.margin_ppm.into());
     let place = row.place.unwrap_or(0);
     let decided = row.decided_at.unwrap_or(0);
-    let epochs = row.epochs;
-    let hold = row.hold;
+    let epochs = counted(row.epochs, "epoch");
     let is_compared =
         row.scores.as_ref().is_some_and(|scores| scores.certified && scores.lead_ppm.is_some());
     let is_ahead = is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm);
+    let is_on_course = row.estimate.as_ref().is_some_and(|it| it.outlook != "close");
 
     let also = if row.second_trial {
         " These are the figures of its second trial, because it passed the first by less than 25 %."
@@ -93,7 +94,7 @@ pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
             " The margin counts from {:.4}, the score of an earlier entry that lost only for lack of evidence.",
             f64::from(earlier) / 1e6
         )
-    } else if row.unproven_score_ppm.is_some() {
+    } else if row.unproven_score_ppm.is_some() && !is_on_course {
         " A trial ends as soon as the validators are sure, and a lead that could be luck does not win."
     } else if is_ahead && !row.lead_in_score {
         " A winner's mean score must also lead by half of the margin in score."
@@ -104,38 +105,36 @@ pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     // The margin is also 0 against a perfect leader.
     let has_rival = row.unproven_score_ppm.is_some() && is_compared;
     let unit = if row.lead_in_score { "score" } else { "weight" };
+    // An older node gives no estimate.
+    let estimate = row.estimate.as_ref().map(|it| format!(" {}", it.text)).unwrap_or_default();
+    let turn = if place > 1 { format!(", number {place} to be decided") } else { String::new() };
     match row.status.as_str() {
-        "queued" => {
-            let wait = row.longest_wait_epochs.unwrap_or(0);
-            let latest = row.epoch.saturating_add(wait);
-            let start = if row.starts == Some(latest) {
-                format!("runs from {}", clock.from(latest))
-            } else {
-                format!(
-                    "begins within {wait} epochs, by {}, if every epoch counts and the leader stays",
-                    clock.end_of(latest)
-                )
-            };
-            format!("It is number {place} in the queue. Its trial {start}.")
+        "queued" if row.estimate.is_some() => {
+            format!("It is number {place} in the queue.{estimate}")
         }
-        "on_trial" if epochs == 0 => format!(
-            "It is on trial, number {place} to be decided: none of {hold} epochs has counted yet.{also}"
-        ),
+        "queued" => {
+            let latest = row.epoch.saturating_add(row.longest_wait_epochs.unwrap_or(0));
+            format!(
+                "It is number {place} in the queue. Its trial begins by {}, if every epoch counts \
+                 and the leader stays.",
+                clock.end_of(latest)
+            )
+        }
+        "on_trial" if row.epochs == 0 => format!("It is on trial{turn}.{estimate}"),
         "on_trial" if row.margin_ppm == 0 && row.lead_in_score && !has_rival => format!(
-            "It is on trial, number {place} to be decided, after {epochs} of {hold} epochs. There is \
-             no leader, so it needs a mean score above 0."
+            "It is on trial{turn}.{estimate} It has run for {epochs}, and needs a mean score above 0."
         ),
         "on_trial" => format!(
-            "It is on trial, number {place} to be decided: after {epochs} of {hold} epochs its lead \
-             in {unit} is {lead}, and must exceed {margin}.{also}"
+            "It is on trial{turn}.{estimate} After {epochs} its lead in {unit} is {lead}, and must \
+             exceed {margin}.{also}"
         ),
         "leading" => format!("It leads, since it won its trial in epoch {decided}."),
         "replaced" => "It won its trial, and its lead has ended.".into(),
         "lost" if row.scores.as_ref().is_some_and(|scores| scores.score_ppm == 0) => {
-            format!("It lost in epoch {decided}: it scored 0 in {epochs} of {hold} epochs.")
+            format!("It lost in epoch {decided}: it scored 0 in {epochs}.")
         }
         "lost" => format!(
-            "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead in {unit} was \
+            "It lost in epoch {decided}: after {epochs} its lead in {unit} was \
              {lead}; the margin is now {margin}.{also}"
         ),
         other => format!("Its status is {other}."),

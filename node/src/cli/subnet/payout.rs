@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_api::competition::{CompetitionRule, PayoutRule, describe_payout, show_percent};
+use ganglion_api::competition::{CompetitionRule, PayoutRule, show_percent};
 use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::{Rules, Tracks};
 use ganglion_types::{
@@ -222,10 +222,9 @@ pub(super) fn show(text: &mut String, current: &Current) {
     let extensions = &current.manifest.hyperparameters.extensions;
     if extensions.payout.is_some() {
         let _ = writeln!(text, "\nPay of miners {}:", current.when());
-        for message in describe_payout(extensions) {
+        for message in super::win_time::pay_sentences(&current.manifest) {
             let _ = writeln!(text, "  {message}");
         }
-        text.push_str(&super::win_time::text(&current.manifest));
         if extensions.leader_rule().is_some() {
             text.push_str(
                 "  The committee decides every revision; the owner decides none alone.\n",

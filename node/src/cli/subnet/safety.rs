@@ -1,7 +1,6 @@
 //! Prints a manifest's warnings and safety verdict, for every command that writes, shows or joins one.
 //! They refuse nothing.
 
-use ganglion_api::competition::describe_payout;
 use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
 
@@ -119,9 +118,8 @@ pub(super) fn of_genesis(manifest: &Manifest) -> Vec<String> {
 }
 
 fn division(manifest: &Manifest) -> String {
-    let tables = &manifest.hyperparameters.extensions;
-    match tables.payout {
-        Some(_) => describe_payout(tables).join("\n     "),
+    match manifest.hyperparameters.extensions.payout {
+        Some(_) => super::win_time::pay_sentences(manifest).join("\n     "),
         None => "all miners share it by their scores.".into(),
     }
 }

@@ -8,9 +8,8 @@ use std::time::Duration;
 
 use ganglion_api::Client;
 use ganglion_api::competition::{Leaderboard, show_percent};
-use ganglion_api::internal::show_true_lead;
+use ganglion_api::internal::{show_progress, show_true_lead};
 use ganglion_api::types::EpochDetail;
-use ganglion_base::internal::counted;
 use ganglion_base::units;
 use tokio::task::JoinSet;
 
@@ -176,10 +175,14 @@ impl Contest {
             let lead =
                 if challenger.epochs > 0 && board.leader.is_some() { lead.as_str() } else { "" };
             let name = name_of(seen, &challenger.hotkey);
+            let progress = show_progress(board, challenger);
+            let verdict = challenger
+                .estimate
+                .as_ref()
+                .map(|estimate| format!("; verdict estimated in {}", estimate.likely));
             text += &format!(
-                "challenger: {name}, {} of {}{lead}\n",
-                challenger.epochs,
-                counted(challenger.hold, "epoch")
+                "challenger: {name}, epochs counted: {progress}{lead}{}\n",
+                verdict.unwrap_or_default()
             );
         }
         text

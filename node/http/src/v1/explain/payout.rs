@@ -5,6 +5,7 @@
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
 use ganglion_api::internal::show_capped_lead;
+use ganglion_base::internal::counted;
 use ganglion_consensus::internal::track_results;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_services::internal::explains_pay;
@@ -122,13 +123,15 @@ impl<'a> Contest<'a> {
 
         if let Some(challenger) = standings.challenger.filter(|rival| rival.uid == uid) {
             let hold = standings.hold;
-            let limit = match self.rules.competition {
+            let epochs = challenger.epochs;
+            text += &match self.rules.competition {
                 Some(_) if self.rules.rules >= Rules::V4 => {
-                    format!("at most {hold} counted epochs")
+                    format!(" As challenger it has been on trial for {}", counted(epochs, "epoch"))
                 }
-                _ => format!("the {hold} counted epochs that it needs"),
+                _ => format!(
+                    " As challenger it has {epochs} of the {hold} counted epochs that it needs"
+                ),
             };
-            text += &format!(" As challenger it has {} of {limit}", challenger.epochs);
             if standings.leader.is_some() {
                 let lead = show_capped_lead(challenger.lead_ppm, standings.margin_ppm);
                 let margin = show_percent(standings.margin_ppm);

@@ -1,0 +1,97 @@
+//! Estimates of when a trial begins and ends (`docs/spec/competitions.md`, "Estimated times").
+//!
+//! The node computes them, and every screen shows them as they are. They are not certified.
+
+#[cfg(feature = "consensus")]
+pub(crate) mod projection;
+#[cfg(feature = "consensus")]
+pub(crate) mod queue;
+#[cfg(feature = "consensus")]
+pub(crate) mod rules;
+#[cfg(all(test, feature = "consensus"))]
+mod tests;
+#[cfg(feature = "consensus")]
+mod text;
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A length of time. It displays as `about 5 minutes (13 epochs)`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Period {
+    /// The length in epochs.
+    pub epochs: u64,
+    /// The length in milliseconds, if no epoch overruns.
+    pub ms: u64,
+    /// The rounded time in words, such as `about 5 minutes`. The wording may change.
+    pub text: String,
+}
+
+/// When an undecided entry can expect its verdict. Periods count from the last certified epoch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Estimate {
+    /// `queued`, `starting` (on trial, but no round has counted), `ahead`, `close` (too close to
+    /// call) or `behind`. Later releases may add values.
+    pub outlook: String,
+    /// For a queued entry, the likely time until its trial begins.
+    pub start: Option<Period>,
+    /// For a queued entry, the longest time until then, if the leader stays.
+    pub latest_start: Option<Period>,
+    /// The time until the earliest verdict.
+    pub earliest: Period,
+    /// The likely time until the verdict. Before any round has counted, this assumes that the entry
+    /// is clearly better than the leader.
+    pub likely: Period,
+    /// For an entry on trial, the time until the trial's deadline.
+    pub latest: Option<Period>,
+    /// The estimate in sentences. The wording may change.
+    pub text: String,
+}
+
+/// The time from submitting to leading, if the queue is empty and each round takes one epoch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct WinTime {
+    /// For a small entry that is far better than the leader.
+    pub clear: Period,
+    /// For an entry of the largest size that wins at the trial's deadline.
+    pub longest: Period,
+    /// Both in sentences. The wording may change.
+    pub text: String,
+}
+
+impl Period {
+    /// The period of `epochs` epochs of `epoch_ms` each.
+    #[must_use]
+    pub fn new(epochs: u64, epoch_ms: u64) -> Self {
+        let ms = epochs.saturating_mul(epoch_ms);
+        Self { epochs, ms, text: in_words(ms) }
+    }
+}
+
+impl fmt::Display for Period {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} ({})", self.text, crate::payout_text::epochs(self.epochs))
+    }
+}
+
+/// Rounds a time to the largest unit that does not distort it: 90 seconds stay seconds.
+fn in_words(ms: u64) -> String {
+    const UNITS: [(&str, f64); 3] = [("day", 86_400.0), ("hour", 3_600.0), ("minute", 60.0)];
+    let seconds = ms as f64 / 1e3;
+    let mut counts = UNITS.into_iter().map(|(unit, length)| (unit, seconds / length));
+    let fitting = counts.find(|(_, count)| *count >= 1.95 || (count - 1.0).abs() <= 0.05);
+    let (unit, count) = fitting.unwrap_or(("second", seconds));
+
+    let step = match unit {
+        "day" | "hour" if count < 5.0 => 0.5,
+        "minute" | "second" if count > 30.0 => 5.0,
+        _ => 1.0,
+    };
+    let count = ((count / step).round() * step).max(1.0);
+    format!("about {count} {unit}{}", if count > 1.0 { "s" } else { "" })
+}
