@@ -95,7 +95,7 @@ def handle(method: str, params: dict[str, Any], word: str, hello: dict[str, Any]
 def main() -> None:
     time.sleep(float(sys.argv[1]))
     path = os.environ.get("GANGLION_SUBMISSION")
-    word = Path(path).read_text() if path else ""
+    word = Path(path).read_text().strip() if path else ""
     for call in filter(lambda line: "id" in line, map(json.loads, sys.stdin)):
         method, params = call["method"], call.get("params")
         if method == "hello":

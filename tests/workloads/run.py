@@ -29,6 +29,7 @@ from tests.harness.script import interrupt_on_signals, time_limit
 from tests.workloads import (
     causes,
     crowd,
+    downloads,
     flood,
     leaders,
     loaded,
@@ -52,6 +53,7 @@ SCENARIOS = [
     *crowd.SCENARIOS,
     *leaders.SCENARIOS,
     *private.SCENARIOS,
+    *downloads.SCENARIOS,
     *flood.SCENARIOS,
     *loaded.SCENARIOS,
     *mixed.SCENARIOS,

@@ -1,5 +1,6 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use crate::downloads::{Download, Downloads, LeaderDownload, PackageDownload};
 #[cfg(feature = "consensus")]
 pub use crate::entry_scores::{EntryId, Medians, Reported, TrackReports, entry_scores};
 #[cfg(feature = "consensus")]
@@ -13,7 +14,9 @@ pub use crate::package_readme::{PackageReadme, ReadmeElement};
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 pub use crate::payout_text::{describe_pay, show_progress};
 #[cfg(feature = "consensus")]
-pub use crate::privacy::{Privacy, former_winners, private_epochs, reads_all, reigns};
+pub use crate::privacy::{
+    Privacy, former_winners, leading_submission, private_epochs, reads_all, reigns,
+};
 pub use crate::prizes::{PayeesReport, PrizeFit, PrizeRow, PrizesReport, RefereeRow};
 pub use crate::proof_cut::ProofCut;
 pub use crate::ranking_text::{

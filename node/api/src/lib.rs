@@ -13,6 +13,7 @@ mod client;
 mod compat;
 pub mod competition;
 pub mod condition;
+mod downloads;
 #[cfg(feature = "consensus")]
 mod entry_scores;
 pub mod estimate;

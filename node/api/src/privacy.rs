@@ -21,6 +21,17 @@ pub fn reigns(track: TrackState<'_>) -> impl Iterator<Item = &Reign> {
     track.leader().into_iter().chain(track.former_leaders())
 }
 
+/// Returns the submission with which a track's leader leads, and its uid. It may be private.
+#[must_use]
+pub fn leading_submission<'a>(
+    state: &'a State,
+    track: TrackState<'_>,
+) -> Option<(Uid, &'a Submission)> {
+    let reign = track.leader()?;
+    let (uid, row) = state.submissions().get_key_value(&reign.uid?)?;
+    (reign.submission == Some(row.commitment)).then_some((*uid, row))
+}
+
 /// The access rule for one submission's content, and for messages that may quote it.
 #[derive(Clone, Copy, Debug)]
 pub struct Privacy<'a> {

@@ -18,19 +18,28 @@ const LOG: &str = "ganglion::http::error";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiError {
     status: StatusCode,
-    /// The name and code of the ledger rule that rejected the request.
-    rule: Option<(&'static str, Code)>,
+    /// The name of the ledger rule that rejected the request.
+    rule: Option<&'static str>,
     /// A more specific code, whose hint replaces the default hint for the status.
     cause: Option<&'static Code>,
+    /// A hint that replaces that of the code.
+    hint: Option<&'static str>,
     message: String,
-    /// Value of the `Retry-After` header in seconds, for a rate-limited API key.
+    /// Value of the `Retry-After` header in seconds.
     retry_after: Option<u64>,
 }
 
 impl ApiError {
     /// Creates an error whose code is derived from `status`.
     pub(super) fn new(status: StatusCode, message: impl Into<String>) -> Self {
-        Self { status, rule: None, cause: None, message: message.into(), retry_after: None }
+        Self {
+            status,
+            rule: None,
+            cause: None,
+            hint: None,
+            message: message.into(),
+            retry_after: None,
+        }
     }
 
     pub(super) fn bad_request(message: impl Into<String>) -> Self {
@@ -62,7 +71,8 @@ impl ApiError {
     /// Creates a 422 error that names the violated ledger rule.
     pub(super) fn rule_violation(rule: &Inadmissible) -> Self {
         Self {
-            rule: Some((rule.name(), ganglion_services::codes::inadmissible(rule))),
+            rule: Some(rule.name()),
+            hint: Some(ganglion_services::codes::inadmissible(rule).hint()),
             ..Self::refused(rule.to_string())
         }
     }
@@ -81,6 +91,15 @@ impl ApiError {
     /// Uses the hint of `cause` instead of the default hint for the status.
     pub(super) fn with_cause(self, cause: &'static Code) -> Self {
         Self { cause: Some(cause), ..self }
+    }
+
+    /// Gives a hint of its own to an error that the default hint for the status does not fit.
+    pub(super) fn with_hint(self, hint: &'static str) -> Self {
+        Self { hint: Some(hint), ..self }
+    }
+
+    pub(super) fn with_retry_after(self, seconds: u64) -> Self {
+        Self { retry_after: Some(seconds), ..self }
     }
 
     pub(super) fn timeout(message: impl Into<String>) -> Self {
@@ -139,8 +158,8 @@ impl IntoResponse for ApiError {
         let body = ErrorBody {
             code: code_name(self.status),
             message: self.message,
-            rule: self.rule.map(|(name, _)| name.into()),
-            cure: Some(self.rule.map_or(code, |(_, code)| code).hint().into()),
+            rule: self.rule.map(String::from),
+            cure: Some(self.hint.unwrap_or(code.hint()).into()),
         };
         let mut response = (self.status, Json(body)).into_response();
         if self.status == StatusCode::SERVICE_UNAVAILABLE && self.cause.is_none() {
@@ -164,7 +183,7 @@ impl From<KeyRefusal> for ApiError {
             StatusCode::UNAUTHORIZED => error.with_cause(&Code::API_KEY_REQUIRED),
             StatusCode::TOO_MANY_REQUESTS => {
                 let seconds = refusal.retry_after.map_or(0, |wait| wait.as_secs()) + 1;
-                Self { retry_after: Some(seconds), ..error }
+                error.with_retry_after(seconds)
             }
             _ => error,
         }

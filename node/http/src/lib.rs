@@ -14,6 +14,7 @@
 mod access;
 mod committees;
 mod compat;
+mod download_limits;
 mod drain;
 mod epochs;
 mod error;
@@ -49,6 +50,7 @@ pub use error::ApiError;
 pub use futures::future::BoxFuture;
 use ganglion_api::internal::Reported;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
+use ganglion_config::settings::Explorer;
 use ganglion_services::internal::prizes::{prize_metrics, refereed};
 use ganglion_services::internal::{Fetcher, Sources, leaderboard_metrics};
 pub use ganglion_services::network::{Network, PeerSeen};
@@ -63,6 +65,7 @@ pub use package_store::PackageStore;
 pub use server::{Server, router};
 pub use submission_store::{SubmissionStore, UploadError};
 
+use self::download_limits::DownloadLimits;
 use self::rendering::SharedRenderer;
 use self::report_source::ReportSource;
 
@@ -154,6 +157,7 @@ pub(crate) struct App {
     weights_lock: tokio::sync::Mutex<()>,
     metrics_renderer: SharedRenderer,
     events: v1::events::Events,
+    downloads: Arc<DownloadLimits>,
     genesis: std::sync::OnceLock<Option<committees::Genesis>>,
 }
 
@@ -163,6 +167,7 @@ impl App {
         submission_store: Option<Arc<dyn SubmissionStore>>,
         package_store: Option<Arc<dyn PackageStore>>,
         reports: Option<Arc<dyn ReportSource>>,
+        explorer: &Explorer,
     ) -> Arc<Self> {
         Arc::new(Self {
             context,
@@ -176,6 +181,7 @@ impl App {
             weights_lock: tokio::sync::Mutex::default(),
             metrics_renderer: SharedRenderer::new(SCRAPE_PAUSE),
             events: v1::events::Events::new(),
+            downloads: DownloadLimits::new(explorer),
             genesis: std::sync::OnceLock::new(),
         })
     }

@@ -5,7 +5,7 @@
 //! its request promptly is answered before enough others connect to evict it.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -94,7 +94,8 @@ impl Listener for BoundedListener {
         let _ = stream.set_nodelay(true);
         let idle_timeout = self.idle_timeout;
         let idle = Box::pin(sleep(self.idle_timeout));
-        let connection = Connection { slot: self.slots.take(), is_local: self.is_local };
+        let connection =
+            Connection { slot: self.slots.take(), is_local: self.is_local, peer: address.ip() };
         (
             TimedStream { stream, idle, idle_timeout, write_timeout: None, connection, _permit },
             address,
@@ -112,6 +113,7 @@ pub(super) struct Connection {
     pub(super) slot: Arc<Slot>,
     /// Whether the listener is bound to loopback.
     pub(super) is_local: bool,
+    pub(super) peer: IpAddr,
 }
 
 impl Connected<IncomingStream<'_, BoundedListener>> for Connection {

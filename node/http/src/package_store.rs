@@ -5,6 +5,7 @@ use ganglion_api::internal::PackageReadme;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::submissions::Holding;
 use ganglion_types::Digest;
+use ganglion_types::package::PackageId;
 use ganglion_types::submission::SubmissionIndex;
 
 use crate::UploadError;
@@ -17,6 +18,12 @@ pub trait PackageStore: Send + Sync + std::fmt::Debug {
     /// Returns a verified part, or the encoded index if `part` is `None`, provided that this node
     /// stores it.
     fn content(&self, digest: Digest, part: Option<u32>) -> BoxFuture<'_, Option<Vec<u8>>>;
+
+    /// Returns whether this node holds the whole archive of a package, and has found it valid.
+    #[doc(hidden)]
+    fn holds(&self, _id: PackageId) -> bool {
+        false
+    }
 
     /// Returns the README of a package that this node has unpacked.
     #[doc(hidden)]

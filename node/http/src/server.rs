@@ -16,7 +16,7 @@ use crate::guard::{self, Guard};
 use crate::report_source::ReportSource;
 use crate::{App, Context, PackageStore, SubmissionStore, listen, monitoring_routes, routes, v1};
 
-/// Maximum number of active connections, excluding miner calls and event streams.
+/// Maximum number of active connections, excluding miner calls, event streams and downloads.
 const CONNECTIONS_MAX: usize = 256;
 /// Idle time after which a connection is closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
@@ -140,7 +140,8 @@ impl Server {
         let gateway_hosts =
             Hosts::new(&self.context.hosts, &Explorer::default()).with_gateway(&self.gateway_hosts);
 
-        let app = App::new(self.context, self.submissions, self.packages, self.reports);
+        let app =
+            App::new(self.context, self.submissions, self.packages, self.reports, &self.explorer);
         let mut sites = vec![(listener, guarded(&app, self.extra, hosts, self.gateway.clone()))];
         if let Some(listener) = self.explorer_listener {
             let hosts = Hosts::public(&self.explorer);
@@ -157,6 +158,7 @@ impl Server {
         let events = async {
             shutdown.clone().await;
             app.events.close();
+            app.downloads.close();
             Ok(())
         };
         tokio::try_join!(futures::future::try_join_all(served), events).map(drop)
@@ -165,8 +167,9 @@ impl Server {
 
 /// Returns the server's routes behind its request guard, without a listener.
 pub fn router(context: Context) -> Router {
-    let hosts = Hosts::new(&context.hosts, &Explorer::default());
-    guarded(&App::new(context, None, None, None), Router::new(), hosts, None)
+    let explorer = Explorer::default();
+    let hosts = Hosts::new(&context.hosts, &explorer);
+    guarded(&App::new(context, None, None, None, &explorer), Router::new(), hosts, None)
 }
 
 fn guarded(app: &Arc<App>, extra: Router, hosts: Hosts, gateway: Option<Gateway>) -> Router {

@@ -52,6 +52,12 @@ pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
         false
     }
 
+    /// Whether this node has the setting `offer_leader`.
+    #[doc(hidden)]
+    fn offers_leader(&self) -> bool {
+        false
+    }
+
     /// The setting `host_track`; `None` stands for the default track.
     #[doc(hidden)]
     fn hosted_track(&self) -> Option<&str> {

@@ -31,5 +31,7 @@ pub mod snapshots;
 mod submissions;
 mod successor;
 mod task_server;
+#[cfg(test)]
+mod test_site;
 mod upkeep;
 pub mod workers;

@@ -1,5 +1,7 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use ganglion_p2p::internal::is_public as is_public_address;
+
 pub use crate::anchors::task::{limit_publishers, stored_parked_reason};
 pub use crate::anchors::trusted::open_for_reading;
 pub use crate::condition::bootnodes::report_bootnodes;

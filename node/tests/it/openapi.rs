@@ -48,6 +48,7 @@ fn every_response_matches_its_schema() {
         let is_absent = ["/v1/registry", "/v1/weights"].contains(&path.as_str());
         let is_disabled = path.starts_with("/v1/anchors") || is_absent;
         let is_disabled = is_disabled || path.starts_with("/v1/package");
+        let is_disabled = is_disabled || path.starts_with("/v1/downloads/");
         let expected = if is_disabled { 404 } else { 200 };
         // The test subnet is not a competition.
         let expected = if path.starts_with("/v1/submissions") { 422 } else { expected };

@@ -56,6 +56,16 @@ pub(super) const HOST_TRACK: Setting = setting!(
     "",
     "The track whose leader host_leader runs. Without it, that is the first active track."
 );
+pub(super) const OFFER_LEADER: Setting = setting!(
+    "offer_leader",
+    "GANGLION_OFFER_LEADER",
+    false,
+    "word",
+    "true or false",
+    "\"false\"",
+    "Whether this node fetches each track's leading submission once it is public, and lets the \
+     explorer's visitors download it. The node does not run it."
+);
 pub(super) const SUBMISSION_QUOTA: Setting = setting!(
     "submission_quota",
     "GANGLION_SUBMISSION_QUOTA",
@@ -77,6 +87,7 @@ pub struct CompetitionSettings {
     pub sandbox_command: Vec<String>,
     pub host_leader: bool,
     pub host_track: Option<String>,
+    pub offer_leader: bool,
     /// Bytes; `None` is `auto`.
     pub submission_quota: Option<u64>,
 }
@@ -90,6 +101,7 @@ impl Resolver<'_> {
             sandbox_command: self.command(&SANDBOX_COMMAND),
             host_leader: self.single(&HOST_LEADER, boolean).unwrap_or_default(),
             host_track: self.single(&HOST_TRACK, track),
+            offer_leader: self.single(&OFFER_LEADER, boolean).unwrap_or_default(),
             submission_quota: self.single(&SUBMISSION_QUOTA, quota).flatten(),
         }
     }

@@ -2,6 +2,8 @@
 
 use std::net::SocketAddr;
 
+use ganglion_base::units::parse_size;
+
 use super::resolve::Resolver;
 use super::serving::{address, host};
 use super::table::{Setting, setting};
@@ -36,9 +38,22 @@ pub(super) const EXPLORER_PLAYGROUND: Setting = setting!(
     "Whether visitors of the published explorer may send tasks and chat requests to miners, as this \
      node. API keys and their limits apply to both."
 );
+pub(super) const DOWNLOAD_RATE: Setting = setting!(
+    "download_rate",
+    "GANGLION_DOWNLOAD_RATE",
+    false,
+    "size",
+    "0, or at least 1MiB",
+    "\"16MiB\"",
+    "Bytes per second that all of the explorer's downloads share. Keep it well below this machine's \
+     upload bandwidth, which the rounds need too. 0 turns the downloads off."
+);
+
+/// The lowest `download_rate`. Below it, the pauses within a download could reach a proxy's timeout.
+const DOWNLOAD_RATE_MIN: u64 = 1 << 20;
 
 /// How the explorer is published.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Explorer {
     /// The setting `explorer`.
@@ -47,6 +62,14 @@ pub struct Explorer {
     pub hosts: Vec<String>,
     /// The setting `explorer_playground`.
     pub playground: bool,
+    /// The setting `download_rate`, in bytes per second.
+    pub download_rate: u64,
+}
+
+impl Default for Explorer {
+    fn default() -> Self {
+        Self { listen: None, hosts: Vec::new(), playground: false, download_rate: 16 << 20 }
+    }
 }
 
 impl Resolver<'_> {
@@ -56,6 +79,14 @@ impl Resolver<'_> {
             listen: self.single(&EXPLORER, address),
             hosts: self.list(&EXPLORER_HOSTS, 0, 32, host),
             playground: self.single(&EXPLORER_PLAYGROUND, boolean).unwrap_or_default(),
+            download_rate: self.single(&DOWNLOAD_RATE, download_rate).unwrap_or_default(),
         }
+    }
+}
+
+fn download_rate(text: &str) -> Result<u64, String> {
+    match parse_size(text).map_err(|error| error.to_string())? {
+        1..DOWNLOAD_RATE_MIN => Err(format!("must be {}", DOWNLOAD_RATE.field.bounds)),
+        rate => Ok(rate),
     }
 }

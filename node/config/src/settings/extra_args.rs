@@ -50,6 +50,13 @@ pub struct ExtraConfigArgs {
     /// Track whose leader to host [default: the first]
     #[arg(long, value_name = "NAME", help_heading = "Settings")]
     pub host_track: Option<String>,
+    /// Whether visitors may download the leading submission once it is public [default: false]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    offer_leader: Option<String>,
+    /// Bytes per second for all of the explorer's downloads; 0 turns them off [default: 16MiB]
+    #[arg(long, value_name = "SIZE", help_heading = "Settings")]
+    download_rate: Option<String>,
     /// Disk space for other miners' submissions, such as 200GiB [default: auto]
     #[arg(long, value_name = "SIZE", help_heading = "Settings")]
     pub submission_quota: Option<String>,
@@ -139,6 +146,8 @@ impl ExtraConfigArgs {
             "sandbox_command" => single(&self.sandbox_command),
             "host_leader" => single(&self.host_leader),
             "host_track" => single(&self.host_track),
+            "offer_leader" => single(&self.offer_leader),
+            "download_rate" => single(&self.download_rate),
             "submission_quota" => single(&self.submission_quota),
             _ => Vec::new(),
         }

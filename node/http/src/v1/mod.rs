@@ -5,6 +5,7 @@ pub(super) mod account_history;
 pub(super) mod accounts;
 pub(super) mod anchors;
 pub(super) mod competition;
+mod downloads;
 pub(crate) mod earnings;
 pub(super) mod epochs;
 pub(super) mod events;
@@ -109,6 +110,9 @@ fn read_routes() -> Routes {
         .routes(routes!(package::sample))
         .routes(routes!(package::index))
         .routes(routes!(package::part))
+        .routes(routes!(downloads::list))
+        .routes(routes!(downloads::package))
+        .routes(routes!(downloads::leader))
         .routes(routes!(parameters::get))
         .routes(routes!(prizes::get))
         .routes(routes!(prizes::payees))

@@ -23,7 +23,7 @@ use super::uploads::read_binary;
 use crate::access::Access;
 use crate::{ApiError, App, PackageStore, Shared};
 
-fn no_package() -> ApiError {
+pub(super) fn no_package() -> ApiError {
     ApiError::not_found("this subnet has no package")
 }
 
@@ -91,7 +91,7 @@ pub(crate) async fn readme(
 #[into_params(parameter_in = Query)]
 pub(crate) struct TrackQuery {
     /// A track's name; by default the first that is not retired.
-    track: Option<String>,
+    pub(super) track: Option<String>,
 }
 
 /// The input in a package's `sample.json`. Unlike `/v1/tasks/sample`, this asks no other node.

@@ -135,7 +135,7 @@ fn network_ended() -> NodeError {
     NodeError::Ended { task: "network", reason: "it stopped while the node was joining".into() }
 }
 
-fn context(
+pub(crate) fn context(
     view: View,
     reader: Reader,
     network: p2p::Handle,

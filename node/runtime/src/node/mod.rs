@@ -46,6 +46,8 @@ use ganglion_storage::{OpenError, Recovered, Store, StoreError, quarantine};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Behaviour, Halt, Input, Job, Participant};
 use ganglion_types::{Hotkey, Item, Manifest, SubnetId};
+#[cfg(test)]
+pub(crate) use joining::context as idle_context;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;

@@ -209,6 +209,7 @@ fn submissions(config: &Config, view: &View, network: &p2p::Handle) -> Option<Su
         quota: settings.submission_quota,
         host_leader: settings.host_leader,
         host_track: settings.host_track.clone(),
+        offer_leader: settings.offer_leader,
     };
     Some(Submissions::open(&config.data_dir, options, view.clone(), network.clone()))
 }

@@ -58,6 +58,12 @@ impl PackageStore for Packages {
         Box::pin(Self::content(self, digest, part))
     }
 
+    fn holds(&self, id: PackageId) -> bool {
+        // Unpacking refuses what would be unsafe for a visitor's `tar` too, such as links.
+        let is_unpacked = self.project(id).is_some();
+        is_unpacked && self.held_bytes(id) == id.size
+    }
+
     fn readme(&self, digest: Digest) -> Option<PackageReadme> {
         lock(&self.0.local).progress.get(&digest)?.readme.clone()
     }

@@ -224,7 +224,7 @@ impl Packages {
         }
     }
 
-    fn project(&self, id: PackageId) -> Option<Arc<Project>> {
+    pub(super) fn project(&self, id: PackageId) -> Option<Arc<Project>> {
         lock(&self.0.local).progress.get(&id.digest)?.project.clone()
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_config::home::Home;
 use ganglion_config::package::{saved_archive, withdraw};
-use ganglion_config::settings::{ConfigArgs, ExtraConfigArgs, resolve_with};
+use ganglion_config::settings::{ConfigArgs, Explorer, ExtraConfigArgs, resolve_with};
 use ganglion_http::PackageStore as _;
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_sandbox::archive;
@@ -22,6 +22,7 @@ use tempfile::TempDir;
 use tokio::task::JoinSet;
 
 use super::*;
+use crate::test_site::Site;
 
 struct Subnet {
     state: State,
@@ -116,6 +117,12 @@ impl Node {
         self.status()
     }
 
+    async fn site(&self, settings: Explorer) -> Site {
+        let Shared { view, network, .. } = &*self.packages.0;
+        let store = Arc::new(self.packages.clone());
+        Site::start(view, network, settings, |server| server.with_packages(store)).await
+    }
+
     fn has_notice(&self, code: &str) -> bool {
         self.packages.0.view.notices().list().iter().any(|notice| notice.code == code)
     }
@@ -194,7 +201,40 @@ async fn a_package_that_cannot_be_unpacked_leaves_nothing_and_runs_nothing() {
         assert!(matches!(node.worker.launch(), Launch::Refuse(_)));
         let installed = node.packages.installed_dir().join(subnet.digest().to_hex());
         assert!(!installed.join("escaped").exists());
+        assert!(!node.packages.holds(of(&subnet.state).unwrap()), "visitors must not get it");
     }
+}
+
+#[tokio::test]
+async fn a_node_serves_exactly_the_archive_without_consenting_to_run_it() {
+    const ROUTE: &str = "/v1/downloads/package";
+    let large = "#".repeat(600_000);
+    let mut subnet =
+        Subnet::with(archive_of(&[("ganglion.toml", "validator = 'true'"), ("a", &large)]));
+    let newcomer = subnet.node(3, PeerKind::Newcomer).await;
+    let site = newcomer.site(Explorer::default()).await;
+    assert_eq!(site.status_for_all(ROUTE).await, 503);
+
+    let _founder = subnet.node(1, PeerKind::Founder).await;
+    assert!(!newcomer.reaches(PackageState::Fetched).await.allowed);
+    let listed = &site.downloads().await["package"];
+    assert_eq!(listed["digest"], subnet.digest().to_hex());
+    let response = site.get(&format!("/{}", listed["url"].as_str().unwrap())).await;
+    for header in [
+        "content-type: application/octet-stream",
+        "x-content-type-options: nosniff",
+        &format!("content-length: {}", subnet.archive.len()),
+        &format!("content-disposition: attachment; filename={}", listed["file_name"]),
+    ] {
+        assert!(response.head.contains(header), "{}", response.head);
+    }
+    assert!(response.body().await == subnet.archive);
+
+    let mut closed = Explorer::default();
+    closed.download_rate = 0;
+    let site = newcomer.site(closed).await;
+    assert_eq!(site.status_for_all(ROUTE).await, 403);
+    assert_eq!(site.downloads().await["package"]["state"], "not_offered");
 }
 
 #[tokio::test]

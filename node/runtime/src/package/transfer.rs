@@ -173,7 +173,7 @@ impl Packages {
         self.entry(&id.digest).filter(|entry| entry.index.size() == id.size)
     }
 
-    fn held_bytes(&self, id: PackageId) -> u64 {
+    pub(super) fn held_bytes(&self, id: PackageId) -> u64 {
         self.entry_of(id).map_or(0, |entry| entry.held())
     }
 

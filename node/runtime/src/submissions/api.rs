@@ -75,6 +75,10 @@ impl SubmissionStore for Submissions {
         self.0.host_leader
     }
 
+    fn offers_leader(&self) -> bool {
+        self.0.offer_leader
+    }
+
     fn hosted_track(&self) -> Option<&str> {
         self.0.host_track.as_deref()
     }

@@ -76,6 +76,7 @@ pub(crate) struct Options {
     pub(crate) quota: Option<u64>,
     pub(crate) host_leader: bool,
     pub(crate) host_track: Option<String>,
+    pub(crate) offer_leader: bool,
 }
 
 /// A node's submissions. Clones share the same state.
@@ -90,6 +91,7 @@ struct Shared {
     quota: Option<u64>,
     host_leader: bool,
     host_track: Option<String>,
+    offer_leader: bool,
     store: Store,
     reports: EntryReports,
     /// The time of the last API download request for each submission, keyed by [`entries::key`].
@@ -117,6 +119,7 @@ impl Submissions {
             quota: options.quota,
             host_leader: options.host_leader,
             host_track: options.host_track,
+            offer_leader: options.offer_leader,
             reports: EntryReports::open(store.dir().join("reports.json")),
             store,
             demands: Mutex::default(),

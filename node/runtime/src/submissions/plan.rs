@@ -237,6 +237,7 @@ impl Submissions {
         let fits =
             |uid: &Uid| state.submissions().get(uid).is_some_and(|row| row.size <= rules.max_bytes);
         let (to_unpack, oversized): (Vec<Uid>, Vec<Uid>) = to_run.partition(fits);
+        let offered = self.offered(state);
 
         let mut demands = lock(&self.0.demands);
         demands.retain(|_, asked| asked.elapsed() < DEMAND_KEPT);
@@ -246,25 +247,32 @@ impl Submissions {
         // The order matters, because `admit` reserves space in it.
         let mut uids = Vec::from_iter(own);
         uids.extend(&to_unpack);
+        uids.extend(offered.iter().copied().filter(fits));
         uids.extend(queued(&tracks, fetch_count).filter(fits));
         uids.extend(oversized);
+        uids.extend(&offered);
         uids.extend(demanded.map(|(uid, _)| *uid));
         let mut seen = BTreeSet::new();
         uids.retain(|uid| seen.insert(*uid));
 
         let may_read_all = reads_all(state, &self.0.me);
         let mut jobs = Vec::new();
+        let mut ahead_of_winners = 0;
         for uid in uids {
             let Some(row) = state.submissions().get(&uid) else { continue };
             let Some(miner) = state.participant(uid) else { continue };
             if may_read_all || Privacy::of(state, row).admits(&self.0.me) {
                 let is_own = Some(uid) == own;
                 let unpack = to_unpack.contains(&uid);
-                let is_needed = unpack || demands.contains_key(&entries::key(row));
+                let is_offered = offered.contains(&uid);
+                let is_needed = unpack || is_offered || demands.contains_key(&entries::key(row));
                 // A miner refetches its own lost archive only to unpack it or to serve a download.
                 let fetch_from = (!is_own || is_needed).then_some(miner.hotkey);
                 let steps = Steps { fetch_from, is_urgent: is_own || is_needed, unpack };
                 jobs.push(Job { row: row.clone(), steps });
+                if unpack || (is_offered && fits(&uid)) {
+                    ahead_of_winners = jobs.len();
+                }
             } else if self.0.store.of(row).is_some() {
                 // This node may not fetch the submission, but keeps its stored copy: it may rejoin
                 // the committee after the author has gone offline.
@@ -272,15 +280,21 @@ impl Submissions {
             }
         }
 
-        self.add_winners(&mut jobs, state, &demands);
+        // Recent winners get their space before the rest of the queue, which their miners could
+        // otherwise fill to prevent a release.
+        self.add_winners(&mut jobs, ahead_of_winners, state, &demands);
         jobs
     }
 
-    /// Adds jobs for the former winners that a download asks for, or that are recent and stored.
-    fn add_winners(&self, jobs: &mut Vec<Job>, state: &State, demands: &BTreeMap<String, Instant>) {
-        // Recent winners get their space before the rest of the queue, which their miners could
-        // otherwise fill to prevent a release.
-        let mut place = jobs.iter().rposition(|job| job.steps.unpack).map_or(0, |last| last + 1);
+    /// Inserts jobs at `place` for the former winners that a download asks for, or that are recent
+    /// and stored.
+    fn add_winners(
+        &self,
+        jobs: &mut Vec<Job>,
+        mut place: usize,
+        state: &State,
+        demands: &BTreeMap<String, Instant>,
+    ) {
         for (age, reign) in former_reigns(state) {
             let Some((_, row)) = winning_submission(reign) else { continue };
             let is_urgent = demands.contains_key(&entries::key(&row));

@@ -1,6 +1,6 @@
-//! Applies the rules for private submissions to hosting, evaluation and reports.
+//! Applies the rules for private submissions to hosting, downloads, evaluation and reports.
 
-use ganglion_api::internal::{Privacy, reigns};
+use ganglion_api::internal::{Privacy, leading_submission, reigns};
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{State, Submission};
 use ganglion_subnet::scores::VOID_ROUNDS;
@@ -41,6 +41,16 @@ impl Submissions {
         released.ok_or_else(|| {
             format!("the leader's submission is {}", Privacy::of(state, leader).describe())
         })
+    }
+
+    /// Returns the leaders that `offer_leader` fetches for visitors: those that are public.
+    pub(super) fn offered(&self, state: &State) -> Vec<Uid> {
+        if !self.0.offer_leader {
+            return Vec::new();
+        }
+        let leaders =
+            TrackState::active(state).filter_map(|track| leading_submission(state, track));
+        leaders.filter(|(_, row)| !Privacy::of(state, row).is_private).map(|(uid, _)| uid).collect()
     }
 
     /// Returns the reason why a missing archive is not its author's fault: this validator may not

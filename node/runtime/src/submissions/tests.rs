@@ -22,6 +22,7 @@ use tokio::task::JoinSet;
 
 use super::*;
 
+mod downloads;
 mod privacy;
 mod reporting;
 mod tracks;

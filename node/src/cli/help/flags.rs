@@ -21,7 +21,8 @@ const SETTINGS: [Row; 6] = [
     ),
     (
         "Competitions",
-        "runner-command runner-path sandbox-command host-leader host-track submission-quota",
+        "runner-command runner-path sandbox-command host-leader host-track offer-leader \
+         submission-quota",
     ),
     (
         "History",
@@ -29,7 +30,8 @@ const SETTINGS: [Row; 6] = [
     ),
     (
         "Monitoring",
-        "explorer explorer-host explorer-playground metrics metrics-uids log-level log-format",
+        "explorer explorer-host explorer-playground download-rate metrics metrics-uids log-level \
+         log-format",
     ),
 ];
 

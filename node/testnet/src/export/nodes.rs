@@ -203,6 +203,9 @@ impl<'a> Nodes<'a> {
         if hosts_leader {
             settings.insert("host_leader", "true".into());
         }
+        if self.export.parts.offering.contains(name) {
+            settings.insert("offer_leader", "true".into());
+        }
         settings.extend(match &node.spec.model {
             Some(Model::Builtin(worker)) => Some(("worker", worker.clone())),
             Some(Model::Command(words)) => {

@@ -52,6 +52,13 @@ const HOST_LEADER: Field = field!(
     "false",
     "Whether the node answers tasks with the leading submission."
 );
+const OFFER_LEADER: Field = field!(
+    "offer_leader",
+    "true or false",
+    "true or false",
+    "false",
+    "Whether the node's explorer offers the public leader for download."
+);
 
 /// The parts of a testnet file that [`super::Spec`] does not contain: submissions, the package,
 /// events, neuron processes and fixed uids.
@@ -61,6 +68,8 @@ pub struct Entrants {
     pub(crate) entries: Vec<Entry>,
     /// The names of the nodes that serve the leading submission.
     pub(crate) hosts: Vec<String>,
+    /// The names of the nodes that offer the public leader for download.
+    pub(crate) offering: Vec<String>,
     pub(crate) package: Option<PackageSource>,
     /// The settings of this machine, which come from the command line.
     pub(crate) host: Option<ganglion_project::internal::Host>,
@@ -92,6 +101,7 @@ pub(super) struct CompetitionFields {
     stop_when_fetched: Option<bool>,
     expect: Option<String>,
     host_leader: Option<bool>,
+    offer_leader: Option<bool>,
 }
 
 impl CompetitionFields {
@@ -106,6 +116,7 @@ impl CompetitionFields {
             stop_when_fetched: table.read(notes, &STOP_WHEN_FETCHED, take::boolean),
             expect: table.read(notes, &EXPECT, status),
             host_leader: table.read(notes, &HOST_LEADER, take::boolean),
+            offer_leader: table.read(notes, &OFFER_LEADER, take::boolean),
         }
     }
 
@@ -117,8 +128,11 @@ impl CompetitionFields {
         role: Role,
         is_competition: bool,
     ) {
-        let needs_table =
-            [(SUBMISSION, self.submission.is_some()), (HOST_LEADER, self.host_leader.is_some())];
+        let needs_table = [
+            (SUBMISSION, self.submission.is_some()),
+            (HOST_LEADER, self.host_leader.is_some()),
+            (OFFER_LEADER, self.offer_leader.is_some()),
+        ];
         for (field, _) in needs_table.iter().filter(|(_, given)| *given && !is_competition) {
             notes.broken(&at(field.key), "needs a competition".into(), ADD_TABLE.into());
         }
@@ -143,6 +157,7 @@ impl CompetitionFields {
 impl Entrants {
     pub(super) fn add(&mut self, node: &str, fields: &CompetitionFields) {
         self.hosts.extend((fields.host_leader == Some(true)).then(|| node.to_owned()));
+        self.offering.extend((fields.offer_leader == Some(true)).then(|| node.to_owned()));
         self.entries.extend(fields.submission.as_ref().map(|path| Entry {
             node: node.to_owned(),
             path: path.into(),
@@ -228,7 +243,7 @@ mod tests {
 
     const FILE: &str = "runner = 'python3 runner.py'\n[competition]\ntime_limit = '2s'\n\
         [[node]]\nname = 'a'\nrole = 'miner'\ncount = 2\nsubmission = 'a.py'\nexpect = 'lost'\n\
-        [[node]]\nname = 'idle'\nrole = 'miner'\nhost_leader = true\n";
+        [[node]]\nname = 'idle'\nrole = 'miner'\nhost_leader = true\noffer_leader = true\n";
 
     fn parse(text: &str) -> Result<(Spec, Entrants), String> {
         Spec::parse_with_entrants("/dir/t.toml", text, &Flags::default())
@@ -256,6 +271,7 @@ mod tests {
             entrants.entries.iter().map(|entry| (&*entry.node, &*entry.path)).collect();
         assert_eq!(entries, [("a-1", Path::new("/dir/a.py")), ("a-2", Path::new("/dir/a.py"))]);
         assert_eq!(entrants.hosts, ["idle"]);
+        assert_eq!(entrants.offering, ["idle"]);
     }
 
     #[test]

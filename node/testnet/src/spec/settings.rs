@@ -6,7 +6,7 @@ use ganglion_config::settings::all_settings;
 
 use super::Settings;
 
-const ALL_NODE_SETTINGS: [&str; 15] = [
+const ALL_NODE_SETTINGS: [&str; 16] = [
     "worker_references",
     "worker_api_key_file",
     "worker_model",
@@ -19,14 +19,15 @@ const ALL_NODE_SETTINGS: [&str; 15] = [
     "cors_origins",
     "explorer_hosts",
     "explorer_playground",
+    "download_rate",
     "history_epochs",
     "prune_log",
     "wait_if_empty",
 ];
 
 /// The settings whose numbers need no quotes.
-const NUMBERS: [&str; 4] =
-    ["worker_concurrency", "history_epochs", "anchor_every", "anchor_takeover"];
+const NUMBERS: [&str; 5] =
+    ["worker_concurrency", "download_rate", "history_epochs", "anchor_every", "anchor_takeover"];
 
 /// Parses `[settings]`, which uses the keys of `node.toml`. `{name}` in a value is later replaced
 /// by the node's name.

@@ -416,6 +416,9 @@ fn write_files(
         if parts.hosts.contains(&record.name) {
             settings.push(("host_leader", "true".into()));
         }
+        if parts.offering.contains(&record.name) {
+            settings.push(("offer_leader", "true".into()));
+        }
         if let Some(audit) = &audit {
             settings.extend(audit.join(&layout.node(&record.name), record.role)?);
         }

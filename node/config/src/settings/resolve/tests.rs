@@ -336,3 +336,15 @@ fn the_runners_files_are_found_beside_the_settings_and_keys_are_private() {
     assert!(competition.host_leader && competition.sandbox_command.is_empty());
     assert_eq!(config.private_paths(), [config.hotkey.clone(), "/secret".into(), "/h".into(), dir]);
 }
+
+#[test]
+fn the_leader_is_offered_only_on_request_and_downloads_are_off_or_fast_enough() {
+    let resolve = |file: &str| {
+        let config = Case::new(file).resolve().ok()?;
+        Some((config.competition().offer_leader, config.serving.explorer.download_rate))
+    };
+    assert_eq!(resolve(""), Some((false, crate::settings::Explorer::default().download_rate)));
+    assert_eq!(resolve("offer_leader = true\ndownload_rate = '1MiB'"), Some((true, 1 << 20)));
+    assert_eq!(resolve("download_rate = 0"), Some((false, 0)));
+    assert_eq!(resolve("download_rate = 16"), None);
+}

@@ -15,7 +15,7 @@ const UNIT: u64 = Rao::PER_UNIT;
 
 /// Creates a subnet with private submissions and two more validators, 7 and 8, whose stake is below
 /// the threshold. Only 8 stays in the committee, because it belongs to the subnet's owner.
-fn private_subnet() -> Subnet {
+pub(super) fn private_subnet() -> Subnet {
     let mut subnet = Subnet::with(|manifest| {
         for number in [7, 8] {
             manifest.participants.push(GenesisParticipant {
@@ -57,7 +57,7 @@ impl Subnet {
         }
     }
 
-    fn revise(&mut self, nonce: u64, name: &str, value: u64) {
+    pub(super) fn revise(&mut self, nonce: u64, name: &str, value: u64) {
         let changes = vec![Change { parameter: Parameter::named(name).unwrap().number, value }];
         let before = *self.state.hyperparameters();
         let effective = self.state.next_epoch().next().next();
@@ -68,7 +68,7 @@ impl Subnet {
     }
 
     /// Plays rounds in which miner `best` has the highest score, until the queue is empty.
-    fn decide(&mut self, best: u8) {
+    pub(super) fn decide(&mut self, best: u8) {
         self.close_until(|state| state.contestants().contains(&state.queue()[0]));
         while !self.state.queue().is_empty() {
             let best = self.state.uid_of(&hotkey(best));

@@ -16,7 +16,7 @@ fn uid(miner: u16) -> Uid {
     Uid::new(miner - 1)
 }
 
-fn two_tracks(private_epochs: u32) -> Subnet {
+pub(super) fn two_tracks(private_epochs: u32) -> Subnet {
     Subnet::with(|manifest| {
         let track = |name: &str| Track { name: name.into(), share: 500_000, ..Track::default() };
         manifest.extensions.tracks.tracks = Tracks(vec![track("a"), track("b")]);
@@ -48,7 +48,7 @@ impl Subnet {
         rows
     }
 
-    fn revise_tracks(&mut self, change: impl FnOnce(&mut [Track])) {
+    pub(super) fn revise_tracks(&mut self, change: impl FnOnce(&mut [Track])) {
         let mut table = tracks(&self.state).clone();
         change(&mut table.0);
         let effective = self.state.next_epoch().next().next();
@@ -177,7 +177,7 @@ async fn a_longer_queue_takes_no_space_from_the_head_of_another_track() {
 async fn a_host_fetches_and_runs_only_its_track() {
     let (mut subnet, [dir]) = (two_tracks(0), dirs());
     let [_, leader] = subnet.crown();
-    let options = Options { quota: None, host_leader: true, host_track: Some("b".into()) };
+    let options = Options { host_leader: true, host_track: Some("b".into()), ..Options::default() };
     let host = subnet.node(9, &dir, options, PeerKind::Honest).await.submissions;
     assert_eq!(host.hosted(&subnet.state).unwrap().0, uid(5));
     assert_eq!(Vec::from_iter(host.plan().into_keys()), [entries::key(&leader)]);
