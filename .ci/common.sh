@@ -225,13 +225,6 @@ testnet() {
     run env GANGLION_BINARY="$binary" python3 -m tests.harness check "$OUT/$1" "${@:2}"
 }
 
-# ranking EXAMPLE ENVIRONMENT: runs an example subnet with the Python of an environment and checks
-# that incentive ranks its miners by quality. The HF_HUB_* variables are inherited.
-ranking() {
-    need_binary
-    limited 1800 env PATH="$2/bin:$PATH" GANGLION="$binary" python examples/check_ranking.py "examples/$1"
-}
-
 # competition EXAMPLE: runs an example competition with its own script, and checks the outcome.
 competition() {
     need_binary

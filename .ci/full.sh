@@ -472,11 +472,15 @@ step_tracks() {
     PYTHONPATH=$PWD/sdk/python testnet tracks examples/tracks/testnet.toml --epochs 10
 }
 
-# Runs the text example in a new environment, which shows that its requirements are complete.
-step_text() {
-    venv "$OUT/python-text"
-    run "$OUT/python-text/bin/pip" install --quiet -r examples/text/requirements.txt
-    ranking text "$OUT/python-text"
+# A model that is fine-tuned with only the package's files replaces the stock all-MiniLM-L6-v2.
+step_retrieval() {
+    need bwrap bubblewrap
+    need_binary
+    python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+    new_scratch
+    [[ -n $apt_updated ]] || run apt-get update
+    run env --chdir "$scratch" apt-get download wordnet-base
+    limited 3600 python3 tests/projects/retrieval.py "$binary" "$scratch"/wordnet-base_*.deb
 }
 
 # A better program replaces the leader, and copies of it earn nothing.

@@ -49,8 +49,8 @@ step_ruff() {
 step_mypy() {
     venv "$TOOLS"
     run sdk/python/check.sh "$TOOLS" types
-    run "$TOOLS/bin/pip" install --quiet -r examples/text/requirements.txt \
-        -r examples/chat/requirements.txt onnx pillow
+    run "$TOOLS/bin/pip" install --quiet -r examples/retrieval/requirements-train.txt \
+        -r examples/chat/requirements.txt ./sdk/python pillow
     local sources dir files
     sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
         grep '\.py$' | grep -Ev '^(sdk/python|node/template|tests/(bittensor|gateway))/|/tests/|^tests/deploy/service')

@@ -66,3 +66,17 @@ def test_fashion_draws_pictures_of_its_test_set_with_their_labels(
         assert base64.b64decode(task["input"]["$array"]) == bytes([label]) * 28 * 28
         reply = validator.score([label, label + 1, [label], str(label)], **task)
         assert reply["result"]["scores"] == [1, 0, 0, 0]
+
+
+def test_retrieval_scores_the_reciprocal_rank_within_ten_results(
+    launch: Launch, tmp_path: Path
+) -> None:
+    (tmp_path / "queries.tsv").write_text("query\ttitle\nkayak: a narrow boat\tcraft\n")
+    validator = launch(REPOSITORY / "examples/retrieval/validator.py")
+    validator.hello(role="validator", task="retrieval", data=str(tmp_path))
+
+    (task,) = validator.tasks(1)["result"]["tasks"]
+    assert task["input"] == "kayak: a narrow boat"
+    ranked = [["herb"] * wrong + ["craft"] for wrong in (0, 1, 9, 10)]
+    reply = validator.score([*ranked, ["craft"] * 10, [], "craft"], **task)
+    assert reply["result"]["scores"] == [1, 0.5, 0.1, 0, 1, 0, 0]
