@@ -13,6 +13,7 @@ pub use crate::host::Host;
 pub use crate::install::{InstallError, Site, note_quoted, prepare, sample, unpack};
 pub use crate::installer::PIP_INSTALL;
 pub use crate::pack::{Packed, describe, index_of, parts};
+pub use crate::play::comparison::{Comparison, Rival, RivalFiles, compare};
 pub use crate::play::evaluating::evaluate;
 pub use crate::play::headroom::Reader;
 pub use crate::play::limits::size_hint;
@@ -24,7 +25,7 @@ pub use crate::play::standings::Standings;
 pub use crate::play::starting::{
     command_of, failed, first_start, start_hint, started, with_package_hint,
 };
-pub use crate::play::submission::Contestant;
+pub use crate::play::submission::{Contestant, require_entry};
 pub use crate::play::weighing::check_weigh;
 pub use crate::programs::{Installed, command_line};
 pub use crate::progress::Progress;

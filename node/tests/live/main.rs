@@ -8,6 +8,7 @@ mod backup;
 mod backup_checks;
 mod bundles;
 mod caller_stake;
+mod comparing;
 mod contestant;
 mod db;
 mod deployment;

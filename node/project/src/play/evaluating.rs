@@ -4,8 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use ganglion_base::exit::Failure;
-use ganglion_sandbox::internal::Resident;
-use ganglion_sandbox::{Answer, Batch, Sandbox};
+use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Subnet};
 use ganglion_subnet::internal::scoring::Tally;
 use ganglion_subnet::internal::triage::BatchResult;
 use ganglion_worker::{self as worker, MadeTask, Role, WorkerHandle};
@@ -39,7 +38,6 @@ pub async fn evaluate(
     played
 }
 
-/// Evaluates the submission in each directory on the same tasks.
 async fn play_rounds(
     all: &mut [Contestant],
     plan: &mut Plan,
@@ -47,60 +45,125 @@ async fn play_rounds(
     sandbox: &Sandbox,
     progress: &mut dyn Progress,
 ) -> Result<(), Failure> {
-    let started = start(&[("validator", validator)], progress).await?;
-    episodes::default_limits(plan, validator);
-    let mut rules = plan.rules;
-    rules.extensions.competition = Some(plan.competition);
-    weighing::check_features(validator, &rules)?;
-
-    let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
-    subnet.track.clone_from(&plan.track);
-    if subnet.task.is_empty() {
-        let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
-        let named = named.find(|task| *task != worker::protocol::ANY_TASK);
-        subnet.task = named.cloned().unwrap_or_default();
-    }
-    let limits = limits_of(&plan.competition);
-    for outcome in all.iter_mut() {
-        outcome.resident = Resident::staying();
-    }
-
-    for number in 1..=plan.rounds.unwrap_or(1) {
-        let tasks = make_batch(validator, plan, number, 0).await?;
-        plan.exposure.count(validator, &tasks);
-        episodes::check(plan, validator, None).await?;
-        for outcome in all.iter_mut().filter(|outcome| !outcome.has_failed()) {
-            outcome.tasks += plan.task.batch_size;
-            progress.show(&format!("round {number}: loading the submission"));
-            if plan.competition.max_steps > 0 {
-                let mut round =
-                    RoundTasks { number, tasks: &tasks, progress }.episodes(plan, validator);
-                let run =
-                    outcome.resident.evaluate(sandbox, &outcome.dir, &limits, &subnet, &mut round);
-                let mut evaluation = Box::pin(run).await?;
-                let played = round.finish(&mut evaluation);
-                if let Some((task, _)) = played.environment_error {
-                    validator.clone().unblock().await;
-                    episodes::check(plan, validator, tasks.get(task).cloned()).await?;
-                }
-                outcome.add_episodes(played, tasks.len());
-                outcome.add_round(evaluation);
-                continue;
-            }
-            let mut round = Round { number, tasks: tasks.clone(), answers: Vec::new(), progress };
-            let run =
-                outcome.resident.evaluate(sandbox, &outcome.dir, &limits, &subnet, &mut round);
-            let run = Box::pin(plan.exposure.unobserved(run)).await?;
-            outcome.add_round(run);
-            if !outcome.has_failed() {
-                round.score(plan, validator, outcome).await?;
-            }
+    let arena = Arena::open(plan, validator, sandbox, progress).await?;
+    for number in 1..=arena.plan.rounds.unwrap_or(1) {
+        let tasks = arena.draw(number, 0).await?;
+        arena.plan.exposure.count(validator, &tasks);
+        arena.check_environment().await?;
+        for entry in all.iter_mut() {
+            Box::pin(arena.turn(entry, number, &tasks, Loading::AsValidators, progress)).await?;
         }
         if all[0].has_failed() {
             break;
         }
     }
     Ok(())
+}
+
+/// When a submission is loaded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Loading {
+    /// In every round, unless the subnet has `keep_loaded`.
+    AsValidators,
+    /// Only once, as if the subnet had `keep_loaded`.
+    Once,
+}
+
+/// A validator that has started, and the sandbox in which it gives submissions their turns.
+pub(super) struct Arena<'a> {
+    pub(super) plan: &'a Plan,
+    validator: &'a WorkerHandle,
+    sandbox: &'a Sandbox,
+    subnet: Subnet,
+}
+
+impl<'a> Arena<'a> {
+    /// Waits for the validator, and completes the plan with what it says about itself.
+    pub(super) async fn open(
+        plan: &'a mut Plan,
+        validator: &'a WorkerHandle,
+        sandbox: &'a Sandbox,
+        progress: &mut dyn Progress,
+    ) -> Result<Self, Failure> {
+        let started = start(&[("validator", validator)], progress).await?;
+        episodes::default_limits(plan, validator);
+        let mut rules = plan.rules;
+        rules.extensions.competition = Some(plan.competition);
+        weighing::check_features(validator, &rules)?;
+
+        let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
+        subnet.track.clone_from(&plan.track);
+        if subnet.task.is_empty() {
+            let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
+            let named = named.find(|task| *task != worker::protocol::ANY_TASK);
+            subnet.task = named.cloned().unwrap_or_default();
+        }
+        Ok(Self { plan, validator, sandbox, subnet })
+    }
+
+    pub(super) async fn draw(&self, round: u32, index: u32) -> Result<Vec<MadeTask>, Failure> {
+        make_batch(self.validator, self.plan, round, index).await
+    }
+
+    pub(super) async fn check_environment(&self) -> Result<(), Failure> {
+        episodes::check(self.plan, self.validator, None).await
+    }
+
+    /// Has `entry` answer `tasks`, unless it has failed, and adds the round to its results.
+    ///
+    /// Staying loaded restricts an entry further, and lets its memory grow. If it then fails where
+    /// validators would have loaded it again, the turn is not counted, and this returns false.
+    pub(super) async fn turn(
+        &self,
+        entry: &mut Contestant,
+        number: u32,
+        tasks: &[MadeTask],
+        loading: Loading,
+        progress: &mut dyn Progress,
+    ) -> Result<bool, Failure> {
+        if entry.has_failed() {
+            return Ok(true);
+        }
+        let Self { plan, validator, sandbox, .. } = *self;
+        let limits = limits_of(&plan.competition);
+        let mut subnet = self.subnet.clone();
+        let is_stricter = loading == Loading::Once && !subnet.keep_loaded;
+        subnet.keep_loaded |= is_stricter;
+        let is_excused =
+            |run: &Evaluation| is_stricter && (run.failure.is_some() || run.first_error.is_some());
+
+        progress.show(&format!("round {number}: loading the submission"));
+        if plan.competition.max_steps > 0 {
+            let mut round = RoundTasks { number, tasks, progress }.episodes(plan, validator);
+            let run = entry.resident.evaluate(sandbox, &entry.dir, &limits, &subnet, &mut round);
+            let mut run = Box::pin(run).await?;
+            let played = round.finish(&mut run);
+            if let Some((task, _)) = played.environment_error {
+                validator.clone().unblock().await;
+                episodes::check(plan, validator, tasks.get(task).cloned()).await?;
+            }
+            if is_excused(&run) {
+                entry.resident.unload().await;
+                return Ok(false);
+            }
+            entry.add_episodes(played, tasks.len());
+            entry.add_round(run, tasks.len());
+            return Ok(true);
+        }
+
+        let mut round = Round { number, tasks: tasks.to_vec(), answers: Vec::new(), progress };
+        let run = entry.resident.evaluate(sandbox, &entry.dir, &limits, &subnet, &mut round);
+        let run = Box::pin(plan.exposure.unobserved(run)).await?;
+        if is_excused(&run) {
+            entry.resident.unload().await;
+            return Ok(false);
+        }
+        entry.add_round(run, tasks.len());
+        if !entry.has_failed() {
+            round.score(plan, validator, entry).await?;
+        }
+        Ok(true)
+    }
 }
 
 /// One round's tasks and the answers so far.

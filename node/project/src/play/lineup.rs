@@ -10,6 +10,7 @@ use ganglion_types::Manifest;
 use ganglion_worker::internal::TestData;
 use ganglion_worker::{Program, Role};
 
+use super::comparison::{self, Rival};
 use super::evaluating::evaluate;
 use super::exposure::Exposure;
 use super::headroom::Reader;
@@ -77,6 +78,8 @@ pub struct Lineup<'a> {
     scorers: Vec<(Option<String>, Program)>,
     /// The miners.
     pub players: Vec<Player>,
+    /// For each track, the entry with which the only player's submission is compared.
+    pub rivals: Vec<(Option<String>, Rival)>,
     /// Whether the players stand for all miners, so that their shares of pay can be told.
     pub is_whole: bool,
     /// Who reads the advice about limits.
@@ -108,6 +111,7 @@ impl<'a> Lineup<'a> {
             players: Vec::from_iter(
                 miner.map(|it| Player::new("package", Entry::Worker(it), true)),
             ),
+            rivals: Vec::new(),
             installed,
             validators: 1,
             is_whole: false,
@@ -137,6 +141,23 @@ impl<'a> Lineup<'a> {
         if self.scorers.iter().any(|(name, _)| *name == track) {
             self.scorers.retain(|(name, _)| *name == track);
         }
+    }
+
+    /// Returns the tracks that are played. A subnet without tracks has one without a name.
+    #[must_use]
+    pub fn tracks(&self) -> Vec<Option<String>> {
+        self.scorers.iter().map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Leaves out all miners but the submission at `path`, and all tracks but one: that on which a
+    /// miner has this submission, or else the default one.
+    pub fn keep_submission(&mut self, path: &Path) {
+        let is_same = |player: &&Player| matches!(&player.entry, Entry::Submission(it) if it.canonicalize().ok() == path.canonicalize().ok());
+        let track = self.players.iter().find(is_same).and_then(|player| player.track.clone());
+        self.keep_track(Plan::of(&self.manifest, track.as_deref()).track);
+        self.players.clear();
+        self.is_whole = false;
+        self.add_own(Entry::Submission(path.into()));
     }
 
     /// Adds the user's miner, whose problems alone are errors.
@@ -197,6 +218,15 @@ impl<'a> Lineup<'a> {
             return Ok(None);
         }
 
+        if let Some((_, rival)) = self.rivals.iter().find(|(track, _)| *track == plan.track)
+            && let [Player { name, entry: Entry::Submission(path), .. }] = &players[..]
+            && let Some(sandbox) = &self.installed.sandbox
+            && plan.rules.extensions.competition.is_some()
+        {
+            let table = play_rival(&mut plan, sandbox, (name, path), rival, progress);
+            return Box::pin(table).await.map(Some);
+        }
+
         let mut rows = self.compare(&mut plan, &players, progress).await?;
         for (row, player) in rows.iter_mut().zip(players) {
             row.name.clone_from(&player.name);
@@ -250,6 +280,29 @@ impl<'a> Lineup<'a> {
         evaluate(plan, sandbox, &mut all, progress).await?;
         Ok(all.into_iter().map(|contestant| contestant.standing(plan)).collect())
     }
+}
+
+/// Compares the user's submission, which has this name and path, with `rival`.
+async fn play_rival(
+    plan: &mut Plan,
+    sandbox: &Sandbox,
+    (name, path): (&str, &Path),
+    rival: &Rival,
+    progress: &mut dyn Progress,
+) -> Result<Standings, Failure> {
+    let scratch = scratch()?;
+    let mut own = Contestant::packed(path, scratch.path().join("submission"), plan)?;
+    let (other, comparison) = comparison::compare(plan, sandbox, &mut own, rival, progress).await?;
+
+    let own = Standing { name: name.into(), copies: 1, is_main: true, ..own.standing(plan) };
+    // The user cannot correct the other entry, so only the comparison mentions its problems.
+    let Standing { score, time, metrics, .. } = other.standing(plan);
+    let name = rival.name().into();
+    let other = Standing { name, copies: 1, score, time, metrics, ..Standing::default() };
+
+    let mut table = Standings::new(plan, vec![own, other], false);
+    table.comparison = Some(comparison);
+    Ok(table)
 }
 
 /// Tries the package's programs on one track. Rounds need both a validator and a miner.

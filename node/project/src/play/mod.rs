@@ -2,8 +2,10 @@
 //!
 //! A `Plan` is the subnet that is imitated. `rounds` plays workers in it, and `evaluating` a
 //! competition's entries. A `Lineup` plays either on every track, and gives `Standings`.
+//! `comparison` says whether one entry is better than another.
 
 pub(crate) mod advice;
+pub(crate) mod comparison;
 mod episodes;
 pub(crate) mod evaluating;
 mod exposure;

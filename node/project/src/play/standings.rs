@@ -14,6 +14,7 @@ use ganglion_types::average;
 use ganglion_worker::internal::Means;
 use serde_json::{Value, json};
 
+use super::comparison::Comparison;
 use super::headroom::{SpaceUse, TimeUse};
 use super::plan::Plan;
 use super::report::{Outcome, Problem, ms, time};
@@ -92,6 +93,8 @@ pub struct Standings {
     /// The track's share of the miners' pay; `None` if the table shows no pay.
     pay: Option<f64>,
     rows: Vec<Standing>,
+    /// How the user's submission compares with another, if one was named.
+    pub comparison: Option<Comparison>,
     /// Where the worst task has been saved.
     saved: Option<PathBuf>,
     /// What the author should change.
@@ -119,7 +122,15 @@ impl Standings {
             notes.extend(metric_advice::warnings(&rows));
         }
         let pay = is_whole.then(|| track.map_or(1.0, |track| f64::from(track.share) / 1e6));
-        Self { track: plan.track.clone(), pay, rows, saved: None, warnings, notes }
+        Self {
+            track: plan.track.clone(),
+            pay,
+            rows,
+            comparison: None,
+            saved: None,
+            warnings,
+            notes,
+        }
     }
 
     /// Returns the first problem that would keep the subnet from working. A deliberately weak miner
@@ -206,6 +217,7 @@ impl Standings {
         for warning in self.warnings.iter().chain(&self.notes) {
             text += &format!("Warning: {}\n", ganglion_base::text::line(warning));
         }
+        text.extend(self.comparison.iter().map(|it| format!("\n{}", it.text(""))));
         text
     }
 
@@ -233,6 +245,7 @@ impl Standings {
             "warnings": self.warnings,
             "notes": self.notes,
             "saved": saved,
+            "comparison": self.comparison.as_ref().map(Comparison::json),
         })
     }
 }

@@ -36,7 +36,7 @@ pub struct Contestant {
     /// The stable code and the message, if the submission scores 0.
     failure: Option<(&'static str, String)>,
     rounds: Vec<Evaluation>,
-    pub(super) tasks: u32,
+    tasks: u32,
     /// Sum of what the scorer gave its answers, in millionths, before any rule of pay applies.
     pub(super) points: i64,
     /// Its score in each round that counted, in millionths.
@@ -58,13 +58,21 @@ fn unusable_temporary(error: io::Error) -> Failure {
     Failure::environment(Code::EVALUATION_FILES, message)
 }
 
+/// Checks that the file or directory of an entry exists.
+///
+/// # Errors
+/// If it does not.
+pub fn require_entry(path: &Path) -> Result<(), Failure> {
+    path.metadata().map(drop).map_err(|error| {
+        let message = format!("cannot read the submission {}: {error}", path.display());
+        Failure::input(Code::EVALUATION_FILES, message)
+    })
+}
+
 /// Packs the submission and unpacks it into `dir`. The inner error means that the submission is
 /// invalid; the outer one is a local failure.
 fn repack(path: &Path, dir: &Path, max_bytes: u64) -> Result<Result<u64, ArchiveError>, Failure> {
-    if let Err(error) = path.metadata() {
-        let message = format!("cannot read the submission {}: {error}", path.display());
-        return Err(Failure::input(Code::EVALUATION_FILES, message));
-    }
+    require_entry(path)?;
     let mut file = tempfile::tempfile().map_err(unusable_temporary)?;
     let packed = archive::pack(path, &file, max_bytes);
     file.rewind().map_err(unusable_temporary)?;
@@ -88,7 +96,7 @@ impl Contestant {
     /// Takes a submission that is unpacked in `dir`.
     #[must_use]
     pub fn unpacked(dir: PathBuf) -> Self {
-        Self { dir, ..Self::default() }
+        Self { dir, resident: Resident::staying(), ..Self::default() }
     }
 
     /// Packs the submission at `path`, and unpacks it into `dir`.
@@ -131,7 +139,8 @@ impl Contestant {
         self.lost_round.get_or_insert(reason);
     }
 
-    pub(super) fn add_round(&mut self, evaluation: Evaluation) {
+    pub(super) fn add_round(&mut self, evaluation: Evaluation, tasks: usize) {
+        self.tasks += u32::try_from(tasks).unwrap_or(0);
         if let Some(failure) = evaluation.failure.clone() {
             self.failure = Some((failure.reason.code(), failure.message));
             self.points = 0;
@@ -180,21 +189,8 @@ impl Contestant {
             .unwrap_or_default()
     }
 
-    /// Compares its score with the leader's.
-    pub fn comparison(&self, leader: &Self) -> String {
-        let own = self.score();
-        let other = leader.score();
-        let detail = match leader.problem() {
-            Some(problem) if leader.points == 0 => problem,
-            _ if other == 0.0 => {
-                format!("it earns nothing{}", reasons::reason_suffix(&leader.reasons))
-            }
-            _ => format!("yours differs by {:+.2} %", (own / other - 1.0) * 100.0),
-        };
-        format!("leader     {other:.4} on the same tasks; {detail}\n") + &leader.metric_lines()
-    }
-
-    fn metric_lines(&self) -> String {
+    /// Formats its metrics, one on each line.
+    pub fn metric_lines(&self) -> String {
         let line = |metric: &Measure| {
             format!(
                 "metric     {} {}, {} is better\n",
@@ -207,8 +203,10 @@ impl Contestant {
     }
 
     fn score(&self) -> f64 {
-        let total: i64 = self.means.iter().sum();
-        total as f64 / SCORE_ONE as f64 / self.means.len().max(1) as f64
+        // The last round of a comparison can have fewer tasks than the others.
+        let sizes = self.scores.iter().map(|round| round.len() as i64).filter(|size| *size > 0);
+        let total: i64 = self.means.iter().zip(sizes.clone()).map(|(mean, size)| mean * size).sum();
+        total as f64 / (sizes.sum::<i64>().max(1) * SCORE_ONE) as f64
     }
 
     /// Counts the runner's outputs. In episodes, each action is one output.
@@ -380,7 +378,7 @@ impl Contestant {
             "log": self.log(),
             "load_ms": self.peak(|round| Some(ms(round.load_time))),
             "loads": self.loads(),
-            "unloaded": self.resident.unloaded,
+            "unloaded": self.resident.unloaded.filter(|_| plan.competition.keep_loaded),
             "used": used,
             "limits": limits,
             "warnings": self.warnings(plan),

@@ -91,6 +91,11 @@ impl Joined {
         })
     }
 
+    /// Returns a client of the node, if it is running.
+    pub(crate) const fn client(&self) -> Option<&Client> {
+        self.client.as_ref()
+    }
+
     /// Returns the track of the node's miner, if the node is running.
     pub(crate) fn track(&self) -> Option<String> {
         let status: serde_json::Value = self.client.as_ref()?.get("/v1/status").ok()?;

@@ -80,24 +80,26 @@ impl Project {
         workspace.install_own(&self.dir, &self.packed, host, &mut ProgressLine::new()).await
     }
 
-    /// Plays it in the subnet of `manifest`, with the miners of its testnet file.
+    /// Plays it in the subnet of `manifest`, with the miners of its testnet file. `adjust` may
+    /// change the line-up first.
     pub(super) async fn play(
         &self,
         installed: &Installed,
         data: Option<&TestData>,
         (manifest, reader): (&Manifest, Reader),
-        time: Duration,
+        adjust: impl FnOnce(&mut Lineup<'_>) -> Result<(), Failure>,
     ) -> Result<Vec<Standings>, Failure> {
         let mut lineup = Lineup::of_package(manifest.clone(), installed, data);
-        lineup.time = time;
         lineup.reader = reader;
         let Some(Tested { mut spec, parts, .. }) = self.tested.clone() else {
+            adjust(&mut lineup)?;
             return play(&lineup).await;
         };
 
         let _services = testnet::start_services(&mut spec, &Layout::new(&installed.dir)?).await?;
         let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
         testnet::line_up(&mut lineup, &spec, &parts, &self.dir, &ganglion);
+        adjust(&mut lineup)?;
         play(&lineup).await
     }
 
@@ -118,7 +120,11 @@ impl Project {
         }
         until_stopped(Box::pin(async {
             let installed = self.install(host).await?;
-            note_all(&self.play(&installed, data.as_ref(), subnet, CHECK_TIME).await?)
+            let shorten = |lineup: &mut Lineup<'_>| {
+                lineup.time = CHECK_TIME;
+                Ok(())
+            };
+            note_all(&self.play(&installed, data.as_ref(), subnet, shorten).await?)
         }))
     }
 

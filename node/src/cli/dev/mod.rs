@@ -2,6 +2,7 @@
 
 pub(crate) mod joined;
 pub(crate) mod lineup;
+pub(crate) mod rival;
 pub(crate) mod stderr;
 
 use std::path::{Path, PathBuf};
@@ -19,6 +20,8 @@ use serde_json::{Value, json};
 
 use self::joined::Joined;
 use self::lineup::Project;
+use self::rival::{Leaders, RivalArgs};
+use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
@@ -44,6 +47,10 @@ In a downloaded package, without a testnet.toml, or with --node, it uses the pac
 force on your running node, under that node's consent and confinement. It compares the package's
 miner with yours: the one in DIR/ganglion.toml, a command, or a submission.
 
+With --leader or --against, it plays another entry on the same tasks as your submission, in the
+sandbox. It gives the difference with a 95 % confidence interval, and says whether that exceeds the
+margin. In a project, --submission and --against also work before any node has joined a subnet.
+
 With --once, the exit code is 1 if the validator, the package's miner or the best miner fails, is
 too slow or scores 0, or if make_task is not deterministic. With --json, each play is one line.
 
@@ -57,7 +64,9 @@ Examples:
   ganglion dev --score-power 4
   ganglion dev --test-data ~/private --package-path ~/models
   ganglion dev -- python3 my_miner.py
-  ganglion dev --submission better.py")]
+  ganglion dev --submission better.py
+  ganglion dev --once --submission better.py --leader
+  ganglion dev --once --submission better.py --against baseline.py")]
 pub(crate) struct DevArgs {
     /// The project
     #[arg(value_name = "DIR", default_value = ".")]
@@ -74,6 +83,8 @@ pub(crate) struct DevArgs {
     /// Your entry for the competition that you have joined
     #[arg(long, value_name = "PATH", conflicts_with = "command")]
     submission: Option<PathBuf>,
+    #[command(flatten)]
+    rival: RivalArgs,
     /// Your miner for the subnet that you have joined; it runs unconfined, as --worker-command does
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<String>,
@@ -94,14 +105,21 @@ impl DevArgs {
             strict: false,
             score_power: None,
             submission: None,
+            rival: RivalArgs::default(),
             command,
             api,
             host: HostArgs::default(),
         }
     }
 
-    fn uses_node(&self) -> bool {
-        let has_own = self.submission.is_some() || !self.command.is_empty();
+    fn has_node(&self, global: &Global) -> bool {
+        self.api.is_given() || self.api.known_client(global).is_some()
+    }
+
+    fn uses_node(&self, global: &Global) -> bool {
+        // A founder can try a submission before there is a subnet to join.
+        let is_entry = self.submission.is_some() && (self.rival.leader || self.has_node(global));
+        let has_own = is_entry || !self.command.is_empty();
         has_own || self.api.is_typed() || tested::file_in(&self.dir).is_none()
     }
 }
@@ -113,30 +131,31 @@ pub(crate) fn run(global: &Global, args: &DevArgs) -> Result<(), Failure> {
 pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure> {
     let missing = |source| FileError::Io { verb: "open", path: args.dir.clone(), source };
     let dir = args.dir.canonicalize().map_err(missing)?;
-    if args.uses_node() && !args.api.is_given() && args.api.known_client(global).is_none() {
+    let uses_node = args.uses_node(global);
+    if uses_node && !args.has_node(global) {
         return Err(no_node(&dir));
     }
     if dir.is_file() {
         output::note("Warning: DIR is a file, and is not played. An entry needs --submission.");
     }
-    if args.uses_node() && args.score_power.is_some() {
+    if uses_node && args.score_power.is_some() {
         return Err(Failure::input(Code::USAGE, "a running subnet's score power cannot change")
             .with_hint("Omit --score-power, or use it in a project with a testnet.toml."));
     }
-    if args.uses_node() && args.host.test_data.is_some() {
+    if uses_node && args.host.test_data.is_some() {
         return Err(Failure::input(Code::USAGE, "a node's package is played on its public data")
             .with_hint("Omit --test-data, or use it in a project with a testnet.toml."));
     }
 
-    let node = if args.uses_node() { args.api.local_config(global) } else { None };
+    let node = if uses_node { args.api.local_config(global) } else { None };
     let host = Host::resolve(&args.host, global.home().path(), node.as_ref())?;
-    let session = Session { global, args, dir, host };
+    let session = Session { global, args, dir, host, uses_node, leaders: Leaders::default() };
     if args.once {
         return report(global, args, session.play(None).await.map(Option::unwrap_or_default));
     }
 
     // No edit would cure a missing node.
-    if args.uses_node() {
+    if uses_node {
         Joined::running(global, &args.api)?;
     }
     loop {
@@ -157,8 +176,8 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
 fn no_node(dir: &Path) -> Failure {
     let (message, hint) = if tested::file_in(dir).is_some() {
         (
-            "--submission and a command need a node that has joined a subnet",
-            "To play it in this project, add it to testnet.toml as a [[node]].",
+            "--leader and a command need a node that has joined a subnet",
+            "In this project, use --against PATH, or add the miner to testnet.toml as a [[node]].",
         )
     } else {
         (
@@ -189,6 +208,8 @@ struct Session<'a> {
     args: &'a DevArgs,
     dir: PathBuf,
     host: Host,
+    uses_node: bool,
+    leaders: Leaders,
 }
 
 impl Session<'_> {
@@ -198,6 +219,7 @@ impl Session<'_> {
         let mut named = tested.map(|it| it.inputs(&self.dir)).unwrap_or_default();
         named.extend(self.args.command.iter().map(PathBuf::from).filter(|path| !path.is_dir()));
         named.extend(self.args.submission.clone());
+        named.extend(self.args.rival.against.clone());
         named.extend([file, self.dir.join(FILE_NAME)]);
         Watched::of(&self.dir, named)
     }
@@ -205,7 +227,10 @@ impl Session<'_> {
     /// An edit never ends an installation, which the next play would only begin again.
     async fn play(&self, watched: Option<&Watched>) -> Played {
         let time = if watched.is_some() { EDIT_TIME } else { PLAY_TIME };
-        if self.args.uses_node() {
+        if let Some(path) = &self.args.submission {
+            self.args.rival.require_files(path)?;
+        }
+        if self.uses_node {
             return Box::pin(self.play_joined(watched, time)).await;
         }
 
@@ -218,9 +243,35 @@ impl Session<'_> {
 
         let data = self.host.data_for_play(&project.packed.project, &mut ProgressLine::new())?;
         let installed = project.install(&self.host).await?;
-        let play =
-            Box::pin(project.play(&installed, data.as_ref(), (&manifest, tested::author()), time));
+        let choose = |lineup: &mut Lineup<'_>| {
+            lineup.time = time;
+            let Some(path) = &self.args.submission else { return Ok(()) };
+            lineup.keep_submission(path);
+            self.add_rivals(lineup, None)
+        };
+        let subnet = (&manifest, tested::author());
+        let play = Box::pin(project.play(&installed, data.as_ref(), subnet, choose));
         until_edited(watched, play).await
+    }
+
+    /// Adds the entry of `--leader` or `--against` to each track.
+    fn add_rivals(&self, lineup: &mut Lineup<'_>, client: Option<&Client>) -> Result<(), Failure> {
+        if lineup.manifest.hyperparameters.extensions.competition.is_none() {
+            // The play explains that only a competition takes submissions.
+            return Ok(());
+        }
+        for track in lineup.tracks() {
+            match self.args.rival.find(client, track.as_deref(), &self.leaders) {
+                Ok(rival) => lineup.rivals.extend(rival.map(|rival| (track, rival))),
+                Err(failure) if failure.has_code(Code::SUBMISSION_PRIVATE) => {
+                    output::note(
+                        "The leader is still private, so your submission is checked alone.",
+                    );
+                }
+                Err(failure) => return Err(failure),
+            }
+        }
+        Ok(())
     }
 
     /// Plays the user's miner in the subnet of the node, whose revisions are read again each time.
@@ -239,6 +290,7 @@ impl Session<'_> {
         lineup.keep_track(node.track());
 
         let _own_libraries = self.add_own(&mut lineup, package.as_ref()).await?;
+        self.add_rivals(&mut lineup, node.client())?;
         until_edited(watched, Box::pin(lineup::play(&lineup))).await
     }
 
@@ -325,6 +377,10 @@ fn report(
         output::print_json_line(&json!({"schema": "ganglion/dev/1", "ok": ok, "tracks": tracks}))?;
     } else {
         tables.iter().try_for_each(|table| output::print(&lineup::text(table)))?;
+        let is_alone = tables.iter().all(|table| table.comparison.is_none());
+        if args.submission.is_some() && is_alone && verdict.is_ok() {
+            output::print(&args.rival.closing_text())?;
+        }
     }
     verdict
 }

@@ -55,7 +55,7 @@ impl Tested {
         Ok(Self { manifest: base_manifest(&spec)?, spec, parts })
     }
 
-    pub(super) fn package(&self) -> Option<PathBuf> {
+    pub(crate) fn package(&self) -> Option<PathBuf> {
         package_dir(&self.parts)
     }
 

@@ -2,6 +2,7 @@
 
 mod calibrate;
 pub(crate) mod plan;
+mod project;
 pub(crate) mod self_test;
 pub(crate) mod submission;
 
@@ -14,6 +15,7 @@ use ganglion_project::internal::{
 use serde_json::json;
 
 use self::plan::RoundArgs;
+use self::project::TestedProject;
 use self::submission::SubmissionArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::dev;
@@ -93,11 +95,16 @@ limits come from your node, and the validator and the runner from the subnet's p
 only with your consent. Otherwise give --testnet, or --validator and --runner with an optional
 --manifest. The exit code is 1 if the evaluation fails, a task gets no answer, or all score 0.
 
+With --leader or --against, it compares two entries as `ganglion dev` does: it plays new tasks until
+the result is clear or the time is up, or else exactly --rounds rounds. With --testnet, the commands
+that the project names run with its requirements.
+
 Examples:
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
   ganglion worker check --validator ./validator --testnet testnet.toml -- ./miner
   ganglion worker check --validator ./validator --answer-time 30s --param level=3 -- ./miner
   ganglion worker check --submission better.py --leader
+  ganglion worker check --submission better.py --against baseline.py --compare-time 1m
   ganglion worker check --submission better.py --testnet testnet.toml
   ganglion worker check --submission model.onnx --validator ./validator --runner ./runner
   ganglion worker check digits-knn")]
@@ -216,7 +223,13 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
         // Only a file or a flag makes the check fail on time.
         plan.enforced = plan.enforced && (!is_joined || args.rounds.plan(None, None)?.enforced);
         args.rounds.note_track(&plan);
-        return check_rounds(global, &plan, &args.command).await;
+        let mut miner = Program::new(args.command.clone());
+        let project = TestedProject::of(global, args.rounds.testnet.as_deref()).await;
+        if let Some(project) = &project {
+            project.equip(&mut plan.validator);
+            project.equip(&mut miner);
+        }
+        return check_rounds(global, &plan, &miner).await;
     }
     if args.rounds != RoundArgs::default() {
         return Err(Failure::input(Code::USAGE, "the flags about rounds need --validator")
@@ -235,8 +248,8 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     result
 }
 
-async fn check_rounds(global: &Global, plan: &Plan, miner: &[String]) -> Result<(), Failure> {
-    let outcome = play(plan, &Program::new(miner.to_vec()), &mut ProgressLine::new()).await?;
+async fn check_rounds(global: &Global, plan: &Plan, miner: &Program) -> Result<(), Failure> {
+    let outcome = play(plan, miner, &mut ProgressLine::new()).await?;
     if global.json {
         output::print_json(&outcome.json(plan))?;
     } else {

@@ -31,7 +31,7 @@ pub(crate) struct RoundArgs {
     manifest: Option<PathBuf>,
     /// Like --manifest, but for a testnet file
     #[arg(long, value_name = "FILE", conflicts_with = "task")]
-    testnet: Option<PathBuf>,
+    pub(super) testnet: Option<PathBuf>,
     /// The task type [default: the one that the workers name]
     #[arg(long, value_name = "NAME")]
     task: Option<String>,
@@ -43,6 +43,7 @@ pub(crate) struct RoundArgs {
     validators: Option<u32>,
     /// Rounds to play [default: 3, or fewer if they take more than 30 s]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000))]
+    #[arg(conflicts_with = "compare_time")]
     rounds: Option<u32>,
     #[command(flatten)]
     flags: TaskFlags,

@@ -1,27 +1,22 @@
 //! `worker check --submission`: evaluates a competition's submission as validators do.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use clap::Args;
-use ganglion_api::competition::Leaderboard;
 use ganglion_config::paths::command::expand_home;
-use ganglion_project::internal::{Contestant, Plan, evaluate, scratch};
+use ganglion_project::internal::{Comparison, Contestant, Plan, compare, evaluate, scratch};
 use ganglion_sandbox::{Sandbox, Settings};
 
 use super::CheckArgs;
 use super::plan::command_words;
-use crate::api::Client;
+use super::project::TestedProject;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::dev::joined::Joined;
+use crate::cli::dev::rival::{Leaders, RivalArgs};
 use crate::cli::exit::Failure;
-use crate::cli::submission::download::download;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-
-/// How long the download of the leader may stall.
-const DOWNLOAD_STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Flags of a check that evaluates a submission.
 #[derive(Debug, Args)]
@@ -41,54 +36,60 @@ pub(super) struct SubmissionArgs {
     /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
     #[arg(long, value_name = "COMMAND", requires = "submission")]
     sandbox_command: Option<String>,
-    /// Also evaluate the current leader on the same tasks; needs a running node
-    #[arg(long, requires = "submission")]
-    leader: bool,
+    #[command(flatten)]
+    rival: RivalArgs,
     #[command(flatten)]
     pub(super) api: ApiArgs,
 }
 
 pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
-    let SubmissionArgs { runner, leader, api, .. } = &args.submission;
+    let SubmissionArgs { runner, rival: flags, api, .. } = &args.submission;
     let has_programs =
         args.rounds.validator.is_some() && (runner.is_some() || !args.command.is_empty());
-    let uses_node = !args.rounds.names_subnet() && (!has_programs || *leader);
+    let uses_node = !args.rounds.names_subnet() && (!has_programs || flags.leader);
     let mut joined = if uses_node { Joined::competition(global, api) } else { None };
     let manifest = joined.as_ref().map(|node| node.manifest.clone());
     let own_track = joined.as_ref().and_then(Joined::track);
     let mut plan = args.rounds.plan(manifest, own_track)?;
     args.rounds.note_track(&plan);
-    let sandbox = sandbox(global, args, &mut plan, joined.as_mut()).await?;
+    flags.require_files(path)?;
+    let project = TestedProject::of(global, args.rounds.testnet.as_deref()).await;
+    let sandbox = sandbox(global, args, &mut plan, joined.as_mut(), project.as_ref()).await?;
 
     let mut progress = ProgressLine::new();
-    let temporary = tempfile::tempdir().map_err(|error| {
-        let message = format!("cannot use the temporary directory: {error}");
-        Failure::environment(Code::EVALUATION_FILES, message)
-    })?;
+    let temporary = scratch()?;
     progress.show("packing the submission");
-    let mut all = vec![Contestant::packed(path, temporary.path().join("submission"), &plan)?];
-    if !all[0].has_failed() {
-        if *leader && has_leader(&api.client(global)?, &plan)? {
-            let name = plan.track.as_ref().map_or("leader".into(), |name| format!("leader:{name}"));
-            let dir = temporary.path().join("leader");
-            download(&api.client(global)?, &name, &dir, DOWNLOAD_STALL_TIMEOUT).map_err(
-                |failure| failure.with_hint("Omit --leader to check your submission alone."),
-            )?;
-            all.push(Contestant::unpacked(dir));
+    let mut outcome = Contestant::packed(path, temporary.path().join("submission"), &plan)?;
+    let mut compared: Option<(Contestant, Comparison)> = None;
+    if !outcome.has_failed() {
+        progress.clear();
+        let leaders = Leaders::default();
+        let named = flags.leader.then(|| api.client(global)).transpose()?;
+        let client = named.as_ref().or(joined.as_ref().and_then(Joined::client));
+        if let Some(rival) = flags.find(client, plan.track.as_deref(), &leaders)? {
+            let comparing = compare(&mut plan, &sandbox, &mut outcome, &rival, &mut progress);
+            compared = Some(Box::pin(comparing).await?);
+        } else {
+            let alone = std::slice::from_mut(&mut outcome);
+            evaluate(&mut plan, &sandbox, alone, &mut progress).await?;
         }
-        evaluate(&mut plan, &sandbox, &mut all, &mut progress).await?;
     }
     progress.clear();
 
-    let outcome = &all[0];
-    let rival = all.get(1);
     if global.json {
         let mut report = plan.with_track(outcome.json(&plan));
-        report["leader"] = rival.map(|leader| leader.json(&plan)).into();
+        let other = compared.as_ref().map(|(other, _)| other.json(&plan));
+        report["leader"] = other.clone().filter(|_| flags.leader).into();
+        report["other"] = other.filter(|_| !flags.leader).into();
+        report["comparison"] = compared.map(|(_, comparison)| comparison.json()).into();
         output::print_json(&report)?;
     } else {
-        let comparison = rival.map(|leader| outcome.comparison(leader)).unwrap_or_default();
-        output::print(&(outcome.text(&plan) + &comparison))?;
+        let ending = match compared {
+            Some((other, comparison)) => comparison.text(&other.metric_lines()),
+            None if outcome.problem().is_none() => flags.closing_text(),
+            None => String::new(),
+        };
+        output::print(&(outcome.text(&plan) + &ending))?;
         for warning in outcome.warnings(&plan) {
             output::note(&format!("Warning: {warning}"));
         }
@@ -134,15 +135,6 @@ pub(crate) async fn play_one_round(
     Ok(Some(entry))
 }
 
-fn has_leader(client: &Client, plan: &Plan) -> Result<bool, Failure> {
-    let query = plan.track.as_ref().map_or_else(String::new, |name| format!("?track={name}"));
-    let board: Leaderboard = client.get(&format!("/v1/competition{query}"))?;
-    if board.leader.is_none() {
-        output::note("There is no leader, so your submission is checked alone.");
-    }
-    Ok(board.leader.is_some())
-}
-
 fn missing(flag: &str) -> Failure {
     Failure::input(Code::USAGE, format!("--submission needs {flag}")).with_hint(
         "Give --validator 'python3 validator.py' --runner 'python3 runner.py', or a --testnet file \
@@ -155,6 +147,7 @@ async fn sandbox(
     args: &CheckArgs,
     plan: &mut Plan,
     joined: Option<&mut Joined>,
+    project: Option<&TestedProject>,
 ) -> Result<Sandbox, Failure> {
     let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
     let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
@@ -171,6 +164,10 @@ async fn sandbox(
         None => None,
     };
     settings.scorer = expand_home(&plan.validator.command)?;
+    if let Some(project) = project {
+        project.equip(&mut plan.validator);
+        project.equip_runner(&mut settings);
+    }
     match (settings.scorer.is_empty(), settings.runner.is_empty() && packaged.is_none()) {
         (true, _) => Err(missing("--validator")),
         (_, true) => Err(missing("--runner")),

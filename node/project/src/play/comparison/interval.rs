@@ -1,0 +1,104 @@
+//! A confidence interval for the mean of paired differences in score.
+//!
+//! Student's interval trusts the variance that it has seen. It would therefore favour an entry that
+//! is often slightly better and rarely much worse, until the first bad task appears. This interval
+//! uses the empirical likelihood instead, and adds one imagined task that goes as badly as it can.
+//!
+//! The likelihood ratio against a mean `m` is also the most that a gambler could have won by betting
+//! a fixed share of their money on each difference exceeding `m`. If the mean is `m`, the bets are
+//! fair and large winnings are rare at any time, which gives the bound for repeated looks
+//! (Orabona and Jun, "Tight concentrations and confidence sequences from the regret of universal
+//! portfolio", 2024).
+
+/// The chance that any of the early looks is wrong in one direction. The last look has 2 %, so the
+/// whole comparison is wrong in each direction at most 2.5 % of the time.
+const EARLY_ERROR: f64 = 0.005;
+/// The standard normal quantile for the last look's 2 %.
+const LAST_QUANTILE: f64 = 2.054;
+/// Each bisection halves its range this often.
+const HALVINGS: u32 = 24;
+
+/// When the differences are examined.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Look {
+    /// After any round, in order to stop if the result is clear.
+    Early,
+    /// Once, at a time that did not depend on the scores.
+    Last,
+}
+
+/// The differences between two entries' scores, one for each task.
+#[derive(Clone, Debug)]
+pub(super) struct Differences {
+    values: Vec<f64>,
+    /// The largest difference that a task is assumed to be able to make.
+    range: f64,
+    /// The log-likelihood ratio that rules a mean out.
+    threshold: f64,
+}
+
+impl Differences {
+    /// Takes pairs of scores from 0 to 1, of which there must be at least one.
+    pub(super) fn new(pairs: &[[f64; 2]], look: Look) -> Self {
+        // With a range of 1, no number of tasks could separate entries whose scores are all tiny.
+        let highest = pairs.iter().flatten().copied().fold(0.0, f64::max);
+        let count = pairs.len() as f64;
+        let threshold = match look {
+            Look::Early => (2.0 * (count + 1.0).sqrt() / EARLY_ERROR).ln(),
+            Look::Last => LAST_QUANTILE.powi(2) / 2.0,
+        };
+        Self {
+            values: pairs.iter().map(|[own, other]| own - other).collect(),
+            range: if highest > 0.0 { highest } else { 1.0 },
+            threshold,
+        }
+    }
+
+    /// Returns whether the whole interval lies above `mean`.
+    pub(super) fn is_above(&self, mean: f64) -> bool {
+        self.rules_out(mean, 1.0)
+    }
+
+    /// Returns whether the whole interval lies below `mean`.
+    pub(super) fn is_below(&self, mean: f64) -> bool {
+        self.rules_out(mean, -1.0)
+    }
+
+    /// Returns the lowest and the highest mean that are not ruled out.
+    pub(super) fn interval(&self) -> [f64; 2] {
+        let low = bisect(-self.range, self.range, |mean| self.is_above(mean));
+        let high = bisect(-self.range, self.range, |mean| !self.is_below(mean));
+        [low, high]
+    }
+
+    /// Bets that the differences are above `mean`, or with a `sign` of -1 that they are below it.
+    fn rules_out(&self, mean: f64, sign: f64) -> bool {
+        let worst_loss = self.range + sign * mean;
+        if worst_loss <= 0.0 {
+            return true;
+        }
+
+        // Each return is relative to the stake, all of which the imagined task loses.
+        let returns = self.values.iter().map(|value| sign * (value - mean) / worst_loss);
+        let returns: Vec<f64> = returns.chain([-1.0]).collect();
+        let slope = |share: f64| returns.iter().map(|it| it / (1.0 + share * it)).sum::<f64>();
+        if slope(0.0) <= 0.0 {
+            return false;
+        }
+        let best_share = bisect(0.0, 1.0, |share| slope(share) > 0.0);
+        returns.iter().map(|it| (best_share * it).ln_1p()).sum::<f64>() > self.threshold
+    }
+}
+
+/// Finds the point between `low` and `high` at which `holds` stops being true.
+fn bisect(mut low: f64, mut high: f64, holds: impl Fn(f64) -> bool) -> f64 {
+    for _ in 0..HALVINGS {
+        let middle = f64::midpoint(low, high);
+        if holds(middle) {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    f64::midpoint(low, high)
+}
