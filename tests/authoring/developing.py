@@ -3,6 +3,8 @@
 import json
 import re
 import time
+import zipfile
+from typing import Any
 
 from tests.authoring.founding import model_server
 from tests.authoring.people import WAIT_SECONDS, Person, World, figure
@@ -72,6 +74,45 @@ def templates(world: World) -> None:
     refused = author.cli.attempt("dev", "--once")
     is_referred = refused.returncode != 0 and "ganglion testnet up" in refused.stderr
     expect("for neurons, `dev` refers to the testnet", is_referred, refused)
+
+
+def add_requirement(author: Person, *programs: str) -> None:
+    """Makes `programs` import a library that only the project's requirements provide."""
+    wheel, info = "modellib-1-py3-none-any.whl", "modellib-1.dist-info"
+    with zipfile.ZipFile(author.cwd / wheel, "w") as files:
+        files.writestr("modellib.py", "")
+        files.writestr(f"{info}/METADATA", "Metadata-Version: 2.1\nName: modellib\nVersion: 1\n")
+        files.writestr(f"{info}/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true\n")
+        files.writestr(f"{info}/RECORD", "")
+    (author.cwd / "requirements.txt").write_text(f"./{wheel}\n")
+    author.edit("ganglion.toml", r"^# requirements =", "requirements =")
+    for program in programs:
+        author.edit(program, r"^import ganglion_sdk$", "import ganglion_sdk\nimport modellib")
+
+
+def checks(world: World) -> None:
+    """`worker check --testnet` has the project's requirements, and compares entries."""
+    author = world.person("author")
+    check = ("worker", "check", "--testnet", "testnet.toml")
+    author.create()
+    add_requirement(author, "validator.py", "miner.py")
+    author.cli.call(*check, "--validator", "python3 validator.py", "--", "python3", "miner.py")
+
+    author.create("--competition", name="competition")
+    add_requirement(author, "validator.py", "runner.py")
+    author.set("testnet.toml", time_limit="1m")
+
+    def compare_with(other: str) -> Any:
+        flags = ("--submission", "better.py", "--against", other, "--compare-time", "10m")
+        return json.loads(author.cli.call(*check, *flags, "--json"))
+
+    won = compare_with("baseline.py")["comparison"]
+    expect_equal("better.py beats the baseline", won["verdict"], "better_by_margin")
+
+    (author.cwd / "twin.py").write_text((author.cwd / "better.py").read_text() + "# A comment.\n")
+    tied = compare_with("twin.py")
+    expect_equal("it ties with its twin", tied["comparison"]["verdict"], "same")
+    expect_equal("and is loaded twice in ten rounds", (tied["loads"], tied["rounds"]), (2, 10))
 
 
 def chat_template(world: World) -> None:

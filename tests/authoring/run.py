@@ -25,6 +25,7 @@ SCENARIOS = {
     scenario.__name__: scenario
     for scenario in (
         *(developing.dev, developing.templates, developing.chat_template, developing.shares),
+        developing.checks,
         *(founding.launch, founding.late, founding.restore, founding.competition, founding.chat),
         *(upgrades.upgrade, upgrades.admit, upgrades.cancel, upgrades.undo),
     )
