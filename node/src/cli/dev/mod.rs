@@ -80,7 +80,7 @@ pub(crate) struct DevArgs {
     /// Try this power of the scores, 1 to 8, instead of the one in testnet.toml
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=8))]
     score_power: Option<u32>,
-    /// Your entry for the competition that you have joined
+    /// Your entry for the competition that you have joined, or for this project
     #[arg(long, value_name = "PATH", conflicts_with = "command")]
     submission: Option<PathBuf>,
     #[command(flatten)]

@@ -25,10 +25,10 @@ const WITHOUT_LEADER: &str = "Use --against PATH to compare with an entry that y
 #[derive(Debug, Default, Args)]
 #[group(skip)]
 pub(crate) struct RivalArgs {
-    /// Download the current leader, and compare with it on the same tasks; needs a running node
+    /// Compare with the current leader on the same tasks; needs a running node
     #[arg(long, group = "rival", requires = "submission")]
     pub(crate) leader: bool,
-    /// Compare with this entry on the same tasks: a file, a directory or a downloaded .tar
+    /// Compare with this file, directory or downloaded .tar on the same tasks
     #[arg(long, value_name = "PATH", group = "rival", requires = "submission")]
     pub(crate) against: Option<PathBuf>,
     /// How long to compare, unless the result is clear sooner

@@ -82,6 +82,7 @@ const COMMON: [Row; 20] = [
         "testnet up",
         "validators miners epoch-length epochs learner genesis-in dir junit html test-data",
     ),
+    ("dev", "once strict score-power submission leader against node test-data package-path"),
     ("doctor", "node offline strict"),
     ("submit", "track coldkey payee give-up-lead dry-run yes node password-file no-password"),
     ("config show", "node"),
@@ -97,7 +98,7 @@ const COMMON: [Row; 20] = [
     ("subnet revise", "param package effective coldkey dry-run node"),
     (
         "worker check",
-        "validator manifest testnet param answer-time rounds submission runner leader",
+        "validator manifest testnet param answer-time rounds submission runner leader against",
     ),
     ("worker self-test", "url model invitation reference quick node"),
 ];

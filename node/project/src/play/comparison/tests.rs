@@ -13,7 +13,7 @@ const ENDLESS: u64 = u64::MAX;
 /// Gives the user's score and the other's, from three numbers between 0 and 1 that the task fixes.
 type Scores = fn([f64; 3]) -> [f64; 2];
 
-/// Two entries whose scores depend only on the task. Each round takes half a second.
+/// Two entries whose scores depend only on the task. Each round takes a second.
 struct Simulated {
     seed: u64,
     stand_in: u64,
@@ -32,7 +32,7 @@ fn random(key: [u64; 3]) -> [u64; 4] {
 
 impl Simulated {
     const fn new(seed: u64, stand_in: u64, scores: Scores) -> Self {
-        let round_time = Duration::from_millis(500);
+        let round_time = Duration::from_secs(1);
         Self { seed, stand_in, scores, is_copy: false, round_time, rounds: 0, played: 0 }
     }
 
@@ -90,7 +90,8 @@ fn called_better(name: &str, stand_in: u64, scores: Scores) -> usize {
     let verdict = |seed| Simulated::new(seed, stand_in, scores).compare(BUDGET).2;
     let better = [Verdict::BetterByMargin, Verdict::Better, Verdict::BetterBelowMargin];
     let count = (0..COMPARISONS).filter(|seed| better.contains(&verdict(*seed))).count();
-    eprintln!("{name}, from {stand_in} tasks: better in {count} of {COMPARISONS}");
+    let tasks = if stand_in == ENDLESS { "endless".into() } else { stand_in.to_string() };
+    eprintln!("{name}, from {tasks} tasks: better in {count} of {COMPARISONS}");
     count
 }
 
