@@ -62,7 +62,7 @@ const SUBNET_NEW: [Row; 6] = [
 ];
 
 /// The flags that `-h` shows for large commands.
-const COMMON: [Row; 20] = [
+const COMMON: [Row; 21] = [
     ("founder", "coldkey password-file yes worker-url test-data"),
     ("launch", "address project name coldkey password-file yes worker-url test-data"),
     ("propose", "param keep-params yes coldkey dry-run node"),
