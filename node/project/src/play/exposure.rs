@@ -56,8 +56,12 @@ impl Repeats {
         self.distinct.insert(blake3::hash(value).into());
     }
 
+    fn repeated(&self) -> usize {
+        self.all - self.distinct.len()
+    }
+
     fn warning(&self, kind: &str) -> Option<String> {
-        let repeated = self.all - self.distinct.len();
+        let repeated = self.repeated();
         (repeated > 0).then(|| format!("{repeated} of {} {kind} repeated. {CURE}", self.all))
     }
 }
@@ -109,6 +113,11 @@ impl Exposure {
                 seen.secrets.add(&task.secret);
             }
         }
+    }
+
+    /// Returns how many of the counted tasks had the input of an earlier one.
+    pub(super) fn repeats(&self) -> usize {
+        lock(&self.seen).inputs.repeated()
     }
 
     pub(super) fn warnings(&self, plan: &Plan, installed: &Installed) -> Vec<String> {

@@ -10,12 +10,14 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_consensus::internal::{relative_weights, steady_pay, weights_in_track};
-use ganglion_types::average;
+use ganglion_types::{Manifest, average};
 use ganglion_worker::internal::Means;
 use serde_json::{Value, json};
 
 use super::comparison::Comparison;
+use super::forecast::Forecast;
 use super::headroom::{SpaceUse, TimeUse};
+use super::noise::Measured;
 use super::plan::Plan;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
@@ -33,6 +35,10 @@ pub(super) struct Standing {
     /// Whether strangers get this miner, or the user asked about it. Its problems are then errors.
     pub(super) is_main: bool,
     pub(super) score: f64,
+    /// The size of a submission's archive.
+    pub(super) bytes: u64,
+    /// A submission's score for each task of each round, in millionths.
+    pub(super) task_scores: Vec<Vec<i64>>,
     pub(super) metrics: Means,
     /// The share that the validator's own `weigh` gave it.
     pub(super) weighed: Option<f64>,
@@ -97,6 +103,9 @@ pub struct Standings {
     pub comparison: Option<Comparison>,
     /// Where the worst task has been saved.
     saved: Option<PathBuf>,
+    /// The noise and times of a competition's best submission.
+    measured: Option<Measured>,
+    forecast: Option<Forecast>,
     /// What the author should change.
     pub warnings: Vec<String>,
     /// Further warnings, which do not fail `--strict`. They may be harmless: metrics never affect
@@ -122,15 +131,25 @@ impl Standings {
             notes.extend(metric_advice::warnings(&rows));
         }
         let pay = is_whole.then(|| track.map_or(1.0, |track| f64::from(track.share) / 1e6));
+        let measured = Measured::of(&rows, plan.exposure.repeats());
+        let track = plan.track.clone();
         Self {
-            track: plan.track.clone(),
+            track,
             pay,
             rows,
             comparison: None,
             saved: None,
+            measured,
+            forecast: None,
             warnings,
             notes,
         }
+    }
+
+    /// Adds to the report how long a better submission would take to win in the competition of
+    /// `launch`. A table without a working submission stays as it is.
+    pub fn estimate(&mut self, launch: &Manifest) {
+        self.forecast = self.measured.clone().map(|measured| Forecast::new(measured, launch));
     }
 
     /// Returns the first problem that would keep the subnet from working. A deliberately weak miner
@@ -214,6 +233,7 @@ impl Standings {
             text += &format!("\nThe worst task of {name}:\n{}", sample.text());
             text.extend(self.saved.iter().map(|dir| format!("  saved   {}\n", dir.display())));
         }
+        text.extend(self.forecast.iter().map(Forecast::text));
         for warning in self.warnings.iter().chain(&self.notes) {
             text += &format!("Warning: {}\n", ganglion_base::text::line(warning));
         }
@@ -246,6 +266,7 @@ impl Standings {
             "notes": self.notes,
             "saved": saved,
             "comparison": self.comparison.as_ref().map(Comparison::json),
+            "estimate": self.forecast.as_ref().map(Forecast::json),
         })
     }
 }

@@ -161,6 +161,8 @@ impl Contestant {
             hint: self.hint(plan),
             problems: Vec::from_iter(self.problem().map(|message| Problem { code, message })),
             reason: self.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
+            bytes: self.bytes.unwrap_or(0),
+            task_scores: self.scores,
             metrics: self.metrics,
             lost_round: self.lost_round,
             sample: self.sample,

@@ -14,6 +14,7 @@ use ganglion_config::package::{FILE_NAME, Project as ProjectFile};
 use ganglion_project::internal::{
     Entry, Host, Installed, Lineup, PLAY_TIME, Packed, Standings, Watched, scratch,
 };
+use ganglion_types::Manifest;
 use ganglion_worker::internal::Enforcement;
 use ganglion_worker::{Program, Role};
 use serde_json::{Value, json};
@@ -25,6 +26,7 @@ use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
+use crate::cli::launch::public;
 use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::worker::until_stopped;
 use crate::cli::{Global, output};
@@ -42,6 +44,7 @@ Installs the package as nodes will run it, and plays its validator against the m
 testnet.toml. It shows their scores, metrics, times and shares of pay, and warns if pay would not
 follow the quality of the models. A miner whose name begins with `useless` shows what needs no
 model. The worst task is saved with its pictures and sounds, in `worst-task` of the base directory.
+In a competition, it also estimates how long a better entry would take to win under launch.toml.
 
 In a downloaded package, without a testnet.toml, or with --node, it uses the package and params in
 force on your running node, under that node's consent and confinement. It compares the package's
@@ -220,7 +223,7 @@ impl Session<'_> {
         named.extend(self.args.command.iter().map(PathBuf::from).filter(|path| !path.is_dir()));
         named.extend(self.args.submission.clone());
         named.extend(self.args.rival.against.clone());
-        named.extend([file, self.dir.join(FILE_NAME)]);
+        named.extend([file, self.dir.join(FILE_NAME), self.dir.join(public::FILE_NAME)]);
         Watched::of(&self.dir, named)
     }
 
@@ -251,7 +254,12 @@ impl Session<'_> {
         };
         let subnet = (&manifest, tested::author());
         let play = Box::pin(project.play(&installed, data.as_ref(), subnet, choose));
-        until_edited(watched, play).await
+        let mut tables = until_edited(watched, play).await?;
+        // With --submission, the question is about that entry, and not about the launch.
+        if let (Some(tables), None) = (&mut tables, &self.args.submission) {
+            estimate_wins(&project, &manifest, tables);
+        }
+        Ok(tables)
     }
 
     /// Adds the entry of `--leader` or `--against` to each track.
@@ -343,6 +351,21 @@ impl Session<'_> {
             true,
         )));
         Ok(own)
+    }
+}
+
+/// Adds to a competition's tables how long a win would take after the launch. A play does not need
+/// `launch.toml`, so a mistake there is no failure.
+fn estimate_wins(project: &Project, tested: &Manifest, tables: &mut [Standings]) {
+    if tested.hyperparameters.extensions.competition.is_none() {
+        return;
+    }
+    match public::with_trials(project, tested) {
+        Ok(launch) => tables.iter_mut().for_each(|table| table.estimate(&launch)),
+        Err(failure) => output::note(&format!(
+            "Note: the time to win is not estimated, because `ganglion launch` would stop with:\n{}",
+            failure.render().trim_end()
+        )),
     }
 }
 

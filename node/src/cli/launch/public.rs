@@ -11,8 +11,9 @@ use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao};
 use crate::cli::dev::lineup::Project;
 use crate::cli::exit::Failure;
 use crate::cli::join::commands::{arguments, flag};
+use crate::cli::subnet::genesis_keys;
+use crate::cli::subnet::new::{self, NewArgs};
 use crate::cli::subnet::tested::{self, Tested};
-use crate::cli::subnet::{genesis_keys, new};
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::{self, FileError};
@@ -21,7 +22,7 @@ use crate::units::{show_millionths, show_ms};
 
 /// The file in which a project keeps the manifest of its launch.
 pub(crate) const MANIFEST: &str = "subnet.toml";
-const FILE_NAME: &str = "launch.toml";
+pub(crate) const FILE_NAME: &str = "launch.toml";
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
 /// The hyperparameters that are not taken from the testnet file, because a test wants other values
@@ -133,6 +134,22 @@ fn flag_fields() -> Vec<(Field, Read)> {
     all
 }
 
+fn in_file(failure: Failure) -> Failure {
+    failure.with_hint("Correct the field of that name in launch.toml.")
+}
+
+/// Returns the arguments of `subnet new` that a launch amounts to.
+fn new_arguments(mut flags: Vec<OsString>, name: &str) -> Result<NewArgs, Failure> {
+    flags.extend(["--public".into(), flag("name", name), flag("testnet", tested::FILE_NAME)]);
+    arguments(flags).map_err(in_file)
+}
+
+/// Returns the `tested` manifest with the trials that a launch of the project would have.
+pub(crate) fn with_trials(project: &Project, tested: &Manifest) -> Result<Manifest, Failure> {
+    let args = new_arguments(Values::read(project)?.flags, &tested.name)?;
+    new::with_trials(&args, tested).map_err(in_file)
+}
+
 /// Builds the manifest that launches a project. `founders` have no stake yet, and the first of them
 /// holds the reserve.
 pub(crate) fn manifest(
@@ -141,11 +158,8 @@ pub(crate) fn manifest(
     (name, genesis_time): (&str, u64),
     mut founders: Vec<GenesisParticipant>,
 ) -> Result<Manifest, Failure> {
-    let Values { stake, reserve, mut flags } = Values::read(project)?;
-    flags.extend(["--public".into(), flag("name", name), flag("testnet", tested::FILE_NAME)]);
-    let in_file =
-        |failure: Failure| failure.with_hint("Correct the field of that name in launch.toml.");
-    let mut args = arguments(flags).map_err(in_file)?;
+    let Values { stake, reserve, flags } = Values::read(project)?;
+    let mut args = new_arguments(flags, name)?;
 
     founders.iter_mut().for_each(|founder| founder.stake = stake);
     let holder = founders.iter().take(1).map(|founder| (founder.coldkey, reserve));

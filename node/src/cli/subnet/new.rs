@@ -183,6 +183,21 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Returns `base` with the trials and the epoch that [`build`] would give it. It needs no
+/// participants, and prints nothing.
+pub(crate) fn with_trials(args: &NewArgs, base: &Manifest) -> Result<Manifest, Failure> {
+    let tested = &base.hyperparameters.extensions;
+    let extensions = args.payout.extensions(Some(tested))?;
+    let tracks = &base.extensions.tracks.tracks;
+
+    let mut manifest = base.clone();
+    (manifest.epoch_ms, manifest.phases) =
+        new_schedule(args, &base.task, tracks, &extensions, Some(base))?;
+    manifest.hyperparameters.extensions.payout = extensions.payout;
+    manifest.hyperparameters.extensions.competition = extensions.competition;
+    Ok(manifest)
+}
+
 /// Applies the flags to the manifest of a testnet file, or else to the defaults.
 pub(crate) fn build(
     global: &Global,
