@@ -75,7 +75,7 @@ fn pack_writes_nothing_for_a_submission_that_breaks_a_rule() {
     };
     assert!(refused(MAX).contains("no file"));
     write(dir.path(), "model", b"x", 0o644);
-    assert!(refused(2_047).contains("2048 bytes"));
+    assert!(refused(2_047).contains("at least 2.0 KiB"));
     symlink("model", dir.path().join("alias")).expect("links");
     assert!(refused(MAX).contains("a link"));
 }
