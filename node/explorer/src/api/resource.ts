@@ -107,6 +107,6 @@ export function nullIfMissing(error: unknown): null {
 }
 
 /** Like `useApi`, for something that a subnet may not have: a 404 gives null. */
-export function useOptional<T>(path: string, options?: LoadOptions): Resource<T | null> {
-  return useLoad(path, (signal) => get<T>(path, signal).catch(nullIfMissing), options);
+export function useOptional<T>(path: string | null, options?: LoadOptions): Resource<T | null> {
+  return useLoad(path, (signal) => get<T>(path ?? "", signal).catch(nullIfMissing), options);
 }

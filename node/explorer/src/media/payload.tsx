@@ -1,7 +1,7 @@
 // A task's input or answer, with its pictures shown and its sound ready to play.
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { clean, Code, formatCount, Text } from "../ui/index.ts";
-import { compactJson, indentJson } from "../verify/text.ts";
+import { classes, clean, Code, formatCount, Text } from "../ui/index.ts";
+import { compactJson, indentJson, objectMembers } from "../verify/text.ts";
 import "./media.css";
 import {
   describeMedia,
@@ -76,6 +76,8 @@ interface PayloadProps {
   json: string;
   label: string;
   saveAs?: string;
+  /** Gives each field of an object a box of its own, so that a long one hides no other. */
+  byField?: boolean;
 }
 
 export function MediaFigures({ found, label, saveAs }: { found: FoundMedia[] } & Omit<PayloadProps, "json">) {
@@ -99,22 +101,40 @@ function textsOf(json: string, found: FoundMedia[]) {
   return strings.filter(({ start }) => !found.some((media) => media.start === start));
 }
 
-export function Payload({ json, label, saveAs }: PayloadProps) {
+const FIELDS_MAX = 8;
+
+/** The fields of a small object as text. Null for any other value. */
+function fieldsOf(json: string) {
+  const members = objectMembers(json);
+  if (members.length < 2 || members.length > FIELDS_MAX) return null;
+  return members.map(([name, value]) => ({
+    path: shortPath(name),
+    value: value.startsWith('"') ? (JSON.parse(value) as string) : indentJson(value),
+  }));
+}
+
+export function Payload({ json, label, saveAs, byField }: PayloadProps) {
   const { found, rest, texts } = useMemo(() => {
     const found = findMedia(json);
     const rest = withoutMedia(json, found);
-    return { found, rest, texts: rest.length > SHOWN_CHARACTERS ? null : textsOf(json, found) };
-  }, [json]);
+    if (rest.length > SHOWN_CHARACTERS) return { found, rest, texts: null };
+    return { found, rest, texts: textsOf(json, found) ?? (byField ? fieldsOf(rest) : null) };
+  }, [json, byField]);
   const isLong = rest.length > SHOWN_CHARACTERS;
   return (
     <div class="payload">
       <MediaFigures found={found} label={label} saveAs={saveAs} />
       {!texts && <Code label={label}>{isLong ? rest.slice(0, SHOWN_CHARACTERS) : indentJson(rest)}</Code>}
       {texts && texts.length > 0 && (
-        <div class="payload-texts" role="group" aria-label={label} tabIndex={0}>
+        <div
+          class={classes("payload-texts", byField && "payload-fields")}
+          role="group"
+          aria-label={label}
+          tabIndex={byField ? undefined : 0}
+        >
           {texts.map(({ path, value }) => (
-            <p>
-              {path && <span class="payload-key">{path} </span>}
+            <p tabIndex={byField ? 0 : undefined}>
+              {path && <span class="payload-key">{clean(path)} </span>}
               {value ? <Text>{value}</Text> : <em class="muted">empty</em>}
             </p>
           ))}

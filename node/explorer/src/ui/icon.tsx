@@ -11,6 +11,7 @@ const PATHS = {
   right: "M6 3.5L10.5 8 6 12.5",
   up: "M8 13V3M4 7l4-4 4 4",
   down: "M8 3v10M4 9l4 4 4-4",
+  download: "M8 2v8.5M4.5 7L8 10.5 11.5 7M2.5 13.5h11",
 };
 
 export type IconName = keyof typeof PATHS;

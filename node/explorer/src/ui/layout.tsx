@@ -1,6 +1,6 @@
 // The building blocks of a page.
 import type { ComponentChildren } from "preact";
-import { useLayoutEffect } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { live } from "../api/live.ts";
 import { clean } from "./format.ts";
 import { Icon, type IconName } from "./icon.tsx";
@@ -70,6 +70,19 @@ export function Card({ title, hint, actions, class: extra, children }: CardProps
       )}
       {children}
     </section>
+  );
+}
+
+/** The collapsed end of a page. Its cards load nothing until it opens, and charts then know their width. */
+export function PageDetails({ about, children }: Parent & { about: string }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details class="page-details" onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        <strong>Details</strong> {about}
+      </summary>
+      {isOpen && <div class="stack">{children}</div>}
+    </details>
   );
 }
 

@@ -44,3 +44,23 @@ export function indentJson(json: string, depth = 0): string {
     return "]}".includes(token) ? line() + token : token + line();
   });
 }
+
+/** The names and the JSON texts of the members of a valid JSON object. Empty for any other value. */
+export function objectMembers(json: string): [name: string, value: string][] {
+  const text = compactJson(json);
+  if (!text.startsWith("{")) return [];
+  const members: [string, string][] = [];
+  let depth = 0;
+  let start = 1;
+  let colon = 0;
+  for (const { 0: token, index } of text.matchAll(new RegExp(String.raw`${STRING}|[[\]{},:]`, "g"))) {
+    if (depth === 1 && token === ":") colon = index;
+    if (depth === 1 && colon > start && (token === "," || token === "}")) {
+      members.push([JSON.parse(text.slice(start, colon)) as string, text.slice(colon + 1, index)]);
+      start = index + 1;
+    }
+    if (token === "[" || token === "{") depth++;
+    if (token === "]" || token === "}") depth--;
+  }
+  return members;
+}

@@ -21,6 +21,7 @@ import "./history.test.mjs";
 import "./figures.test.mjs";
 import "./marking.test.mjs";
 import "./leaderboard.test.mjs";
+import "./contestant.test.mjs";
 import "./tracks.test.mjs";
 import "./external.test.mjs";
 import "./lifecycle.test.mjs";

@@ -54,7 +54,7 @@ describe("the leader rule", () => {
     const page = await open("/");
     await page.getByRole("navigation").getByRole("link", { name: "Leaderboard" }).click();
     await page.getByRole("heading", { name: `Uid ${leader.uid}` }).waitFor();
-    assert.equal(await text(page, "Leads since"), `epoch ${leader.since}`);
+    await page.locator('[data-stat="Has led for"]').getByText(`since epoch ${leader.since}`).waitFor();
     await page
       .locator(`.challenger[data-uid="${rival.uid}"]`)
       .getByText(`${rival.epochs} of 2 epochs`)
@@ -130,10 +130,13 @@ describe("the leader rule", () => {
       const readme = page.getByRole("group", { name: "README" });
       assert.match(await readme.textContent(), /^Forecast.The rest of this README/);
       assert.equal(await text(page, "Runner"), MARKUP.name);
-      assert.match(await text(page, "Access"), /^Private.* 24 epochs/);
+      assert.match(await text(page, "Access"), /^Private.* \(24 epochs\)/);
       for (const route of ["/", "/join"]) {
         await go(page, route);
-        await page.getByText(/^ganglion join \S{32,} --submit PATH$/).waitFor();
+        await page
+          .getByText(/^ganglion join \S{32,}$/)
+          .first()
+          .waitFor();
         await assertInert(page);
         await audit(page);
       }
@@ -145,19 +148,20 @@ describe("the leader rule", () => {
     });
   }
 
-  test("a track's commands name it, and a trial of rules 4 has only a limit", async (t) => {
+  test("a track's commands name it, and a trial of rules 4 does not count up to its limit", async (t) => {
     const page = await openFront(t, 1360, {
       rules: 4,
       challengers: [challenger(2, 30, 100_000, { hold: 768, scores: scores(900_000) })],
       track: { name: "small", share_ppm: 1_000_000, least_score_ppm: 0 },
       tracks: ["small"],
     });
-    await page.getByText("ganglion submit --track=small PATH").waitFor();
+    await page.getByText("ganglion submit --track=small mine").waitFor();
     await go(page, "/leaderboard");
+    await page.getByText("How to run it safely").click();
     await page.getByText("download leader:small").waitFor();
     const shown = await page.getByRole("main").innerText();
-    assert.match(shown, /30 of at most 768 epochs/);
-    assert.doesNotMatch(shown, /second trial/);
+    assert.match(shown, /Counted\s.* \(30 epochs\)/);
+    assert.doesNotMatch(shown, /second trial|768 epochs/);
   });
 
   test("only a node that hosts the leader offers to try it", async (t) => {
@@ -195,11 +199,11 @@ describe("the leader rule", () => {
     await context.route(/\/v1\/competition$/, (route) => route.fulfill({ json }));
     const page = await open("/leaderboard");
     await page.getByText("Epoch 20 did not count.").waitFor();
-    await page.getByText("Each validator’s mean").click();
+    await page.locator(".challenger").getByText("Details").click();
     assert.deepEqual(await readTable(page, "Validators’ means for uid 2"), [
       { uid: "0", epochs: "3", lead: "−1.25%" },
     ]);
-    assert.equal((await readTable(page, "Queue"))[0].miner, `uid 3key 3 “${MARKUP.name}”`);
+    assert.equal(await card(page, "Queue").locator(".entrant").textContent(), `uid 3key 3 “${MARKUP.name}”`);
     assert.equal((await readTable(page, "Verdicts"))[0].status, "lost");
     assert.deepEqual(
       (await readTable(page, "Leaders")).map((row) => row.lead),
@@ -207,6 +211,8 @@ describe("the leader rule", () => {
     );
     assert.equal((await readTable(page, "Leaderboard"))[0].score, "0.7500");
     await figure(page, "Score to beat").getByText("0.7575").waitFor();
+    await page.getByText("more than 1% above the leader").waitFor();
+    await page.locator(".page-details > summary").click();
     await page.getByText("1% in score").waitFor();
     await assertInert(page);
     await audit(page);

@@ -138,24 +138,9 @@ test("a miner is told when its pay was burned", () => {
   assert.match(reason(1, board("proportional"), { burned_pay_rao: 2e9 }), /burned 2\.0000 units/);
 });
 
-test("a miner of a competition gets the state of its submission, and no advice about tasks", () => {
-  const found = UIDS.map((uid) => assess(uid, COMPETITION));
-  assert.deepEqual(
-    found.map(({ reasons, advice }) => [reasons[0].title, ...advice.map(({ title }) => title)]),
-    [
-      ["Its submission leads", "Keep the lead"],
-      ["Its submission is on trial", "Wait for the verdict"],
-      ["Its submission is in place 2 of the queue", "Make sure that validators have the submission"],
-      ["Its submission lost in epoch 9", "Submit a better one"],
-      ["Its submission was replaced", "Submit a better one"],
-      ["It has no submission", "Enter the competition"],
-    ],
-  );
-});
-
-test("a submission that is run and has no weight is referred to the reports", () => {
-  const { advice } = assess(2, COMPETITION, undefined, { consensus: 0 });
-  assert.deepEqual([advice[0].title, advice[0].urgent], ["Find out why it scores 0", true]);
+test("a contestant's pay is explained without advice about tasks", () => {
+  for (const uid of UIDS) assert.deepEqual(assess(uid, COMPETITION).advice, []);
+  assert.match(assess(2, COMPETITION).reasons.at(-1).text, /goes to the leader, uid 1/);
 });
 
 test("replacement spares the contest's uids, and ranks the others by incentive", () => {

@@ -1,7 +1,8 @@
 // The top of the front page: what the subnet is for, and its headline figures.
 import { useBoard, useNode, useSubnet } from "../../api/hooks.ts";
+import type { PackageStatus } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
-import { Amount, formatCount, None, Stat, sumRao, Text } from "../../ui/index.ts";
+import { Amount, classes, formatCount, None, Stat, sumRao, Text } from "../../ui/index.ts";
 import {
   answersTasks,
   formatMetric,
@@ -11,9 +12,13 @@ import {
   perDay,
 } from "../leaderboard/contest.ts";
 import { usePrize } from "../join/entering.tsx";
+import { PackageLink } from "../join/package.tsx";
+import { linksOf, type Link } from "../join/steps.ts";
+import { LeaderOffer } from "../leaderboard/leader-offer.tsx";
 import { topMiner } from "../leaderboard/ranking.ts";
 import { VerdictLine } from "../overview/verdict.tsx";
 import { aim } from "../overview/summary.ts";
+import { DownloadButton, useOffers, type Offers } from "./downloads.tsx";
 
 function Figures() {
   const board = useBoard();
@@ -70,9 +75,44 @@ function Figures() {
   );
 }
 
-export function Banner({ description }: { description: string | null | undefined }) {
+/** What is in the package, or why there is no button for it. */
+function PackageNote({ archive }: Offers) {
+  if (!archive) return null;
+  if (archive.url)
+    return <p class="hint">The package has the task’s code, its README and any public data.</p>;
+  return (
+    <p class="hint">
+      {archive.state === "fetching" ? "This node is still fetching the package. " : ""}Once you have joined,{" "}
+      <code>ganglion package download</code> saves the task’s code and any public data.
+    </p>
+  );
+}
+
+/** The subnet's health comes last here, so that a phone's first screen has the score to beat. */
+function Resources({ offers, links }: { offers: Offers; links: Link[] }) {
+  return (
+    <div class="home-resources">
+      <LeaderOffer offer={offers.leader} />
+      {links.length > 0 && (
+        <ul aria-label="The package’s links">
+          {links.map((link) => (
+            <li key={link.name}>
+              <PackageLink {...link} />
+            </li>
+          ))}
+        </ul>
+      )}
+      <VerdictLine />
+    </div>
+  );
+}
+
+export function Banner({ current }: { current: PackageStatus | null | undefined }) {
   const subnet = useSubnet();
   const board = useBoard();
+  const takesEntries = isCompetition(board);
+  const offers = useOffers(takesEntries);
+  const description = current?.description;
   const tracks = board.tracks?.length;
   const track = board.track?.name;
   const canTry = useNode().playground && !subnet.external_weights && answersTasks(board);
@@ -84,18 +124,21 @@ export function Banner({ description }: { description: string | null | undefined
         </h1>
         <p class="home-description">{description ? <Text>{description}</Text> : `${aim(subnet, tracks)}.`}</p>
         <div class="row">
-          <a class="button primary" href={href("/join", { track })}>
-            {isCompetition(board) ? "Submit an entry" : "How to join"}
+          <DownloadButton of={offers.archive} what="the package" primary />
+          <a class={classes("button", !offers.archive?.url && "primary")} href={href("/join", { track })}>
+            {takesEntries ? "Submit an entry" : "How to join"}
           </a>
           {canTry && (
             <a class="button" href={href("/playground", { track })}>
-              {isCompetition(board) ? "Try the leader" : "Try the miners"}
+              {takesEntries ? "Try the leader" : "Try the miners"}
             </a>
           )}
         </div>
-        <VerdictLine />
+        <PackageNote {...offers} />
+        {!takesEntries && <VerdictLine />}
       </div>
       <Figures />
+      {takesEntries && <Resources offers={offers} links={linksOf(current)} />}
     </section>
   );
 }

@@ -11,6 +11,7 @@ import { PackageFacts, Upgrade, usePackages } from "../join/package.tsx";
 import { renderReadme } from "../join/readme.tsx";
 import { explain, minerFlags } from "../join/roles.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
+import { PendingCard } from "../leaderboard/pending.tsx";
 import { ProgressCard } from "../leaderboard/progress.tsx";
 import { ScoresCard } from "../leaderboard/scores.tsx";
 import { mechanism } from "../overview/summary.ts";
@@ -71,9 +72,21 @@ export function Home() {
   const track = board.track?.name;
   const packages = usePackages();
   const current = packages.data?.current;
+  const results = (
+    <div class="home-pair">
+      <ProgressCard board={board} />
+      <SampleCard key={track} packages={packages} />
+    </div>
+  );
+  const about = (
+    <div class="grid-wide home-about">
+      <About current={current} />
+      {isCompetition(board) ? <FormatCard current={current} /> : <MineCard current={current} />}
+    </div>
+  );
   return (
     <>
-      <Banner description={current?.description} />
+      <Banner current={current} />
       <RecordNotice />
       {packages.data?.upcoming && <Upgrade upcoming={packages.data.upcoming} />}
       <PrizeCard />
@@ -84,23 +97,19 @@ export function Home() {
         pageSize={MINERS_SHOWN}
         actions={<a href={href("/leaderboard", { track })}>Full standings</a>}
       />
-      <div class="home-pair">
-        <ProgressCard board={board} />
-        <SampleCard key={track} packages={packages} />
-      </div>
-      <div class="grid-wide home-about">
-        <About current={current} />
-        <div class="stack">
-          {isCompetition(board) ? (
-            <>
-              <EnterCard />
-              <FormatCard current={current} />
-            </>
-          ) : (
-            <MineCard current={current} />
-          )}
-        </div>
-      </div>
+      {isCompetition(board) ? (
+        <>
+          <PendingCard board={board} />
+          <EnterCard current={current} />
+          {about}
+          {results}
+        </>
+      ) : (
+        <>
+          {results}
+          {about}
+        </>
+      )}
     </>
   );
 }

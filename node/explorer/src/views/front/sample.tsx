@@ -144,7 +144,7 @@ export function SampleCard({ packages }: { packages: Resource<SubnetPackages | n
           {subnet.task === "digits" ? (
             <DigitInput json={input} />
           ) : (
-            <Payload json={input} label="Sample input" />
+            <Payload json={input} label="Sample input" byField />
           )}
         </>
       )}

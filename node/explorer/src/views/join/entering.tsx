@@ -1,4 +1,5 @@
 // What a competition accepts and pays, and the commands that enter it.
+import type { ComponentChildren } from "preact";
 import { useBoard, useOptional, useStatus, useSubnet } from "../../api/hooks.ts";
 import type { InvitationReport, PackageStatus, PrizeRow, PrizesReport } from "../../api/types.ts";
 import {
@@ -9,13 +10,18 @@ import {
   formatBytes,
   formatDuration,
   formatTime,
+  Loading,
   plural,
+  Sentence,
   Text,
 } from "../../ui/index.ts";
-import { formatEpochs, prizePerDay } from "../leaderboard/contest.ts";
+import { DownloadButton, useOffers, type Offers } from "../front/downloads.tsx";
+import { formatEpochs, goalOf, prizePerDay } from "../leaderboard/contest.ts";
 import { trackFlag } from "../tracks/tracks.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
+import { PackageLink } from "./package.tsx";
 import { explain } from "./roles.ts";
+import { baselineOf, linksOf, rivalOf, testCommand, unpack, type Link } from "./steps.ts";
 
 export const usePrize = (): bigint => prizePerDay(useBoard(), useSubnet(), useStatus().budget_rao);
 
@@ -71,18 +77,116 @@ export function FormatCard({ current }: { current: PackageStatus | null | undefi
   );
 }
 
-export function EnterCard() {
-  const { data } = useOptional<InvitationReport>("v1/invitation");
-  const track = trackFlag(useBoard());
-  const payee = usePayeeFlag();
+function Step({
+  title,
+  text,
+  children,
+}: {
+  title: string;
+  text: ComponentChildren;
+  children: ComponentChildren;
+}) {
   return (
-    <Card title="Submit an entry" hint="PATH is your file or directory.">
-      <p>Join, register and submit with one command{explain(payee)}:</p>
-      <JoinCommand line="INVITATION" {...data} flags={`${track} --submit PATH${payee}`} />
-      {data === null && <p class="muted">Ask the subnet’s founders for the invitation.</p>}
-      <p>Once you have joined, test an entry as validators will run it, and submit it:</p>
-      <CommandLine text={`ganglion worker check${track} --submission PATH`} />
-      <CommandLine text={`ganglion submit${track} PATH`} />
+    <li>
+      <div>
+        <h3>{title}</h3>
+        <p>{text}</p>
+      </div>
+      <div class="stack">{children}</div>
+    </li>
+  );
+}
+
+function DataStep({ archive, baseline }: Offers & { baseline?: Link }) {
+  const text = (
+    <>
+      The package has the scorer and any public data. Its README says how to build an entry.
+      {baseline && (
+        <>
+          {" "}
+          To compare with the <PackageLink {...baseline} />, put it in a folder named <code>baseline</code>.
+        </>
+      )}
+    </>
+  );
+  return (
+    <Step title="Get the data" text={text}>
+      <DownloadButton of={archive} what="the package" />
+      <CommandLine text={archive?.url ? unpack(archive.file_name, "package") : "ganglion package download"} />
+    </Step>
+  );
+}
+
+/** The whole way from a visit to a verdict. No command may fail for a reason that the page knows. */
+export function EnterCard({ current }: { current: PackageStatus | null | undefined }) {
+  const { data } = useOptional<InvitationReport>("v1/invitation");
+  const { archive, loading } = useOffers();
+  const board = useBoard();
+  const track = trackFlag(board);
+  const payee = usePayeeFlag();
+  const links = linksOf(current);
+  const rival = rivalOf(board, links);
+  // The order of the steps depends on the offer, so none is shown before it is known.
+  if (loading)
+    return (
+      <Card title="Submit an entry">
+        <Loading what="the steps" />
+      </Card>
+    );
+  const getData = current && <DataStep archive={archive} baseline={baselineOf(links)} />;
+  const testing = (
+    <>
+      In a second terminal, this runs your entry in the validators’ sandbox
+      {rival ? `, and compares it with the ${rival}. ` : ". "}
+      {rival !== "baseline" && (
+        <>
+          To compare it with another entry, such as a baseline, {rival ? "use" : "add"}{" "}
+          <code class="nowrap">--against PATH</code>.{" "}
+        </>
+      )}
+      If the test data is private, local scores are on a stand-in, and flatter an entry that trained on it.
+    </>
+  );
+  const verdict = (
+    <>
+      {board.win_time && <Sentence>{board.win_time.text}</Sentence>} The first terminal prints each change of
+      your entry’s status, and this command shows it at any time.
+    </>
+  );
+  return (
+    <Card
+      title="Submit an entry"
+      hint={
+        <>
+          You need Ganglion, and bubblewrap for its sandbox. In the commands, <code>mine</code> is your
+          entry’s file or folder.
+        </>
+      }
+    >
+      <ol class="steps-to-enter">
+        {archive?.url && getData}
+        <Step
+          title="Join"
+          text="This starts your node, which only observes until you submit. Leave it running."
+        >
+          <JoinCommand line="INVITATION" {...data} what="command to join" />
+          {data === null && <p class="muted">Ask the subnet’s founders for the invitation.</p>}
+        </Step>
+        {/* Without a button, the package comes through the visitor's own node. */}
+        {!archive?.url && getData}
+        <Step title="Test your entry" text={testing}>
+          <CommandLine text={testCommand(board, rival)} what="command to test" />
+        </Step>
+        <Step
+          title="Submit it"
+          text={`This registers you and submits the entry${explain(payee)}. To win, it must ${goalOf(board)}.`}
+        >
+          <CommandLine text={`ganglion submit${track} mine${payee}`} what="command to submit" />
+        </Step>
+        <Step title="Get the verdict" text={verdict}>
+          <CommandLine text="ganglion submission status" what="command for the status" />
+        </Step>
+      </ol>
     </Card>
   );
 }

@@ -112,13 +112,17 @@ export function Join() {
   const terms = useApi<Registration>(useNode().registry ? null : "v1/registration");
   return (
     <>
-      <PageHeader title="How to join">Install Ganglion, and run one command.</PageHeader>
+      <PageHeader title="How to join">
+        {takesEntries
+          ? "Follow these steps to enter the competition."
+          : "Install Ganglion, and run one command."}
+      </PageHeader>
       <TrackSelector />
       {takesEntries && (
-        <div class="grid-2">
-          <EnterCard />
+        <>
+          <EnterCard current={packages?.current} />
           <FormatCard current={packages?.current} />
-        </div>
+        </>
       )}
       <Card title={takesEntries ? "Join without an entry" : "Invitation"}>
         <Async of={invitation} what="the invitation">

@@ -14,6 +14,7 @@ import {
   Text,
 } from "../../ui/index.ts";
 import "./join.css";
+import type { Link } from "./steps.ts";
 import { httpsUrl } from "./text.ts";
 
 /** Fetching and preparing go on between epochs. */
@@ -43,6 +44,18 @@ export function Upgrade({ upcoming }: { upcoming: PackageUpgrade }) {
         </p>
       )}
     </Notice>
+  );
+}
+
+/** The name is the publisher's choice, so the host that the link leads to stands beside it. */
+export function PackageLink({ name, address }: Link) {
+  return (
+    <>
+      <a href={address} title={address} target="_blank" rel="noopener noreferrer nofollow">
+        <Text>{name}</Text>
+      </a>{" "}
+      <span class="muted wrap">({new URL(address).host})</span>
+    </>
   );
 }
 

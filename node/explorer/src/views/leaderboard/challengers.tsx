@@ -13,7 +13,7 @@ import {
 } from "../../ui/index.ts";
 import { comparesScores, formatScore, isCompetition, outlook, scaleLimit, luckNote } from "./contest.ts";
 import { CountedEpochs, HoldGauge, LeadGauge, LeadLegend } from "./gauges.tsx";
-import { LabelBadge, Lead, sourceOf, Submission, Who } from "./parts.tsx";
+import { Estimate, LabelBadge, Lead, sourceOf, Submission, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 8;
 
@@ -31,6 +31,8 @@ interface ChallengerProps {
 
 function Challenger({ row, board, limit }: ChallengerProps) {
   const lead = isCompetition(board) && row.epochs === 0 ? null : row.lead_ppm;
+  const counted = { epochs: row.epochs, hold: row.hold, isOpposed: board.leader !== null };
+  const hasMeans = board.leader !== null && row.validators.length > 0;
   const waits = row.epochs >= row.hold && row !== board.challengers[0];
   return (
     <li class="challenger" data-uid={row.uid}>
@@ -44,11 +46,7 @@ function Challenger({ row, board, limit }: ChallengerProps) {
             Score <strong>{formatScore(row.scores.score_ppm)}</strong>; {sourceOf(row.scores)}
           </p>
         )}
-        {row.commitment !== null && (
-          <p class="hint">
-            <Submission {...row} />, on trial since epoch {row.starts}
-          </p>
-        )}
+        <Estimate of={row} />
       </div>
       <div>
         {board.leader && (
@@ -65,21 +63,28 @@ function Challenger({ row, board, limit }: ChallengerProps) {
         <p class="challenger-figure">
           <span class="muted">Counted</span>{" "}
           <strong>
-            <CountedEpochs epochs={row.epochs} hold={row.hold} />
+            <CountedEpochs {...counted} />
           </strong>
         </p>
-        <HoldGauge epochs={row.epochs} hold={row.hold} />
+        <HoldGauge {...counted} />
         {waits && <p class="hint">Waits for the verdict on an earlier trial.</p>}
       </div>
-      {board.leader && row.validators.length > 0 && (
+      {(hasMeans || row.commitment !== null) && (
         <details>
-          <summary>Each validator’s mean</summary>
-          <Table
-            label={`Validators’ means for uid ${row.uid}`}
-            columns={VALIDATORS}
-            rows={row.validators}
-            rowKey={({ uid }) => uid}
-          />
+          <summary>Details</summary>
+          {row.commitment !== null && (
+            <p class="hint">
+              Commitment <Submission {...row} />, on trial since epoch {row.starts}
+            </p>
+          )}
+          {hasMeans && (
+            <Table
+              label={`Validators’ means for uid ${row.uid}`}
+              columns={VALIDATORS}
+              rows={row.validators}
+              rowKey={({ uid }) => uid}
+            />
+          )}
         </details>
       )}
     </li>
@@ -94,14 +99,7 @@ function NoChallenger({ board }: { board: Leaderboard }) {
       </Empty>
     );
   }
-  const starts = board.queue[0]?.starts;
-  return (
-    <Empty title="No submission is on trial">
-      {starts == null
-        ? "Trials start in the order of the queue."
-        : `The next trial starts in epoch ${starts}.`}
-    </Empty>
-  );
+  return <Empty title="No submission is on trial">Trials start in the order of the queue.</Empty>;
 }
 
 export function ChallengersCard({ board }: { board: Leaderboard }) {

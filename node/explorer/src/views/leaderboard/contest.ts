@@ -18,9 +18,8 @@ export const isCompetition = ({ mode }: Leaderboard): boolean => mode === "submi
 /** Whether the ledger's leads and margins are in score and uncapped, rather than in weight. */
 export const comparesScores = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 3;
 
-/** Whether trials run until the validators are sure. A challenger's `hold` is then only their limit. */
-export const hasOpenTrials = (board: Leaderboard): boolean =>
-  isCompetition(board) && board.rules >= 4 && board.leader !== null;
+/** Whether trials against a leader run until the validators are sure. `hold` is then only their limit. */
+export const hasOpenTrials = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 4;
 
 /** A competition has no live miners, so only a node that runs the leader answers tasks. */
 export const answersTasks = (board: Leaderboard): boolean => !isCompetition(board) || board.hosts_leader;
@@ -97,6 +96,12 @@ export function formatMargin(board: Leaderboard): string {
   return formatPpm(100 * Math.round(scoreMargin(margin_ppm, task.score_power) / 100));
 }
 
+/** What an entry must do to win. It completes "it must …". */
+export const goalOf = (board: Leaderboard): string =>
+  board.leader
+    ? `score more than ${formatMargin(board)} above the leader on the same tasks`
+    : `score ${qualifyingScore(board)}`;
+
 /** At least four significant digits, and the unit. */
 export function formatMetric({ value, unit }: { value: number; unit: string }): string {
   const isWhole = value === 0 || (Math.abs(value) >= 1_000 && Math.abs(value) < 1e9);
@@ -152,9 +157,9 @@ export function prizePerDay(
   return perDay(pay, epoch_ms);
 }
 
-/** "12 epochs, about 24 min". */
+/** A period as a time, with its epochs second: "24 min (12 epochs)". */
 export const formatEpochs = (epochs: number, epochMs: number): string =>
-  `${plural(epochs, "epoch")}, about ${formatDuration(epochs * epochMs)}`;
+  `${formatDuration(epochs * epochMs)} (${plural(epochs, "epoch")})`;
 
 export const burnedPay = (outcome: PayoutOutcome): bigint => BigInt(outcome.burned_pay_rao ?? 0);
 

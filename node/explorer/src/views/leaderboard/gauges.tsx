@@ -1,8 +1,8 @@
 // A challenger's lead and progress as pictures.
-import { useBoard } from "../../api/hooks.ts";
+import { useBoard, useSubnet } from "../../api/hooks.ts";
 import type { ValidatorLead } from "../../api/types.ts";
 import { Bar, classes, formatCount, plural } from "../../ui/index.ts";
-import { formatCappedLead, formatPpm, hasOpenTrials, leadCap } from "./contest.ts";
+import { formatCappedLead, formatEpochs, formatPpm, hasOpenTrials, leadCap } from "./contest.ts";
 
 interface LeadGaugeProps {
   /** Null before the first comparison. */
@@ -47,13 +47,14 @@ export function LeadGauge({ lead, margin, limit, validators }: LeadGaugeProps) {
 }
 
 export function LeadLegend({ margin, withValidators }: { margin: number; withValidators: boolean }) {
+  const isInWeight = leadCap(useBoard()) !== null;
   return (
     <p class="lead-legend">
       <span>
-        <span class="lead-fill" /> Lead in {leadCap(useBoard()) ? "weight, capped" : "score"}
+        <span class="lead-fill" /> Lead in {isInWeight ? "weight, capped" : "score"}
       </span>
       <span>
-        <span class="lead-margin" /> Margin of {formatPpm(margin)}
+        <span class="lead-margin" /> {isInWeight ? `Margin of ${formatPpm(margin)}` : "Lead needed to win"}
       </span>
       {withValidators && (
         <span>
@@ -67,13 +68,24 @@ export function LeadLegend({ margin, withValidators }: { margin: number; withVal
 /** Longer holds are drawn as one bar. */
 const MAX_STEPS = 24;
 
-export function CountedEpochs({ epochs, hold }: { epochs: number; hold: number }) {
-  const bound = hasOpenTrials(useBoard()) ? "at most " : "";
-  return <>{`${formatCount(epochs)} of ${bound}${plural(hold, "epoch")}`}</>;
+interface Counted {
+  epochs: number;
+  hold: number;
+  /** Whether there is a leader to beat. A first leader always needs exactly `hold` epochs. */
+  isOpposed: boolean;
 }
 
-/** Decorative, because its figures are beside it. */
-export function HoldGauge({ epochs, hold }: { epochs: number; hold: number }) {
+/** An open trial usually ends long before `hold`, so that limit is not shown as its goal. */
+export function CountedEpochs({ epochs, hold, isOpposed }: Counted) {
+  const { epoch_ms } = useSubnet();
+  const isOpen = hasOpenTrials(useBoard()) && isOpposed;
+  if (!isOpen) return <>{`${formatCount(epochs)} of ${plural(hold, "epoch")}`}</>;
+  return <>{epochs > 0 ? formatEpochs(epochs, epoch_ms) : "No epoch yet"}</>;
+}
+
+/** Decorative, because its figures are beside it. An open trial has no known end, and so no gauge. */
+export function HoldGauge({ epochs, hold, isOpposed }: Counted) {
+  if (hasOpenTrials(useBoard()) && isOpposed) return null;
   return (
     <div class="hold-gauge">
       {hold > MAX_STEPS ? (

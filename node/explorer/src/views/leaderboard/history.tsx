@@ -1,11 +1,11 @@
 // The leader and the former leaders, as a timeline and a table.
+import { useSubnet } from "../../api/hooks.ts";
 import type { Leaderboard, LeaderRow } from "../../api/types.ts";
 import {
   Card,
   classes,
   CopyButton,
   EpochLink,
-  formatCount,
   None,
   Pager,
   plural,
@@ -13,7 +13,15 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { formatPpm, formatScore, isCompetition, periods, poolOf, type Period } from "./contest.ts";
+import {
+  formatEpochs,
+  formatPpm,
+  formatScore,
+  isCompetition,
+  periods,
+  poolOf,
+  type Period,
+} from "./contest.ts";
 import { Lead, Submission, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 10;
@@ -51,12 +59,7 @@ function Timeline({ board }: { board: Leaderboard }) {
   );
 }
 
-const SUBMISSION: Column<LeaderRow> = {
-  key: "submission",
-  label: "Submission",
-  hide: "tablet",
-  render: (row) => <Submission {...row} />,
-};
+const MINER: Column<LeaderRow> = { key: "miner", label: "Miner", render: (row) => <Who {...row} /> };
 
 const SCORE: Column<LeaderRow> = {
   key: "score",
@@ -67,22 +70,7 @@ const SCORE: Column<LeaderRow> = {
   render: ({ scores }) => (scores ? formatScore(scores.score_ppm) : <None />),
 };
 
-const download = (commitment: string) => `ganglion submission download ${commitment} --output DIR`;
-const isDownloadable = (row: LeaderRow) => row.size !== null && !row.private;
-
-const DOWNLOAD: Column<LeaderRow> = {
-  key: "download",
-  label: "Download",
-  hide: "phone",
-  render: (row) =>
-    row.commitment && isDownloadable(row) ? (
-      <CopyButton text={download(row.commitment)} what="download command" />
-    ) : (
-      <None />
-    ),
-};
-
-const figures = (board: Leaderboard): Column<LeaderRow>[] => [
+const figures = (board: Leaderboard, epochMs: number): Column<LeaderRow>[] => [
   {
     key: "since",
     label: "From",
@@ -97,7 +85,12 @@ const figures = (board: Leaderboard): Column<LeaderRow>[] => [
     hide: "phone",
     render: ({ until }) => (until === null ? <None /> : <EpochLink epoch={until} />),
   },
-  { key: "epochs", label: "Epochs", numeric: true, render: ({ epochs }) => formatCount(epochs) },
+  {
+    key: "epochs",
+    label: "Led for",
+    numeric: true,
+    render: ({ epochs }) => <span class="wrap">{formatEpochs(epochs, epochMs)}</span>,
+  },
   {
     key: "share",
     label: "Share now",
@@ -114,21 +107,57 @@ const figures = (board: Leaderboard): Column<LeaderRow>[] => [
   },
 ];
 
+const leadersOf = ({ leader, former_leaders }: Leaderboard) => [
+  ...(leader ? [leader] : []),
+  ...former_leaders,
+];
+
 export function HistoryCard({ board }: { board: Leaderboard }) {
-  const rows = [...(board.leader ? [board.leader] : []), ...board.former_leaders];
-  const [shown, paging] = usePage(rows, PAGE_SIZE, "leaders");
-  if (rows.length === 0) return null;
-  const miner: Column<LeaderRow> = { key: "miner", label: "Miner", render: (row) => <Who {...row} /> };
+  const { epoch_ms } = useSubnet();
+  const [shown, paging] = usePage(leadersOf(board), PAGE_SIZE, "leaders");
+  if (shown.length === 0) return null;
   return (
     <Card title="History of leaders" hint="The ledger keeps the last 32 former leaders.">
       <Timeline board={board} />
       <Table
         label="Leaders"
-        columns={[miner, ...(isCompetition(board) ? [SUBMISSION, DOWNLOAD, SCORE] : []), ...figures(board)]}
+        columns={[MINER, ...(isCompetition(board) ? [SCORE] : []), ...figures(board, epoch_ms)]}
         rows={shown}
         rowKey={(_, index) => index}
         highlight={(row) => row === board.leader}
       />
+      <Pager {...paging} />
+    </Card>
+  );
+}
+
+const download = (commitment: string) => `ganglion submission download ${commitment} --output DIR`;
+const isDownloadable = (row: LeaderRow) => row.size !== null && !row.private;
+
+const COMMITMENTS: Column<LeaderRow>[] = [
+  MINER,
+  { key: "since", label: "From", hide: "phone", render: (row) => <EpochLink epoch={row.since} /> },
+  { key: "submission", label: "Commitment", render: (row) => <Submission {...row} /> },
+  {
+    key: "download",
+    label: "Download",
+    hide: "phone",
+    render: (row) =>
+      row.commitment && isDownloadable(row) ? (
+        <CopyButton text={download(row.commitment)} what="download command" />
+      ) : (
+        <None />
+      ),
+  },
+];
+
+export function CommitmentsCard({ board }: { board: Leaderboard }) {
+  const rows = leadersOf(board);
+  const [shown, paging] = usePage(rows, PAGE_SIZE, "commitments");
+  if (shown.length === 0) return null;
+  return (
+    <Card title="Commitments" hint="The hashes by which the ledger knows the leaders’ entries.">
+      <Table label="Commitments" columns={COMMITMENTS} rows={shown} rowKey={(_, index) => index} />
       <Pager {...paging} />
       {rows.some(isDownloadable) && (
         <p class="hint">

@@ -2,8 +2,8 @@
 import { useNode, useSubnet } from "../../api/hooks.ts";
 import type { Leaderboard, LeaderRow } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
-import { Amount, EpochLink, Hash, plural, Stat, Text, UidLink } from "../../ui/index.ts";
-import { shellWord } from "../join/text.ts";
+import { Amount, EpochLink, formatDuration, Hash, plural, Stat, Text, UidLink } from "../../ui/index.ts";
+import { useOffers } from "../front/downloads.tsx";
 import {
   answersTasks,
   formatEpochs,
@@ -13,12 +13,8 @@ import {
   poolOf,
   qualifyingScore,
 } from "./contest.ts";
-import { Command, Lead, sourceOf, Submission } from "./parts.tsx";
-
-function downloadCommand({ track }: Leaderboard): string {
-  const which = track ? ` leader:${shellWord(track.name)}` : "";
-  return `ganglion submission download${which} --output leader`;
-}
+import { LeaderOffer } from "./leader-offer.tsx";
+import { Lead, sourceOf } from "./parts.tsx";
 
 function Burned({ board }: { board: Leaderboard }) {
   return (
@@ -36,8 +32,15 @@ function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
   const burns = (board.payout?.burn_ppm ?? 0) > 0;
   return (
     <dl class="leader-figures">
-      <Stat label="Leads since" hint={formatEpochs(leader.epochs, epoch_ms)}>
-        <EpochLink epoch={leader.since} />
+      <Stat
+        label="Has led for"
+        hint={
+          <>
+            {plural(leader.epochs, "epoch")}, since <EpochLink epoch={leader.since} />
+          </>
+        }
+      >
+        {formatDuration(leader.epochs * epoch_ms)}
       </Stat>
       <Stat label="Won by" hint={leader.lead_ppm === 0 ? "It had no leader to beat" : over}>
         {leader.lead_ppm === 0 ? "Unopposed" : <Lead {...leader} />}
@@ -53,9 +56,11 @@ function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
           {formatScore(target.score_ppm)}
         </Stat>
       ) : (
-        <Stat label="Margin to beat" hint={`Over ${plural(board.payout?.hold ?? 0, "counted epoch")}`}>
-          {formatPpm(board.margin_ppm)}
-        </Stat>
+        !isCompetition(board) && (
+          <Stat label="Margin to beat" hint={`Over ${plural(board.payout?.hold ?? 0, "counted epoch")}`}>
+            {formatPpm(board.margin_ppm)}
+          </Stat>
+        )
       )}
       {BigInt(board.burned_pay_rao) > 0n && <Burned board={board} />}
     </dl>
@@ -63,7 +68,7 @@ function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
 }
 
 function Vacant({ board }: { board: Leaderboard }) {
-  const hold = plural(board.payout?.hold ?? 0, "counted epoch");
+  const hold = formatEpochs(board.payout?.hold ?? 0, useSubnet().epoch_ms);
   return (
     <section class="leader inverse">
       <div class="leader-about">
@@ -83,8 +88,19 @@ function Vacant({ board }: { board: Leaderboard }) {
   );
 }
 
-export function LeaderCard({ board }: { board: Leaderboard }) {
+function Entry({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
   const { playground } = useNode();
+  return (
+    <div class="leader-submission">
+      <LeaderOffer offer={useOffers().leader} />
+      {playground && answersTasks(board) && !leader.private && (
+        <a href={href("/playground", { track: board.track?.name })}>Try it in the playground</a>
+      )}
+    </div>
+  );
+}
+
+export function LeaderCard({ board }: { board: Leaderboard }) {
   const { leader } = board;
   if (!leader) return <Vacant board={board} />;
   return (
@@ -99,21 +115,7 @@ export function LeaderCard({ board }: { board: Leaderboard }) {
         </p>
       </div>
       <Figures board={board} leader={leader} />
-      {leader.commitment !== null && (
-        <div class="leader-submission">
-          <span>
-            <span class="muted">Submission</span> <Submission {...leader} />
-          </span>
-          {leader.private ? (
-            <span>Private until epoch {leader.released_at}</span>
-          ) : (
-            <Command text={downloadCommand(board)} />
-          )}
-          {playground && answersTasks(board) && !leader.private && (
-            <a href={href("/playground", { track: board.track?.name })}>Try it in the playground</a>
-          )}
-        </div>
-      )}
+      {leader.commitment !== null && <Entry board={board} leader={leader} />}
     </section>
   );
 }

@@ -2,12 +2,22 @@
 import { useBoard } from "../../api/hooks.ts";
 import type { Leaderboard as Board } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
-import { Amount, Card, EpochLink, Notice, PageHeader, Stat, Stats, Text } from "../../ui/index.ts";
+import {
+  Amount,
+  Card,
+  EpochLink,
+  Notice,
+  PageDetails,
+  PageHeader,
+  Stat,
+  Stats,
+  Text,
+} from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
 import { TrackTiles } from "../tracks/tiles.tsx";
 import { ChallengersCard } from "./challengers.tsx";
-import { formatPpm, formatScore, hasLeaderRule, isCompetition } from "./contest.ts";
-import { HistoryCard } from "./history.tsx";
+import { formatPpm, formatScore, goalOf, hasLeaderRule, isCompetition } from "./contest.ts";
+import { CommitmentsCard, HistoryCard } from "./history.tsx";
 import { LeaderCard } from "./leader.tsx";
 import { ProgressCard } from "./progress.tsx";
 import { ScoresCard } from "./scores.tsx";
@@ -49,14 +59,57 @@ function Contest({ board }: { board: Board }) {
         </Notice>
       )}
       <ChallengersCard board={board} />
-      {isCompetition(board) && (
-        <div class="grid-2 leaderboard-submissions">
-          <QueueCard board={board} />
-          <VerdictsCard board={board} />
-        </div>
-      )}
+    </>
+  );
+}
+
+function Rule({ board }: { board: Board }) {
+  if (!board.payout) return null;
+  return (
+    <Card title="The rule" actions={<a href="#/parameters">All parameters</a>}>
+      <ul class="leaderboard-rule">
+        {board.rule.map((text) => (
+          <li>
+            <Text>{text}</Text>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+/** A contestant looks for its own entry, so the entries come before the history and the rules. */
+function Entries({ board }: { board: Board }) {
+  return (
+    <>
+      <Contest board={board} />
+      <QueueCard board={board} />
+      <VerdictsCard board={board} />
+      <ProgressCard board={board} />
       <HistoryCard board={board} />
-      <TaskCard board={board} />
+      <PageDetails about="The task’s settings, the full rule and the leaders’ commitments">
+        <TaskCard board={board} />
+        <Rule board={board} />
+        <CommitmentsCard board={board} />
+      </PageDetails>
+    </>
+  );
+}
+
+function LiveMiners({ board }: { board: Board }) {
+  return (
+    <>
+      <ProgressCard board={board} />
+      {hasLeaderRule(board) ? (
+        <>
+          <Contest board={board} />
+          <HistoryCard board={board} />
+          <TaskCard board={board} />
+        </>
+      ) : (
+        <Burn board={board} />
+      )}
+      <Rule board={board} />
     </>
   );
 }
@@ -78,23 +131,12 @@ export function Leaderboard() {
             The score to beat is <strong>{formatScore(target)}</strong>.
           </>
         )}
+        {isCompetition(board) && ` To win, an entry must ${goalOf(board)}.`}
       </PageHeader>
       <RecordNotice />
       <TrackTiles />
       <ScoresCard board={board} title="Miners" pageSize={PAGE_SIZE} />
-      <ProgressCard board={board} />
-      {hasLeaderRule(board) ? <Contest board={board} /> : <Burn board={board} />}
-      {board.payout && (
-        <Card title="The rule" actions={<a href="#/parameters">All parameters</a>}>
-          <ul class="leaderboard-rule">
-            {board.rule.map((text) => (
-              <li>
-                <Text>{text}</Text>
-              </li>
-            ))}
-          </ul>
-        </Card>
-      )}
+      {isCompetition(board) ? <Entries board={board} /> : <LiveMiners board={board} />}
     </>
   );
 }

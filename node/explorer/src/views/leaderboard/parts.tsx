@@ -1,6 +1,7 @@
 // Small pieces that the leaderboard shares with other views.
 import { useBoard, useBoards } from "../../api/hooks.ts";
-import { Badge, CopyButton, formatBytes, Hash, Named, None, UidLink } from "../../ui/index.ts";
+import type { QueueRow } from "../../api/types.ts";
+import { Badge, CopyButton, formatBytes, Hash, Named, None, Sentence, UidLink } from "../../ui/index.ts";
 import { formatTrueLead, leadCap, placeOf, type Compared, type Label } from "./contest.ts";
 import "./leaderboard.css";
 
@@ -36,6 +37,16 @@ export function Lead({ lead_ppm, scores }: Compared) {
     <data class="number" value={scores?.lead_ppm ?? lead_ppm} title={title}>
       {formatTrueLead({ lead_ppm, scores }, cap)}
     </data>
+  );
+}
+
+/** The node's estimate for a queued entry or a trial. The page computes no such time itself. */
+export function Estimate({ of }: { of: Pick<QueueRow, "estimate"> | undefined }) {
+  if (!of?.estimate) return null;
+  return (
+    <p class="estimate">
+      <Sentence>{of.estimate.text}</Sentence>
+    </p>
   );
 }
 

@@ -1,7 +1,7 @@
 // What the leaderboard says about its figures, and the order of miners under the leader rule.
 import type { Leaderboard, Metagraph, MetricValue, ProgressPoint, Ranking } from "../../api/types.ts";
 import { formatPercent } from "../../ui/format.ts";
-import { formatMetric } from "./contest.ts";
+import { formatMetric, isCompetition } from "./contest.ts";
 
 const METRICS_SHOWN = 8;
 
@@ -70,6 +70,13 @@ export function entryStatus({ leader, challengers, decided, queue }: Leaderboard
   const trial = challengers.find(isOwn);
   if (trial) return { status: "on_trial", second_trial: trial.second_trial };
   return queue.some(isOwn) ? { status: "queued" } : decided.find(isOwn);
+}
+
+/** In a competition a miner has one rank on every page: the leaderboard's, and none before a verdict. */
+export function withEntryRanks(metagraph: Metagraph, boards: readonly Leaderboard[]): Metagraph {
+  if (!boards.some(isCompetition)) return metagraph;
+  const ranks = new Map(boards.flatMap(({ ranking }) => ranking.miners.map(({ uid, rank }) => [uid, rank])));
+  return { ...metagraph, rows: metagraph.rows.map((row) => ({ ...row, rank: ranks.get(row.uid) ?? null })) };
 }
 
 /** Without tracks, the node ranks miners by incentive, which under the leader rule is not their pay. */

@@ -6,7 +6,7 @@ import { Amount, Card, Named, Stat, UidLink } from "../../ui/index.ts";
 import { TrackPayTable } from "../tracks/tables.tsx";
 import { burnedPay, standingsHints } from "./contest.ts";
 import { CountedEpochs, HoldGauge } from "./gauges.tsx";
-import "./leaderboard.css";
+import { Estimate } from "./parts.tsx";
 
 export const NOT_COUNTED =
   "Validators with half of the stake or more brought no new evaluation, so no challenge advanced.";
@@ -29,7 +29,10 @@ function Name({ uid, linked = true, identityOf }: Naming & Contender) {
 
 function Contenders({ standings, epoch, ...naming }: Naming & { standings: Standings; epoch?: number }) {
   const { leader, challenger, hold } = standings;
-  const [leaderHint, challengerHint] = standingsHints(standings, useBoard(), epoch);
+  const board = useBoard();
+  const [leaderHint, challengerHint] = standingsHints(standings, board, epoch);
+  const counted = challenger && { epochs: challenger.epochs, hold, isOpposed: Boolean(leader) };
+  const trial = board.challengers.find(({ uid }) => epoch === board.epoch && uid === challenger?.uid);
   return (
     <>
       <Stat label="Leader" hint={leaderHint}>
@@ -38,9 +41,17 @@ function Contenders({ standings, epoch, ...naming }: Naming & { standings: Stand
       <Stat label="Challenger" hint={challengerHint}>
         {challenger ? <Name {...challenger} {...naming} /> : "None"}
       </Stat>
-      {challenger && (
-        <Stat label="Counted" hint={<HoldGauge epochs={challenger.epochs} hold={hold} />}>
-          <CountedEpochs epochs={challenger.epochs} hold={hold} />
+      {counted && (
+        <Stat
+          label="Counted"
+          hint={
+            <>
+              <HoldGauge {...counted} />
+              <Estimate of={trial} />
+            </>
+          }
+        >
+          <CountedEpochs {...counted} />
         </Stat>
       )}
     </>

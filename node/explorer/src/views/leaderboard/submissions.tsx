@@ -8,44 +8,27 @@ import {
   EpochLink,
   formatBytes,
   formatCount,
-  formatDuration,
   None,
   Pager,
-  plural,
   Table,
   Text,
   usePage,
   type Column,
   type Tone,
 } from "../../ui/index.ts";
-import { Command, Lead, Who } from "./parts.tsx";
+import { formatEpochs } from "./contest.ts";
+import { Command, Estimate, Lead, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 10;
 
-const queueColumns = (next: number, epochMs: number): Column<QueueRow>[] => [
-  { key: "place", label: "Place", render: ({ place }) => formatCount(place) },
-  { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
-  { key: "size", label: "Size", numeric: true, hide: "phone", render: ({ size }) => formatBytes(size) },
-  {
-    key: "starts",
-    label: "Earliest epoch",
-    help: "Set once the submission nears the head of the queue",
-    numeric: true,
-    hide: "phone",
-    render: ({ starts }) => (starts === null ? <None /> : Math.max(starts, next)),
-  },
-  {
-    key: "wait",
-    label: "Longest wait",
-    numeric: true,
-    render: ({ longest_wait }) => (
-      <span title={plural(longest_wait, "epoch")}>{formatDuration(longest_wait * epochMs)}</span>
-    ),
-  },
-];
+/** Without an estimate, only the ledger's bound is known. */
+function Wait(row: QueueRow) {
+  const { epoch_ms } = useSubnet();
+  if (row.estimate) return <Estimate of={row} />;
+  return <p class="estimate">At most {formatEpochs(row.longest_wait, epoch_ms)}</p>;
+}
 
 export function QueueCard({ board }: { board: Leaderboard }) {
-  const { epoch_ms } = useSubnet();
   const ownUid = useStatus().uid;
   const [shown, paging] = usePage(board.queue, PAGE_SIZE, "queue");
   return (
@@ -58,13 +41,18 @@ export function QueueCard({ board }: { board: Leaderboard }) {
           A registered miner enters with <Command text="ganglion submit PATH" />
         </Empty>
       ) : (
-        <Table
-          label="Queue"
-          columns={queueColumns(board.epoch + 1, epoch_ms)}
-          rows={shown}
-          rowKey={({ uid }) => uid}
-          highlight={({ uid }) => uid === ownUid}
-        />
+        <ol class="pending" aria-label="Queue">
+          {shown.map((row) => (
+            <li key={row.uid}>
+              <div class="row">
+                <strong>{formatCount(row.place)}.</strong> <Who {...row} />
+                <span class="hint">{formatBytes(row.size)}</span>
+                {row.uid === ownUid && <Badge tone="accent">this node</Badge>}
+              </div>
+              <Wait {...row} />
+            </li>
+          ))}
+        </ol>
       )}
       <Pager {...paging} />
     </Card>

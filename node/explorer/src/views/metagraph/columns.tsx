@@ -129,13 +129,17 @@ function trackColumn(snapshot: Metagraph): Column<Row> {
   };
 }
 
-const figureColumns = (isMarked: boolean, snapshot: Metagraph): Column<Row>[] => [
+function rankHelp(snapshot: Metagraph, isCompetition: boolean): string {
+  if (isCompetition) return "Position on the leaderboard, once its trial has ended";
+  if (snapshot.miner_tracks) return "Position on its track";
+  return `Position among miners, by incentive${snapshot.standings ? " after the leader" : ""}`;
+}
+
+const figureColumns = (isMarked: boolean, snapshot: Metagraph, isCompetition: boolean): Column<Row>[] => [
   {
     key: "rank",
     label: "Rank",
-    help: snapshot.miner_tracks
-      ? "Position on its track"
-      : `Position among miners, by incentive${snapshot.standings ? " after the leader" : ""}`,
+    help: rankHelp(snapshot, isCompetition),
     numeric: true,
     ascending: true,
     hide: "phone",
@@ -190,10 +194,15 @@ const paidColumn = (decimals: number): Column<Row> => ({
 const MANY_UIDS = 256;
 
 /** The columns that can be sorted by. */
-export const sortableColumns = (snapshot: Metagraph, ownUid: number | null, seats?: Seats) => [
+export const sortableColumns = (
+  snapshot: Metagraph,
+  ownUid: number | null,
+  seats: Seats | undefined,
+  isCompetition: boolean,
+) => [
   ...identityColumns(snapshot, ownUid, seats),
   ...(snapshot.miner_tracks ? [trackColumn(snapshot)] : []),
-  ...figureColumns(hasMarking(snapshot.rows), snapshot),
+  ...figureColumns(hasMarking(snapshot.rows), snapshot, isCompetition),
   paidColumn(snapshot.rows.length > MANY_UIDS ? 6 : 4),
 ];
 

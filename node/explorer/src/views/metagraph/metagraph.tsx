@@ -1,6 +1,6 @@
 import { useMemo } from "preact/hooks";
 import { get } from "../../api/client.ts";
-import { useBoard, useLoad, useStatus, useSubnet } from "../../api/hooks.ts";
+import { useBoard, useBoards, useLoad, useStatus, useSubnet } from "../../api/hooks.ts";
 import { withHotkey } from "../../api/links.ts";
 import type { Metagraph as Snapshot, MetagraphRow } from "../../api/types.ts";
 import { parseAddress } from "../../app/address.ts";
@@ -28,9 +28,9 @@ import {
   type Sort,
 } from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
-import { burnNote } from "../leaderboard/contest.ts";
+import { burnNote, isCompetition } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
-import { leaderFirst } from "../leaderboard/ranking.ts";
+import { leaderFirst, withEntryRanks } from "../leaderboard/ranking.ts";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { useSeats } from "../network/seats.tsx";
 import { incentiveNote, tracksByUid } from "../tracks/tracks.ts";
@@ -128,12 +128,14 @@ function forPhone(columns: Column<MetagraphRow>[], sort: Sort): Column<Metagraph
   });
 }
 
-function Participants({ snapshot }: { snapshot: Snapshot }) {
+function Participants({ loaded }: { loaded: Snapshot }) {
+  const boards = useBoards();
+  const snapshot = useMemo(() => withEntryRanks(loaded, boards), [loaded, boards]);
   const { rows } = snapshot;
   const ownUid = useStatus().uid;
   const [text] = useParam("q");
   const [role] = useChoice("role", ROLES);
-  const columns = sortableColumns(snapshot, ownUid, useSeats());
+  const columns = sortableColumns(snapshot, ownUid, useSeats(), boards.some(isCompetition));
   const [sort, onSort] = useSort(columns, { key: "paid", descending: true });
   const found = useMemo(() => search(snapshot, text.trim()), [snapshot, text]);
   const sorted = useMemo(
@@ -202,7 +204,7 @@ export function Metagraph() {
       <RecordNotice />
       <CurrentStandings outcome={data} />
       <Async of={metagraph} what="the metagraph">
-        {(snapshot) => <Participants snapshot={snapshot} />}
+        {(snapshot) => <Participants loaded={snapshot} />}
       </Async>
     </>
   );

@@ -85,9 +85,10 @@ export function Answers({ profile, rounds }: { profile: Profile; rounds?: Rounds
     row.role === "validator"
       ? assessValidator(profile, standing, subnet.external_weights)
       : assessMiner(standing, subnet, board);
+  const steps = [...roundProblem(rounds), ...advice];
   const verify = <a href={links.verify(epoch, row.hotkey)}>Verify this payout</a>;
   return (
-    <div class="grid-2">
+    <div class={steps.length > 0 ? "grid-2" : undefined}>
       <Card
         title="Why did it earn this?"
         hint={
@@ -104,13 +105,15 @@ export function Answers({ profile, rounds }: { profile: Profile; rounds?: Rounds
         </ol>
         {explanation && <NodeExplanation explanation={explanation} uid={row.uid} />}
       </Card>
-      <Card title="What would raise it?" hint="Derived from the same figures, most important first.">
-        <ul class="findings">
-          {[...roundProblem(rounds), ...advice].map((finding) => (
-            <Item finding={finding} />
-          ))}
-        </ul>
-      </Card>
+      {steps.length > 0 && (
+        <Card title="What would raise it?" hint="Derived from the same figures, most important first.">
+          <ul class="findings">
+            {steps.map((finding) => (
+              <Item finding={finding} />
+            ))}
+          </ul>
+        </Card>
+      )}
     </div>
   );
 }

@@ -1,5 +1,5 @@
 // A participant's figures over a range of epochs.
-import { useApi, useNode } from "../../api/hooks.ts";
+import { useApi, useBoard, useNode } from "../../api/hooks.ts";
 import type { HistoryPoint, MetagraphRow, ParticipantHistory } from "../../api/types.ts";
 import { useChoice } from "../../app/router.ts";
 import {
@@ -14,6 +14,7 @@ import {
   TimeChart,
   toUnits,
 } from "../../ui/index.ts";
+import { isCompetition } from "../leaderboard/contest.ts";
 import { BEFORE_FACTOR, formatDecimal } from "../marking/status.ts";
 
 const POINTS = 100;
@@ -87,7 +88,9 @@ function Charts({ points, validator }: { points: HistoryPoint[]; validator: bool
   const earnsIncentive = points.some(({ incentive }) => incentive > 0);
   const isMarked = points.some(({ factor }) => factor != null);
   const extras = [...(isMarked ? [FACTOR] : []), ...(earnsIncentive ? [INCENTIVE] : [])];
-  const measures = validator ? [...OF_VALIDATORS, ...extras] : OF_MINERS;
+  // Entries are ranked by their trials, so a rank by incentive would contradict the leaderboard.
+  const ofMiners = isCompetition(useBoard()) ? OF_MINERS.filter((one) => one !== RANK) : OF_MINERS;
+  const measures = validator ? [...OF_VALIDATORS, ...extras] : ofMiners;
   const epochs = points.map(({ epoch }) => epoch);
   return (
     <div class="grid-2">

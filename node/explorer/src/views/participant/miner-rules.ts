@@ -14,7 +14,7 @@ import {
 import { burnedPay, burnUid, hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
-import { entryOf, paidByLeaderRule, streakAdvice, zeroScore } from "./payout-rules.ts";
+import { paidByLeaderRule, streakAdvice } from "./payout-rules.ts";
 import { paidOnTrack, RETIRED } from "./track-rules.ts";
 
 type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal" | "external_weights">;
@@ -175,14 +175,10 @@ function delay({ alpha, commit_reveal, external_weights }: Rules): Finding {
   };
 }
 
-/** A miner of a competition answers no tasks, and has weight only while it leads or is on trial. */
+/** A contestant has weight only while it leads or is on trial. Its advice is in entry.ts. */
 function assessEntrant(standing: Standing, rules: Rules, board: Leaderboard): Assessment {
-  const { status, advice } = entryOf(board, standing.result.uid);
   const isWeighed = standing.result.consensus > 0 && hasAllWeights(standing.detail);
-  return {
-    reasons: present([status, isWeighed && agreed(standing, rules), paid(standing, board)]),
-    advice: present([zeroScore(standing, board), advice]),
-  };
+  return { reasons: present([isWeighed && agreed(standing, rules), paid(standing, board)]), advice: [] };
 }
 
 export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboard): Assessment {

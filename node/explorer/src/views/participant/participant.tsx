@@ -21,6 +21,7 @@ import {
   Hash,
   Named,
   Notice,
+  PageDetails,
   PageHeader,
   RoleBadge,
   Text,
@@ -30,6 +31,7 @@ import { burnUid, isCompetition } from "../leaderboard/contest.ts";
 import { PlaceBadge } from "../leaderboard/parts.tsx";
 import { SeatBadge, useSeats } from "../network/seats.tsx";
 import { Answers } from "./answers.tsx";
+import { Contestant } from "./contestant.tsx";
 import { HistoryCard } from "./history.tsx";
 import { loadProfile, type Profile } from "./load.ts";
 import { MarkingCard } from "./marking.tsx";
@@ -38,8 +40,8 @@ import { replacementRisk } from "./replacement.ts";
 import { RoundsCard } from "./rounds.tsx";
 import { GivenScoresCard, ROUNDS_KEPT } from "./score-chart.tsx";
 import { ScoresCard } from "./scores.tsx";
-import { SubmissionCards } from "./submission.tsx";
-import { Headline, MembershipCard } from "./summary.tsx";
+import { RecordCard, SubmissionCards } from "./submission.tsx";
+import { Headline, MembershipCard, YumaFigures } from "./summary.tsx";
 import { WeightsGiven, WeightsReceived } from "./weights.tsx";
 
 const ROUNDS = "v1/rounds?limit=6";
@@ -80,6 +82,27 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
   const rounds = useApi<Rounds>(hasRounds && full ? ROUNDS : null);
   const scored = useScoredRounds(profile, own);
   const risk = replacementRisk(profile, ...useBoards());
+  // The burn uid and a miner on a retired track cannot win, and `Answers` tells them why.
+  const isContestant = isEntrant && burnUid(board) !== row.uid && board.track?.share_ppm !== 0;
+  const ledger = (
+    <>
+      <Answers profile={profile} rounds={rounds.data} />
+      {scored && hasRounds && <ScoresCard rounds={scored} />}
+      {scored && !own && <GivenScoresCard rounds={scored.rounds} hotkey={row.hotkey} />}
+      {isEntrant && !isContestant && <SubmissionCards uid={row.uid} />}
+      {isEntrant && <RecordCard uid={row.uid} />}
+      {row.marking && <MarkingCard marking={row.marking} />}
+      <HistoryCard row={row} epoch={epoch} />
+      {standing &&
+        (row.role === "validator" ? (
+          <WeightsGiven standing={standing} />
+        ) : (
+          <WeightsReceived standing={standing} />
+        ))}
+      {hasRounds && <RoundsCard rounds={rounds} />}
+      <MembershipCard profile={profile} seat={seat} />
+    </>
+  );
   return (
     <>
       {risk?.urgent && (
@@ -94,21 +117,21 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
           {formatFraction(row.incentive)}.{row.role === "validator" && " It earns dividends as usual."}
         </Notice>
       )}
-      <Headline {...profile} />
-      <Answers profile={profile} rounds={rounds.data} />
-      {scored && hasRounds && <ScoresCard rounds={scored} />}
-      {scored && !own && <GivenScoresCard rounds={scored.rounds} hotkey={row.hotkey} />}
-      {isEntrant && <SubmissionCards uid={row.uid} />}
-      {row.marking && <MarkingCard marking={row.marking} />}
-      <HistoryCard row={row} epoch={epoch} />
-      {standing &&
-        (row.role === "validator" ? (
-          <WeightsGiven standing={standing} />
-        ) : (
-          <WeightsReceived standing={standing} />
-        ))}
-      {hasRounds && <RoundsCard rounds={rounds} />}
-      <MembershipCard profile={profile} seat={seat} />
+      {isContestant ? (
+        <>
+          <Contestant profile={profile} />
+          <SubmissionCards uid={row.uid} />
+          <PageDetails about="Incentive, consensus weight, commitment, history and keys">
+            <YumaFigures {...profile} />
+            {ledger}
+          </PageDetails>
+        </>
+      ) : (
+        <>
+          <Headline {...profile} />
+          {ledger}
+        </>
+      )}
     </>
   );
 }

@@ -1,7 +1,6 @@
 // A miner's submission, and what each validator reports about it.
-import { useApi, useBoard, useNode } from "../../api/hooks.ts";
+import { useApi, useBoard, useNode, useSubnet } from "../../api/hooks.ts";
 import type { SubmissionDetail, SubmissionReports, ValidatorReport } from "../../api/types.ts";
-import { href } from "../../app/router.ts";
 import {
   Async,
   Badge,
@@ -9,6 +8,7 @@ import {
   EpochLink,
   Fact,
   Facts,
+  formatBytes,
   formatCount,
   formatPercent,
   None,
@@ -22,9 +22,11 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { formatLead, formatMargin, formatMetric, formatScore, WITHHELD } from "../leaderboard/contest.ts";
+import { useOffers } from "../front/downloads.tsx";
+import { formatEpochs, formatLead, formatMetric, formatScore, WITHHELD } from "../leaderboard/contest.ts";
 import { CountedEpochs } from "../leaderboard/gauges.tsx";
-import { Command, Lead, sourceOf, Submission } from "../leaderboard/parts.tsx";
+import { Command, sourceOf, Submission } from "../leaderboard/parts.tsx";
+import { privateUntil } from "../leaderboard/privacy.ts";
 import { StatusBadge } from "../leaderboard/submissions.tsx";
 
 const PAGE_SIZE = 16;
@@ -103,40 +105,44 @@ function Reports({ submission, validators, holding_stake_rao, total_stake_rao }:
   );
 }
 
-function Details(submission: SubmissionDetail) {
-  const { uid, status, place, starts, epochs, hold, lead_ppm, margin_ppm, decided_at, scores } = submission;
-  const board = useBoard();
+function Access({ uid, private: isPrivate, released_at, status }: SubmissionDetail) {
+  const offer = useOffers(status === "leading").leader;
+  if (!isPrivate) {
+    return (
+      <Fact label="Download" hint="Run another miner’s code only in the sandbox.">
+        <Command text={`ganglion submission download ${Number(uid)} --output submission`} />
+      </Fact>
+    );
+  }
+  return (
+    <Fact label="Access" hint="Only its author and the committee can get it.">
+      Private{released_at !== null && ` ${privateUntil(released_at, offer)}`}
+    </Fact>
+  );
+}
+
+function Summary(submission: SubmissionDetail) {
+  const { status, size, epochs, hold, scores } = submission;
+  const { epoch_ms } = useSubnet();
+  const { leader } = useBoard();
   return (
     <Facts>
       <Fact label="Status">
         <StatusBadge {...submission} />
-        {status === "queued" && ` in place ${place}`}
-        {decided_at !== null && (
-          <>
-            {" "}
-            decided in <EpochLink epoch={decided_at} />
-          </>
-        )}
       </Fact>
-      <Fact label="Commitment">
-        <Submission {...submission} />
-      </Fact>
-      <Fact label="Submitted">
-        In <EpochLink epoch={submission.submitted_at} />
-      </Fact>
-      {status === "queued" ? (
+      <Fact label="Size">{formatBytes(size)}</Fact>
+      {status !== "queued" && (
         <Fact label="Trial">
-          {starts === null
-            ? "Not scheduled yet"
-            : `From epoch ${Math.max(starts, submission.epoch + 1)} at the earliest`}
-        </Fact>
-      ) : (
-        <Fact label="Trial">
-          <CountedEpochs epochs={epochs} hold={hold} /> counted
+          {status === "on_trial" ? (
+            <CountedEpochs epochs={epochs} hold={hold} isOpposed={leader !== null} />
+          ) : (
+            formatEpochs(epochs, epoch_ms)
+          )}{" "}
+          counted
         </Fact>
       )}
       {scores && (
-        <Fact label="Score" hint={`Its mean in its trial; ${sourceOf(scores)}.`}>
+        <Fact label="Score in its trial" hint={`The mean; ${sourceOf(scores)}.`}>
           {formatScore(scores.score_ppm)}
           {scores.lead_ppm !== null && `, ${formatLead(scores.lead_ppm)} against the leader`}
         </Fact>
@@ -147,41 +153,51 @@ function Details(submission: SubmissionDetail) {
         </Fact>
       ))}
       {scores?.metrics_withheld && <Fact label="Metrics">{WITHHELD}</Fact>}
-      {status === "on_trial" && epochs > 0 && margin_ppm > 0 && (
-        <Fact label="Lead" hint={`It must exceed ${formatMargin(board)} in score.`}>
-          <Lead lead_ppm={lead_ppm} scores={scores} />
-        </Fact>
-      )}
-      {submission.private && (
-        <Fact label="Access" hint="Only its author and the committee can get it.">
-          Private{submission.released_at !== null && ` until epoch ${submission.released_at}`}
-        </Fact>
-      )}
-      {isKept(submission) && !submission.private && (
-        <Fact label="Download">
-          <Command text={`ganglion submission download ${Number(uid)} --output submission`} />
-        </Fact>
-      )}
+      {(submission.private || isKept(submission)) && <Access {...submission} />}
     </Facts>
+  );
+}
+
+function useHasEntry(uid: number): boolean {
+  const { queue, challengers, decided } = useBoard();
+  return [...queue, ...challengers, ...decided].some((row) => row.uid === uid);
+}
+
+/** Renders nothing for a miner without a submission. */
+export function RecordCard({ uid }: { uid: number }) {
+  const { data } = useApi<SubmissionDetail>(useHasEntry(uid) ? `v1/submissions/${uid}` : null);
+  if (!data) return null;
+  return (
+    <Card title="The submission in the ledger">
+      <Facts>
+        <Fact label="Commitment" hint="The hash of its content.">
+          <Submission {...data} />
+        </Fact>
+        <Fact label="Submitted">
+          In <EpochLink epoch={data.submitted_at} />
+        </Fact>
+        {data.decided_at !== null && (
+          <Fact label="Decided">
+            In <EpochLink epoch={data.decided_at} />
+          </Fact>
+        )}
+      </Facts>
+    </Card>
   );
 }
 
 /** Renders nothing for a miner without a submission. */
 export function SubmissionCards({ uid }: { uid: number }) {
-  const { queue, challengers, decided, track } = useBoard();
   const isPrivate = useNode().access === "full";
-  const exists = [...queue, ...challengers, ...decided].some((row) => row.uid === uid);
+  const exists = useHasEntry(uid);
   const detail = useApi<SubmissionDetail>(exists ? `v1/submissions/${uid}` : null);
   const reports = useApi<SubmissionReports>(exists && isPrivate ? `v1/submissions/${uid}/reports` : null);
   if (!exists) return null;
   return (
     <>
-      <Card
-        title="Submission"
-        actions={<a href={href("/leaderboard", { track: track?.name })}>Leaderboard</a>}
-      >
+      <Card title="Submission">
         <Async of={detail} what="the submission">
-          {(data) => <Details {...data} />}
+          {(data) => <Summary {...data} />}
         </Async>
       </Card>
       <Card title="Validators’ reports" hint="Each validator’s own word, which it does not sign.">

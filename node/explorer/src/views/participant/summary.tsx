@@ -1,6 +1,6 @@
 // A participant's headline figures, keys and membership.
 import { useBoard, useBoards } from "../../api/hooks.ts";
-import type { Seat } from "../../api/types.ts";
+import type { MetagraphRow, Seat } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
   Amount,
@@ -27,10 +27,35 @@ import { Heartbeat, SeatState } from "../network/seats.tsx";
 import type { Profile } from "./load.ts";
 import { replacementRisk } from "./replacement.ts";
 
+const share = (value: number) => <Percent value={value} decimals={shareDecimals(value)} />;
+
+function Incentive({ row }: { row: MetagraphRow }) {
+  const board = useBoard();
+  const isPay = !board.track && !hasLeaderRule(board) && burnUid(board) !== row.uid;
+  return (
+    <Stat label="Incentive" hint={isPay ? "Of miner rewards" : "Yuma’s value, not its pay"}>
+      {share(row.incentive)}
+    </Stat>
+  );
+}
+
+const Consensus = ({ row }: { row: MetagraphRow }) => (
+  <Stat label="Consensus" hint="Median weight, by stake">
+    {share(row.consensus)}
+  </Stat>
+);
+
+/** The figures that a contestant's page keeps under its details. */
+export const YumaFigures = ({ row }: Profile) => (
+  <Stats>
+    <Incentive row={row} />
+    <Consensus row={row} />
+  </Stats>
+);
+
 export function Headline({ row, ranked, epoch }: Profile) {
   const board = useBoard();
-  const onTrack = board.track ? ` on track ${clean(board.track.name)}` : "";
-  const share = (value: number) => <Percent value={value} decimals={shareDecimals(value)} />;
+  const among = board.track ? ` on track ${clean(board.track.name)}` : ", by incentive";
   return (
     <Stats>
       <Stat label="Paid" hint={`In epoch ${epoch}`}>
@@ -56,22 +81,11 @@ export function Headline({ row, ranked, epoch }: Profile) {
         </>
       ) : (
         <>
-          <Stat
-            label="Incentive"
-            hint={
-              board.track || hasLeaderRule(board) || burnUid(board) === row.uid
-                ? "Yuma’s value, not its pay"
-                : "Of miner rewards"
-            }
-          >
-            {share(row.incentive)}
-          </Stat>
-          <Stat label="Rank" hint={`Of ${plural(ranked, "miner")}${onTrack}`}>
+          <Incentive row={row} />
+          <Stat label="Rank" hint={`Of ${plural(ranked, "miner")}${among}`}>
             {board.track?.share_ppm === 0 ? <None /> : formatCount(row.rank ?? ranked)}
           </Stat>
-          <Stat label="Consensus" hint="Median weight, by stake">
-            {share(row.consensus)}
-          </Stat>
+          <Consensus row={row} />
         </>
       )}
     </Stats>

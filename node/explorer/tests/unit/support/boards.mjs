@@ -23,6 +23,9 @@ export const queued = (uid, place, fields) =>
 export const verdict = (uid, status, lead_ppm, fields) =>
   entrant(uid, { status, lead_ppm, submitted_at: 2, decided_at: 9, epochs: 4, ...fields });
 
+/** The part of the node's estimate that the page shows. */
+export const estimate = (text, outlook = "ahead") => ({ estimate: { text, outlook } });
+
 export const scores = (score_ppm, fields) => ({
   score_ppm,
   leader_score_ppm: null,

@@ -1,0 +1,122 @@
+// A contestant's three questions: am I better, when will I know, and what do I do next?
+import type { ChallengerRow, Leaderboard, QueueRow, VerdictRow } from "../../api/types.ts";
+import {
+  formatEpochs,
+  formatTrueLead,
+  goalOf,
+  leadCap,
+  luckNote,
+  comparesScores,
+  outlook,
+} from "../leaderboard/contest.ts";
+import { trackFlag } from "../tracks/tracks.ts";
+import type { Finding } from "./finding.ts";
+
+/** The texts are sentences in which backticks mark commands. */
+export interface Entry {
+  standing: Finding;
+  timing: Finding;
+  next: Finding;
+}
+
+const submit = (board: Leaderboard) => `\`ganglion submit${trackFlag(board)} PATH\``;
+
+function testIt(board: Leaderboard): string {
+  const against = board.leader && !board.leader.private ? " --leader" : "";
+  return `\`ganglion dev --once${trackFlag(board)} --submission PATH${against}\``;
+}
+
+const improve = (board: Leaderboard): Finding => ({
+  title: "Submit a better entry",
+  text: `It must ${goalOf(board)}. Test it with ${testIt(board)}, then run ${submit(board)}.`,
+});
+
+function queued(row: QueueRow, board: Leaderboard, epochMs: number): Entry {
+  return {
+    standing: { title: "Not tested yet", text: `To win, it must ${goalOf(board)}.` },
+    timing: {
+      title: `It is number ${row.place} in the queue`,
+      text: row.estimate?.text ?? `Its trial starts within ${formatEpochs(row.longest_wait, epochMs)}.`,
+    },
+    next: {
+      title: "Make sure that validators have it",
+      text: "Keep your node running until they hold all of the entry, because one that lacks it scores it 0. Submitting again moves you to the back of the queue.",
+    },
+  };
+}
+
+/** The node's outlook also weighs the noise, which a bare lead does not. */
+const OUTLOOKS = new Map([
+  ["ahead", "Yes, so far"],
+  ["close", "Too close to call"],
+  ["behind", "Not so far"],
+]);
+
+function onTrial(row: ChallengerRow, board: Leaderboard): Entry {
+  const { text: label, tone } = outlook(row, board);
+  const lead = board.leader && row.epochs > 0 ? `Its lead is ${formatTrueLead(row, leadCap(board))}. ` : "";
+  const luck = board.leader && comparesScores(board) && !row.second_trial ? ` ${luckNote(board)}` : "";
+  return {
+    standing: {
+      title:
+        row.epochs > 0 ? (OUTLOOKS.get(row.estimate?.outlook ?? "") ?? `So far: ${label}`) : "No result yet",
+      text: `${lead}To win, it must ${goalOf(board)}.`,
+      urgent: tone === "bad",
+    },
+    timing: {
+      title: `It is on ${row.second_trial ? "its second " : ""}trial`,
+      text: row.estimate?.text ?? `This node gives no estimate.${luck}`,
+    },
+    next: {
+      title: "Wait for the verdict",
+      text: "An entry on trial cannot be replaced. Your `ganglion join` prints the verdict, and so does this page.",
+    },
+  };
+}
+
+function decided(row: VerdictRow, board: Leaderboard, epochMs: number): Entry {
+  const lead = formatTrueLead(row, leadCap(board));
+  const timing = {
+    title: "It is decided",
+    text: `The verdict came ${formatEpochs(board.epoch - row.decided_at, epochMs)} ago, in epoch ${row.decided_at}.`,
+  };
+  if (row.status === "lost") {
+    const text = board.leader ? `Its lead was ${lead} when its trial ended.` : "It did not win its trial.";
+    return { standing: { title: "No: it lost", text }, timing, next: improve(board) };
+  }
+  if (row.status !== "leading") {
+    const standing = { title: "No longer", text: "It won its trial, but its lead has ended." };
+    return { standing, timing, next: improve(board) };
+  }
+  const rival = board.challengers.find(({ epochs }) => epochs > 0);
+  const threat = rival
+    ? `Uid ${rival.uid} is on trial with a lead of ${formatTrueLead(rival, leadCap(board))}. `
+    : "";
+  return {
+    standing: { title: "Yes: it leads", text: `A challenger must ${goalOf(board)}.` },
+    timing,
+    next: {
+      title: "Keep the lead",
+      text: `${threat}Submit a better entry with a second hotkey, so that this one keeps earning during that trial.`,
+      urgent: rival !== undefined && rival.lead_ppm > board.margin_ppm,
+    },
+  };
+}
+
+export function entryOf(board: Leaderboard, uid: number, epochMs: number): Entry {
+  const isOwn = (row: { uid: number }) => row.uid === uid;
+  const waiting = board.queue.find(isOwn);
+  if (waiting) return queued(waiting, board, epochMs);
+  const trial = board.challengers.find(isOwn);
+  if (trial) return onTrial(trial, board);
+  const verdict = board.decided.find(isOwn);
+  if (verdict) return decided(verdict, board, epochMs);
+  return {
+    standing: { title: "It has no entry", text: `To win, an entry must ${goalOf(board)}.` },
+    timing: { title: "After an entry’s trial", text: board.win_time?.text ?? "Trials start in turn." },
+    next: {
+      title: "Enter the competition",
+      text: `Test an entry with ${testIt(board)}, then run ${submit(board)}.`,
+    },
+  };
+}
