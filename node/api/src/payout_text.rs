@@ -158,17 +158,15 @@ fn describe_challenge(
         None => format!("{} divided by score_power", show_percent(margin)),
     };
     let margin = show_margin(rules.margin);
-    let hold = period(rules.hold.into());
+    let hold = epochs(rules.hold);
     let how = if extensions.competition.is_some() {
         format!("on average over {hold}")
     } else if extensions.external_weights {
-        // Validators post at their own pace, so this is no fixed time.
         format!(
-            "in {} that count. An epoch counts only once over half of the stake has posted a new vector",
-            epochs(rules.hold)
+            "in {hold} that count. An epoch counts only once over half of the stake has posted a new vector"
         )
     } else {
-        format!("for {hold} in a row")
+        format!("for {} in a row", period(rules.hold.into()))
     };
     let mut text = format!(
         "A challenger takes the lead if its weight exceeds the leader's by more than {margin} {how}."

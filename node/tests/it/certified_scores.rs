@@ -8,6 +8,7 @@ use axum::{Json, Router};
 use ganglion_api::internal::{EntryId, Medians, Reported};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports};
 use ganglion_consensus::internal::RoundScores;
+use ganglion_consensus::ledger::Submission;
 use ganglion_types::internal::Rules;
 use ganglion_types::{Competition, Digest, ExtensionOp, PayoutRules, Uid};
 use tokio::runtime::Runtime;
@@ -50,9 +51,13 @@ fn queued_under(version: Rules) -> Arc<World> {
 
 /// Closes epochs until `uid` has a verdict. Uid 2 scores 0.4, and uid 3 each of `rival` in turn.
 fn decide(world: &World, uid: u16, rival: &[u32]) {
+    play_until(world, rival, uid, |row| row.decided_at.is_some());
+}
+
+fn play_until(world: &World, rival: &[u32], uid: u16, is_reached: fn(&Submission) -> bool) {
     let mut reveals = Vec::new();
     for score in rival.iter().cycle().take(30) {
-        if world.view.state().submissions()[&Uid::new(uid)].decided_at.is_some() {
+        if is_reached(&world.view.state().submissions()[&Uid::new(uid)]) {
             return;
         }
         reveals.drain(..).for_each(|reveal| world.submit(reveal));
@@ -123,6 +128,40 @@ fn scores_are_certified_without_any_report() {
         &screen(&world, &["leaderboard"]),
         &["Score to beat: 0.8080,", "Margin: 1.00 % in score", "leading 0.8000 - ", "KiB won"],
     );
+}
+
+#[test]
+fn every_screen_says_when_the_verdict_is_due() {
+    let world = queued_under(Rules::V5);
+    let status = |args: &[&str]| as_miner(&world, args, |_| ()).out;
+    assert_shows(
+        &status(&["status"]),
+        &["entry      It is number 1 in the queue. Its trial begins in"],
+    );
+    assert_shows(
+        &status(&["submission", "status", "3"]),
+        &[
+            "likely to begin in about 1 minute (6 epochs), and at worst in about 2 hours (771 epochs)",
+        ],
+    );
+    assert_shows(&screen(&world, &["leaderboard"]), &["about 1 minute about 2 hours", "estimates"]);
+
+    play_until(&world, &[544_000], 3, |row| row.epochs == 3);
+    let due = "Ahead by 36 %. Earliest verdict in about 2 minutes (13 epochs).";
+    for text in [status(&["submission", "status", "3"]), screen(&world, &["leaderboard"])] {
+        assert_shows(&text, &[due, "Times are estimates."]);
+        assert!(!text.contains("of 768") && !text.contains("score_power"), "{text}");
+    }
+    for command in [&["metagraph"][..], &["epoch", "show", "--explain"]] {
+        assert_shows(&screen(&world, command), &["(needs over 1 %), after 3 epochs"]);
+    }
+}
+
+#[test]
+fn the_score_to_beat_is_at_most_1() {
+    let world = queued();
+    decide(&world, 3, &[1_000_000]);
+    assert_eq!(board(&world).score_to_beat.unwrap().score_ppm, 1_000_000);
 }
 
 #[test]

@@ -116,6 +116,10 @@ fn the_leader_and_its_challenger_are_shown_everywhere() {
         &screen(&world, &["leaderboard"]),
         &["lead over 2 %", "+25.00 % 2 of 3", "3 3 - 100 %"],
     );
+    assert_shows(
+        &screen(&world, &["leaderboard"]),
+        &["uid 3: Ahead by 25 %. If it stays ahead, it leads in about 10 seconds (1 epoch)"],
+    );
     let gauges = gauges(&world);
     for line in [
         "leader_uid 2",

@@ -1,6 +1,7 @@
 //! Estimates when an epoch begins or ends, from the nominal epoch length.
 
 use crate::api::Client;
+use crate::api::estimate::Period;
 use crate::api::types::Status;
 use crate::cli::exit::Failure;
 use crate::units::show_ms;
@@ -21,6 +22,11 @@ impl EpochClock {
 
     pub(crate) fn now(client: &Client) -> Result<Self, Failure> {
         Ok(Self::of(&client.get("/v1/status")?))
+    }
+
+    /// The whole epochs until `epoch` begins, counting the present one.
+    pub(crate) fn until(&self, epoch: u64) -> Period {
+        Period::new(epoch.saturating_sub(self.closing).max(1), self.epoch_ms)
     }
 
     /// Formats when an epoch ends, as in `epoch 130 (in about 12m)`.
@@ -79,6 +85,7 @@ mod tests {
         assert_eq!(clock.end_of(9), "epoch 9 (past)");
         assert_eq!(clock.end_of(10), "epoch 10 (in about 4s)");
         assert_eq!(clock.end_of(12), "epoch 12 (in about 24s)");
+        assert_eq!(clock.until(12).to_string(), "about 20 seconds (2 epochs)");
         assert_eq!(clock.from(10), "epoch 10 on (now)");
         assert_eq!(clock.from(12), "epoch 12 on (in about 14s)");
     }

@@ -16,6 +16,7 @@ use crate::api::competition::{
     ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_percent,
 };
 use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, short_units, units, with_hint};
+use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -70,13 +71,14 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
         board.task.as_ref().and_then(|_| client.get::<SubnetPackages>("/v1/package").ok());
     let description = packages.and_then(|all| all.current?.description);
 
-    let page = Page { board: &board, description, long: args.long };
+    let clock = EpochClock::now(&client).ok();
+    let page = Page { board: &board, description, clock, long: args.long };
     let mut text = page.rules(&tracks) + &page.standings();
     if args.track.is_none() {
         for name in board.tracks.iter().skip(1) {
             let board =
                 client.typed(output::escaped(client.get_value(&track_path(&tracks, name)?)?))?;
-            text += &Page { board: &board, description: None, long: args.long }.standings();
+            text += &Page { board: &board, description: None, clock, long: args.long }.standings();
         }
     }
     freshness.at(board.epoch).print(&text)
@@ -129,6 +131,7 @@ struct Page<'a> {
     board: &'a Leaderboard,
     /// The task as the subnet's package describes it.
     description: Option<String>,
+    clock: Option<EpochClock>,
     long: bool,
 }
 
@@ -173,7 +176,11 @@ impl Page<'_> {
             }
             if let Some(LeaderRow { private, released_at: Some(epoch), .. }) = board.leader {
                 let access = if private { "private until" } else { "public since" };
-                let _ = writeln!(text, "Its submission is {access} epoch {epoch}.");
+                let wait = match self.clock {
+                    Some(clock) if private => format!(", which begins in {}", clock.until(epoch)),
+                    _ => String::new(),
+                };
+                let _ = writeln!(text, "Its submission is {access} epoch {epoch}{wait}.");
             }
             text += &self.challengers();
         }

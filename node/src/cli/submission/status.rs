@@ -146,7 +146,7 @@ pub(crate) fn access(row: &SubmissionDetail, clock: EpochClock) -> Option<String
     Some(match (row.private, row.released_at) {
         (false, epoch) => format!("public since epoch {}", epoch?),
         (true, Some(epoch)) => {
-            format!("private; released from {}, or when it loses the lead", clock.from(epoch))
+            format!("private; released in {}, or when it loses the lead", clock.until(epoch))
         }
         (true, None) if row.status == "lost" => "private, and will not be released".into(),
         (true, None) => "private: validators can read it, and others only if it wins".into(),
