@@ -156,7 +156,8 @@ impl Tracker<'_> {
             let id = self.signed.id();
             // Scripts may wait for the released wording, so only a terminal gets the plain one.
             let sent = if std::io::stderr().is_terminal() {
-                format!("Sent as operation {id}; waiting for the validators to record it")
+                let name = self.signed.op.operation.name();
+                format!("Sent the operation `{name}` as {id}; waiting for validators to record it")
             } else {
                 let epoch = self.signed.since;
                 format!("Accepted and gossiped as {id}; waiting for the cut of epoch {epoch}")

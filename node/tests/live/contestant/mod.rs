@@ -132,7 +132,7 @@ fn submit_plays_a_round_only_with_consent_and_asks_only_on_a_terminal() {
     let mut agreed = contest.on_terminal("submit broken --no-password");
     agreed.answer(QUESTION, "y");
     agreed.answer("Press Enter when you have written it down.", "");
-    agreed.until("Sent as operation");
+    agreed.until("Sent the operation");
     // The round is over, so a signal ends the command at once again.
     agreed.terminate();
     assert_eq!(agreed.finish(), None);
