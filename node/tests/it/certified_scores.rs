@@ -214,6 +214,20 @@ fn explains_loss_despite_lead_in_weight() {
 }
 
 #[test]
+fn the_reminder_of_a_prize_is_the_last_line_of_submit() {
+    let world = queued();
+    let account = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8";
+    // The prize ends in the year 2286.
+    let prize = format!("1 {account} {account},{account},7200,0,1,9999999998,9999999999,600,1");
+    send(&world, 0, ExtensionOp::SetRecord { name: "referee".into(), value: prize.into() });
+    decide(&world, 3, &[800_000]);
+
+    let output = as_miner(&world, &["submit", "new.py"], |_| ());
+    let last = output.err.lines().last().unwrap();
+    assert!(output.code == 0 && last.starts_with("The prize cannot reach you yet"), "{output:?}");
+}
+
+#[test]
 fn only_the_flag_gives_up_a_lead() {
     let world = queued();
     // The first command finds the earlier submission queued, and the second finds it leading.

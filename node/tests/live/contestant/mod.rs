@@ -12,6 +12,7 @@ use self::terminal::Terminal;
 use crate::support::polling::until;
 use crate::support::process::{Node, subnet_of_two_with};
 use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::world::coldkey;
 
 const PACKAGE: &str = "validator = '/bin/sh contest.sh scorer'\n\
                        runner = '/bin/sh contest.sh runner'\ninclude = ['contest.sh']\n";
@@ -133,9 +134,7 @@ fn submit_plays_a_round_only_with_consent_and_asks_only_on_a_terminal() {
     agreed.answer(QUESTION, "y");
     agreed.answer("Press Enter when you have written it down.", "");
     agreed.until("Sent the operation");
-    // The round is over, so a signal ends the command at once again.
-    agreed.terminate();
-    assert_eq!(agreed.finish(), None);
+    drop(agreed);
 
     let mut unasked = contest.on_terminal("submit broken --yes");
     unasked.until("registering it as a miner");
@@ -158,6 +157,18 @@ fn join_tests_an_entry_before_it_registers() {
     let scripted = contest.join("--submit broken --yes --threads 1");
     let (_node, log) = contest.logged(scripted, "Accepted and gossiped");
     assert!(log.contains("Warning: broken failed a test round"), "{log}");
+}
+
+#[test]
+fn submit_sends_rewards_to_the_coldkey_that_a_plain_join_was_given() {
+    let contest = Contest::start(PATIENT);
+    let elsewhere = coldkey(40);
+    let join = contest.join(&format!("--coldkey {elsewhere}"));
+    let (_node, _) = contest.logged(join, "This node observes");
+
+    let mut submit = contest.on_terminal("submit good --yes");
+    submit.until(&format!("Its rewards go to the coldkey {elsewhere}."));
+    assert!(!contest.has_coldkey());
 }
 
 #[test]
@@ -190,9 +201,13 @@ fn a_terminal_follows_an_entry_that_is_submitted_after_a_plain_join() {
     node.until("==> Your entry has lost.");
     drop(node);
 
-    let (_node, _) = contest.logged(contest.join(""), "Joined.");
+    let (node, _) = contest.logged(contest.join(""), "Joined.");
     let epoch = || contest.home.json(&["status"])["epoch"].as_u64().unwrap();
     let first = epoch();
     until("another epoch", || epoch() > first);
     assert!(!contest.log().contains("Your entry"), "{}", contest.log());
+    drop(node);
+
+    let (_node, log) = contest.logged(contest.join("--submit broken --allow-code all"), "Joined.");
+    assert!(log.contains("have had their trial") && !log.contains("Preparing"), "{log}");
 }

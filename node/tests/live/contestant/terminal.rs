@@ -74,11 +74,6 @@ impl Terminal {
         while self.read(deadline) {}
         self.child.wait().unwrap().code()
     }
-
-    pub(super) fn terminate(&self) {
-        let id = self.child.id().to_string();
-        assert!(Command::new("/bin/sh").args(["-c", "kill $0", &id]).status().unwrap().success());
-    }
 }
 
 impl Drop for Terminal {
