@@ -226,8 +226,8 @@ impl Enrollment {
         if self.manifest.hyperparameters.extensions.competition.is_some() {
             let flags = summary::flags(&self.global, &self.args);
             return output::note(&format!(
-                "This node observes. To enter the competition, leave it running, and test and submit \
-                 from a second terminal:\n  ganglion dev --once --submission PATH{flags}\n  \
+                "Joined. This node observes. To enter the competition, leave it running, and test and \
+                 submit from a second terminal:\n  ganglion dev --once --submission PATH{flags}\n  \
                  ganglion submit PATH{flags}"
             ));
         }

@@ -47,12 +47,29 @@ impl Stage {
     }
 }
 
+fn headline(row: &SubmissionDetail) -> &'static str {
+    let outlook = row.estimate.as_ref().map(|estimate| estimate.outlook.as_str());
+    match (row.status.as_str(), outlook) {
+        ("queued", _) => "Your entry is queued",
+        ("on_trial", Some("ahead")) => "Your entry is ahead",
+        ("on_trial", Some("behind")) => "Your entry is behind",
+        ("on_trial", Some("close")) => "Your entry's trial is close",
+        ("on_trial", _) => "Your entry is on trial",
+        ("leading", _) => "Your entry has won",
+        ("lost", _) => "Your entry has lost",
+        ("replaced", _) => "Your entry no longer leads",
+        _ => "Your entry has a new status",
+    }
+}
+
 /// What the terminal has shown about the hotkey's latest entry.
 #[derive(Debug, Default)]
 struct Shown {
     /// The commitment and the epoch of submission, since the same files can be entered again.
     entry: Option<(String, u64)>,
     stage: Option<Stage>,
+    /// The headlines of this stage. Each is shown once, because a close trial changes its outlook often.
+    headlines: BTreeSet<&'static str>,
     problem_codes: BTreeSet<Option<String>>,
     /// The last epoch in which the validators were asked for their reports.
     asked_at: Option<u64>,
@@ -66,19 +83,13 @@ impl Shown {
             *self = Self { entry, ..Self::default() };
         }
         let stage = Some(Stage::of(row));
-        if self.stage == stage {
-            return None;
+        if self.stage != stage {
+            self.stage = stage;
+            self.headlines.clear();
         }
 
-        self.stage = stage;
-        Some(match row.status.as_str() {
-            "queued" => "Your entry is queued",
-            "on_trial" => "Your entry is on trial",
-            "leading" => "Your entry has won",
-            "lost" => "Your entry has lost",
-            "replaced" => "Your entry no longer leads",
-            _ => "Your entry has a new status",
-        })
+        let headline = headline(row);
+        self.headlines.insert(headline).then_some(headline)
     }
 
     /// Returns whether to ask the validators now: once in each epoch that may bring news of the trial.
@@ -193,6 +204,24 @@ mod tests {
         for (epoch, (status, epochs, is_news)) in (5..).zip(life) {
             assert_eq!(shown.change(&row(status, epoch, epochs)).is_some(), is_news, "{epoch}");
         }
+    }
+
+    #[test]
+    fn a_wavering_trial_shows_each_outlook_once() {
+        let mut shown = Shown::default();
+        let period = json!({"epochs": 1, "ms": 1, "text": ""});
+        let outlooks = ["close", "ahead", "close", "ahead", "behind", "close"];
+        let headlines = outlooks.into_iter().filter_map(|outlook| {
+            let estimate =
+                json!({"outlook": outlook, "earliest": period, "likely": period, "text": ""});
+            let mut row = row("on_trial", 9, 3);
+            row.estimate = serde_json::from_value(estimate).unwrap();
+            shown.change(&row)
+        });
+        assert_eq!(
+            Vec::from_iter(headlines),
+            ["Your entry's trial is close", "Your entry is ahead", "Your entry is behind"]
+        );
     }
 
     #[test]
