@@ -222,7 +222,7 @@ fn the_reminder_of_a_prize_is_the_last_line_of_submit() {
     send(&world, 0, ExtensionOp::SetRecord { name: "referee".into(), value: prize.into() });
     decide(&world, 3, &[800_000]);
 
-    let output = as_miner(&world, &["submit", "new.py"], |_| ());
+    let output = as_miner(&world, &["submit", "new.py", "--no-wait"], |_| ());
     let last = output.err.lines().last().unwrap();
     assert!(output.code == 0 && last.starts_with("The prize cannot reach you yet"), "{output:?}");
 }
