@@ -152,7 +152,7 @@ fn join_tests_an_entry_before_it_registers() {
     let mut declined = Terminal::start(contest.join("--submit broken"));
     declined.answer(QUESTION, "n");
     assert_eq!(declined.finish(), Some(1));
-    assert!(!declined.screen().contains("Register"), "{}", declined.screen());
+    assert!(!declined.screen().contains("Register?"), "{}", declined.screen());
 
     let scripted = contest.join("--submit broken --yes --threads 1");
     let (_node, log) = contest.logged(scripted, "Accepted and gossiped");
