@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 /// `GET /v1/downloads`: what a visitor can download from this node right now.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Downloads {
-    /// The package in force. Null if the subnet has none.
+    /// The package in force. Null if the subnet has none, or is not a competition.
     pub package: Option<PackageDownload>,
     /// Whether this node offers a leader once it is public.
     pub offers_leader: bool,
@@ -17,7 +17,7 @@ pub struct Downloads {
 /// An uncompressed tar archive without a top directory, and whether this node serves it.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Download {
-    /// `ready`, `fetching`, `private` or `not_offered`. Other values may be added.
+    /// `ready`, `fetching`, `failed`, `private` or `not_offered`. Other values may be added.
     pub state: String,
     /// The archive's address, relative to the explorer's page. Null unless it is ready.
     pub url: Option<String>,

@@ -135,13 +135,13 @@ pub(crate) fn score_to_beat(
     Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: track.leader_score().is_some() })
 }
 
-/// Adds the margin to a leader's score, up to a perfect one.
+/// Adds the margin to a leader's score.
 pub(crate) fn with_margin(state: &State, track: TrackState<'_>, score_ppm: u32) -> u32 {
     let extensions = state.hyperparameters().extensions;
     let is_in_score = extensions.rules >= Rules::V3 && extensions.competition.is_some();
     let root = if is_in_score { 1.0 } else { 1.0 / f64::from(state.manifest().task.score_power) };
     let factor = (1.0 + f64::from(track.margin()) / 1e6).powf(root);
-    (f64::from(score_ppm) * factor).round().min(1e6) as u32
+    (f64::from(score_ppm) * factor).round() as u32
 }
 
 pub(crate) fn best_scores(

@@ -4,7 +4,7 @@ pub use crate::downloads::{Download, Downloads, LeaderDownload, PackageDownload}
 #[cfg(feature = "consensus")]
 pub use crate::entry_scores::{EntryId, Medians, Reported, TrackReports, entry_scores};
 #[cfg(feature = "consensus")]
-pub use crate::estimate::{projection::Duel, rules::TrialRules};
+pub use crate::estimate::{projection::Duel, queue::entry_estimate, rules::TrialRules};
 #[cfg(feature = "consensus")]
 pub use crate::leaderboard::track_result;
 pub use crate::ledger::LedgerReport;
@@ -12,6 +12,8 @@ pub use crate::outcome_kind::OutcomeKind;
 pub use crate::outcomes::{IntendedRole, OwnOutcomes};
 pub use crate::package_readme::{PackageReadme, ReadmeElement};
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
+#[cfg(feature = "consensus")]
+pub use crate::payout_text::describe_challenger;
 pub use crate::payout_text::{describe_pay, show_progress};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{

@@ -9,10 +9,6 @@ use crate::competition::{ChallengerRow, Contender, Leaderboard, Standings};
 use crate::estimate::Period;
 use crate::score_text::show_capped_lead;
 
-/// The least `hold` in the standings of a trial that ends once validators are sure. It is then a
-/// distant deadline, and no measure of progress.
-const DISTANT_DEADLINE: u16 = 768;
-
 /// Formats millionths as an exact percentage: `2 %`, `0.25 %`.
 #[must_use]
 pub fn show_percent(millionths: u32) -> String {
@@ -196,6 +192,20 @@ fn describe_challenge(
     text
 }
 
+/// Like [`Standings::challenger_text`], but omits `hold` where a trial usually ends long before it.
+///
+/// A result does not name the subnet's rules, so this tells a trial from a streak by its figures.
+#[cfg(feature = "consensus")]
+#[must_use]
+pub fn describe_challenger(standings: &Standings) -> String {
+    let is_hold_the_goal = match standings.leader {
+        Some(_) => standings.hold < ganglion_consensus::internal::longest_sequential_trial(1),
+        // Without a leader, a streak has a lead of 0, and an entry that scores has a large one.
+        None => standings.challenger.is_some_and(|challenger| challenger.lead_ppm == 0),
+    };
+    standings.challenger_with(is_hold_the_goal)
+}
+
 impl Standings {
     /// Describes the leader, such as `uid 4, for 12 epochs, won by +3.10 %`.
     #[must_use]
@@ -212,14 +222,17 @@ impl Standings {
         }
     }
 
-    /// Describes the challenger, its lead and its counted epochs.
+    /// Describes the challenger, its lead and its progress towards `hold`.
     #[must_use]
     pub fn challenger_text(&self) -> String {
+        self.challenger_with(true)
+    }
+
+    fn challenger_with(&self, is_hold_the_goal: bool) -> String {
         let Some(Contender { uid, epochs: counted, lead_ppm }) = self.challenger else {
             return "none".into();
         };
-        // The first leader's trial can end long before `hold` too.
-        let progress = if self.leader.is_some() && self.hold < DISTANT_DEADLINE {
+        let progress = if is_hold_the_goal {
             format!("{counted} of {}", epochs(self.hold))
         } else {
             format!("after {}", epochs(counted))
@@ -250,6 +263,19 @@ mod tests {
         assert!(text.contains("led for about 1 day (3928 epochs) or its lead ends"), "{text}");
     }
 
+    #[cfg(feature = "consensus")]
+    #[test]
+    fn without_a_leader_only_a_streak_counts_up_to_hold() {
+        let text = |lead_ppm| {
+            let challenger = Some(Contender { uid: 3, epochs: 2, lead_ppm });
+            let standings =
+                Standings { counted: true, margin_ppm: 0, hold: 48, leader: None, challenger };
+            describe_challenger(&standings)
+        };
+        assert_eq!([0, i32::MAX].map(text), ["uid 3, 2 of 48 epochs", "uid 3, after 2 epochs"]);
+    }
+
+    #[cfg(feature = "consensus")]
     #[test]
     fn a_trials_deadline_is_not_shown_as_progress() {
         let contender = Some(Contender { uid: 3, epochs: 3, lead_ppm: 362_300 });
@@ -261,7 +287,7 @@ mod tests {
             challenger: contender,
         };
         assert_eq!(
-            standings.challenger_text(),
+            describe_challenger(&standings),
             "uid 3, lead +36.23 % (needs over 1 %), after 3 epochs"
         );
     }

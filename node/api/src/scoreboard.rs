@@ -74,7 +74,7 @@ impl MetricValue {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ScoreToBeat {
-    /// The leader's score plus the margin. It is at most 1, which no submission can exceed.
+    /// The leader's score plus the margin. It exceeds 1 if the leader is within the margin of 1.
     pub score_ppm: u32,
     /// The leader's recent score.
     pub leader_score_ppm: u32,

@@ -16,8 +16,6 @@ use utoipa::ToSchema;
 use super::entry_scores::{Reported, entry_scores};
 use super::estimate::Estimate;
 #[cfg(feature = "consensus")]
-use super::estimate::queue::estimates;
-#[cfg(feature = "consensus")]
 use super::privacy::{Privacy, private_epochs, reigns};
 use super::rounds::ScoreReason;
 use super::scoreboard::{EntryScores, MetricValue};
@@ -277,7 +275,7 @@ impl SubmissionTerms {
 
 #[cfg(feature = "consensus")]
 impl SubmissionDetail {
-    /// Describes `row`, the submission of `uid`.
+    /// Describes `row`, the submission of `uid`, without the costly `estimate`.
     #[must_use]
     pub fn of(state: &State, uid: Uid, row: &Submission) -> Self {
         let rules = state.hyperparameters().extensions;
@@ -323,7 +321,7 @@ impl SubmissionDetail {
             private: privacy.is_private,
             released_at: privacy.released_at,
             track: track.name().map(String::from),
-            estimate: ahead.and_then(|_| estimates(state, track).remove(&uid)),
+            estimate: None,
         }
     }
 }

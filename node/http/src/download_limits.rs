@@ -159,7 +159,8 @@ impl DownloadSlot {
 /// Returns the address against which a download from `peer` counts.
 ///
 /// A peer on this machine or its network is usually a reverse proxy, which appends its own client to
-/// `X-Forwarded-For`. From anybody else that header is ignored, since it is easy to forge.
+/// `X-Forwarded-For`. From anybody else that header is ignored, since it is easy to forge. Behind a
+/// proxy that passes a visitor's own value on, only the limits on all downloads together hold.
 pub(crate) fn visitor_address(peer: IpAddr, headers: &HeaderMap) -> IpAddr {
     let forwarded = || {
         let clients = headers.get_all("x-forwarded-for").iter().next_back()?.to_str().ok()?;
@@ -227,10 +228,10 @@ mod tests {
         let began = Instant::now();
         let download = async |_| (count_parts(start(&limits, 32)).await, began.elapsed());
 
-        // Each has 16 MiB, which is one second of the default rate.
+        // Each has 16 MiB, which is two seconds of the default rate.
         for (parts, took) in futures::future::join_all((0..10).map(download)).await {
             assert_eq!(parts, 32);
-            assert!((9_600..=10_000).contains(&took.as_millis()), "{took:?}");
+            assert!((19_200..=20_000).contains(&took.as_millis()), "{took:?}");
         }
     }
 

@@ -58,6 +58,12 @@ pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
         false
     }
 
+    /// Why this node cannot store a submission, in words that anybody may read.
+    #[doc(hidden)]
+    fn storage_problem(&self, _row: &Submission) -> Option<String> {
+        None
+    }
+
     /// The setting `host_track`; `None` stands for the default track.
     #[doc(hidden)]
     fn hosted_track(&self) -> Option<&str> {

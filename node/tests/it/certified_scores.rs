@@ -158,10 +158,12 @@ fn every_screen_says_when_the_verdict_is_due() {
 }
 
 #[test]
-fn the_score_to_beat_is_at_most_1() {
+fn a_score_to_beat_above_1_is_capped_only_on_screen() {
     let world = queued();
     decide(&world, 3, &[1_000_000]);
-    assert_eq!(board(&world).score_to_beat.unwrap().score_ppm, 1_000_000);
+    assert!(board(&world).score_to_beat.unwrap().score_ppm > 1_000_000);
+    let text = screen(&world, &["leaderboard"]);
+    assert_shows(&text, &["Score to beat: 1.0000", "it cannot be beaten"]);
 }
 
 #[test]

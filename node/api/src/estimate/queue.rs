@@ -21,12 +21,30 @@ const SLOWEST_PACE: f64 = 64.0;
 
 /// Estimates the verdict of each entry of `track` that is queued or on trial.
 pub(crate) fn estimates(state: &State, track: TrackState<'_>) -> BTreeMap<Uid, Estimate> {
-    let Some(table) = state.hyperparameters().extensions.competition else {
-        return BTreeMap::new();
-    };
-    let mut walk = Walk::new(state, track, table);
-    let rows = track.queue().into_iter().filter_map(|uid| state.submissions().get_key_value(&uid));
-    rows.enumerate().map(|(ahead, (uid, row))| (*uid, walk.next(ahead, row))).collect()
+    in_queue_order(state, track).collect()
+}
+
+/// Estimates the verdict on the entry of `uid`, if it is queued or on trial. This projects every
+/// earlier entry's trial too, so call it on a thread that may block.
+#[must_use]
+pub fn entry_estimate(state: &State, uid: Uid) -> Option<Estimate> {
+    state.submissions().get(&uid).filter(|row| row.status.is_pending())?;
+    let mut estimates = in_queue_order(state, TrackState::of_miner(state, uid));
+    estimates.find_map(|(other, estimate)| (other == uid).then_some(estimate))
+}
+
+/// Computes each estimate only when it is asked for.
+fn in_queue_order<'a>(
+    state: &'a State,
+    track: TrackState<'a>,
+) -> impl Iterator<Item = (Uid, Estimate)> {
+    let table = state.hyperparameters().extensions.competition;
+    table.into_iter().flat_map(move |table| {
+        let mut walk = Walk::new(state, track, table);
+        let queue = track.queue().into_iter();
+        let rows = queue.filter_map(move |uid| state.submissions().get_key_value(&uid));
+        rows.enumerate().map(move |(ahead, (uid, row))| (*uid, walk.next(ahead, row)))
+    })
 }
 
 /// Estimates when a live miner that has been ahead for `streak` epochs takes the lead.
@@ -138,11 +156,13 @@ impl<'a> Walk<'a> {
         let is_queued = row.status == SubmissionStatus::Queued;
         let start = if is_queued { self.likely_start(row) } else { self.until(row.starts) };
         let running = (row.epochs > 0).then(|| self.project(row));
-        let (shortest, alone) = running
-            .unwrap_or((self.shortest_trial, Verdict { rounds: self.clear_trial, passes: true }));
+        let rounds = if row.is_second_trial { self.shortest_trial } else { self.clear_trial };
+        let (shortest, alone) =
+            running.unwrap_or((self.shortest_trial, Verdict { rounds, passes: true }));
 
         let (end, delay) = self.in_turn(row, start, alone);
-        let mut earliest = self.after(start, shortest).min(end.at);
+        // A lower bound must not use the pace, because a slow one may be due to a past outage.
+        let mut earliest = (self.earliest_start(row) + f64::from(shortest)).min(end.at);
         if end.passes {
             earliest = earliest.max(self.last_earliest);
         }
@@ -181,8 +201,16 @@ impl<'a> Walk<'a> {
 
         // Under older rules, a trial that has not ended early is taken to run to its deadline.
         let early = self.shortest_trial.saturating_sub(row.epochs);
-        let rounds = if early > 0 { early } else { self.rounds_left(row) };
-        (early.max(1), Verdict { rounds, passes: row.lead > self.track.margin().cast_signed() })
+        let left = if early > 0 { early } else { self.rules.hold().saturating_sub(row.epochs) };
+        let mut rounds = left.max(1);
+        let passes = row.lead > self.track.margin().cast_signed();
+
+        let is_first_duel = self.track.leader().is_some() && !row.is_second_trial;
+        if passes && is_first_duel && self.rules.needs_second_trial(f64::from(row.lead) / 1e6) {
+            // The second trial is taken to be as long as the whole first one.
+            rounds = rounds.saturating_add(row.epochs.saturating_add(rounds));
+        }
+        (early.max(1), Verdict { rounds, passes })
     }
 
     /// The end of a trial that would have the verdict `alone` if no entry were before it.
@@ -211,7 +239,7 @@ impl<'a> Walk<'a> {
     fn record(&mut self, row: &Submission, start: f64, earliest: f64, mut end: End) {
         // An entry without scores was told its time as a winner. But most lose, if there is a leader.
         let has_rival = self.track.leader().is_some() || self.last_win.is_some();
-        if row.epochs == 0 && has_rival {
+        if row.epochs == 0 && !row.is_second_trial && has_rival {
             let since = self.last_win.map_or(start, |win| win.at.max(start));
             let usual = self.last_win.map_or(self.clear_trial, |win| win.clear_trial);
             end = End { at: self.after(since, self.lost_trial.unwrap_or(usual)), passes: false };
@@ -232,13 +260,16 @@ impl<'a> Walk<'a> {
     fn likely_start(&self, row: &Submission) -> f64 {
         let slots = usize::from(self.table.trials).max(1);
         let fewer_than = |count: usize| self.ends.get(count - 1).map_or(0.0, |end| end + 1.0);
-        let fetched = if row.starts.is_some() {
-            self.until(row.starts)
-        } else {
-            let wait = fetch_epochs(self.rules.extensions.rules, &self.table, row.size);
-            fewer_than(2 * slots) + wait as f64
-        };
-        fetched.max(fewer_than(slots)).max(self.last_start)
+        let scheduled = if row.starts.is_some() { 0.0 } else { fewer_than(2 * slots) };
+        (scheduled + self.earliest_start(row)).max(fewer_than(slots)).max(self.last_start)
+    }
+
+    /// When an entry's trial would begin if a slot were free for it now.
+    fn earliest_start(&self, row: &Submission) -> f64 {
+        match row.starts {
+            Some(_) => self.until(row.starts),
+            None => fetch_epochs(self.rules.extensions.rules, &self.table, row.size) as f64,
+        }
     }
 
     fn outlook(&self, row: &Submission, alone: Verdict) -> Outlook {

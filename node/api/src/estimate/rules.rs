@@ -10,6 +10,8 @@ use super::{Period, WinTime, text};
 
 /// The rounds after which rules 2 and 3 can end a clear trial.
 const OLD_EARLY_ROUNDS: u16 = 12;
+/// The lead below which rules 3 confirm a pass with a second trial.
+const WIDE_LEAD: f64 = 0.25;
 /// The gain in score that is assumed of a "clearly better" entry, before it has any score.
 const CLEAR_GAIN: f64 = 0.1;
 
@@ -93,6 +95,11 @@ impl TrialRules {
         }
     }
 
+    /// Whether an entry that passes with `lead`, as a share of the leader's score, must pass again.
+    pub(super) fn needs_second_trial(&self, lead: f64) -> bool {
+        self.extensions.rules == Rules::V3 && lead < WIDE_LEAD
+    }
+
     /// The rounds in which a clearly better entry is likely to win.
     pub(super) fn clear_trial(&self, leader_score: Option<f64>) -> u16 {
         let verdict = leader_score.map(|leader_score| {
@@ -113,7 +120,9 @@ impl TrialRules {
         let margin = self.extensions.leader_rule().map_or(0, |rules| rules.margin);
         let needed = duel.leader_score * f64::from(margin) / 1e6 / f64::from(self.score_power);
         let is_clear = (duel.gain - needed).abs() > duel.noise;
-        let rounds = if is_clear { self.shortest_trial(None) } else { self.longest_trial() };
-        Verdict { rounds, passes: duel.gain > needed }
+        let trial = if is_clear { self.shortest_trial(None) } else { self.hold() };
+        let passes = duel.gain > needed;
+        let is_repeated = passes && self.needs_second_trial(duel.gain / duel.leader_score);
+        Verdict { rounds: if is_repeated { trial.saturating_mul(2) } else { trial }, passes }
     }
 }

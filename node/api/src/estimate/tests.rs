@@ -286,6 +286,63 @@ fn slow_rounds_lengthen_the_estimate() {
 }
 
 #[test]
+fn the_earliest_verdict_stays_a_lower_bound_after_an_outage() {
+    let score = steady([0.6, 0.9, 0.3]);
+    let mut subnet = led(48, 1);
+    subnet.submit(&[FIRST, SECOND]);
+    subnet.until_round(FIRST, 3, score);
+    subnet.pace = u64::MAX;
+    for _ in 0..60 {
+        subnet.close(&mut { score });
+    }
+
+    subnet.pace = 1;
+    let [first, second] = [FIRST, SECOND].map(|uid| subnet.estimate(uid).earliest.epochs);
+    let real = subnet.until_decided(FIRST, score);
+    assert!((real - 1..=real).contains(&first), "{first} for {real}");
+    assert!(second <= real + subnet.until_decided(SECOND, score), "{second}");
+}
+
+#[test]
+fn under_rules_3_a_narrow_win_takes_a_second_trial() {
+    let mut subnet = Subnet::new(Rules::V3, 4, 48, 1).with_leader();
+    // The leads are 23 % and 27 %.
+    for (score, epochs) in [(0.74, 21), (0.76, 9)] {
+        let (estimate, real) =
+            after_three_rounds(subnet.clone(), &[FIRST], FIRST, steady([0.6, score]));
+        assert_eq!((estimate.likely.epochs, real), (epochs, epochs));
+    }
+
+    // The estimate counts down from the record, through both trials.
+    subnet.submit(&[FIRST]);
+    let mut verdicts = Vec::new();
+    while subnet.row(FIRST).status.is_pending() {
+        verdicts.push(subnet.state.epoch().get() + subnet.estimate(FIRST).likely.epochs);
+        subnet.close(&mut steady([0.6, 0.7]));
+    }
+    assert!(verdicts.iter().all(|at| *at == subnet.state.epoch().get()), "{verdicts:?}");
+}
+
+#[test]
+fn under_rules_3_a_narrow_loss_ends_at_hold() {
+    let mut subnet = Subnet::new(Rules::V3, 4, 48, 1).with_leader();
+    let close = |subnet: &mut Subnet| {
+        let own = if subnet.state.epoch().get().is_multiple_of(2) { 0.7 } else { 0.5 };
+        subnet.close(&mut steady([0.6, own]));
+    };
+    subnet.submit(&[FIRST]);
+    while subnet.row(FIRST).epochs < 20 {
+        close(&mut subnet);
+    }
+    let verdict = subnet.state.epoch().get() + subnet.estimate(FIRST).likely.epochs;
+    while subnet.row(FIRST).status.is_pending() {
+        close(&mut subnet);
+    }
+    assert_eq!(subnet.row(FIRST).status, SubmissionStatus::Lost);
+    assert_eq!(verdict, subnet.state.epoch().get());
+}
+
+#[test]
 fn one_validator_on_which_the_entry_fails_does_not_mislead() {
     let score = |validator: Uid, uid: Uid| match uid {
         LEADER => 0.6,

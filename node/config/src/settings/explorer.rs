@@ -44,7 +44,7 @@ pub(super) const DOWNLOAD_RATE: Setting = setting!(
     false,
     "size",
     "0, or at least 1MiB",
-    "\"16MiB\"",
+    "\"8MiB\"",
     "Bytes per second that all of the explorer's downloads share. Keep it well below this machine's \
      upload bandwidth, which the rounds need too. 0 turns the downloads off."
 );
@@ -68,7 +68,7 @@ pub struct Explorer {
 
 impl Default for Explorer {
     fn default() -> Self {
-        Self { listen: None, hosts: Vec::new(), playground: false, download_rate: 16 << 20 }
+        Self { listen: None, hosts: Vec::new(), playground: false, download_rate: 8 << 20 }
     }
 }
 

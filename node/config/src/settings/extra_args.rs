@@ -54,7 +54,7 @@ pub struct ExtraConfigArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     offer_leader: Option<String>,
-    /// Bytes per second for all of the explorer's downloads; 0 turns them off [default: 16MiB]
+    /// Bytes per second for all of the explorer's downloads; 0 turns them off [default: 8MiB]
     #[arg(long, value_name = "SIZE", help_heading = "Settings")]
     download_rate: Option<String>,
     /// Disk space for other miners' submissions, such as 200GiB [default: auto]

@@ -6,10 +6,12 @@ import { load } from "./support/load.mjs";
 
 const {
   entryOf,
+  formatTarget,
   linksOf,
   objectMembers,
   privateUntil,
   rivalOf,
+  targetNote,
   testCommand,
   unpack,
   withEntryRanks,
@@ -17,6 +19,7 @@ const {
 } = await load(
   "verify/text.ts",
   "views/join/steps.ts",
+  "views/leaderboard/contest.ts",
   "views/leaderboard/ranking.ts",
   "views/leaderboard/privacy.ts",
   "views/participant/entry.ts",
@@ -64,6 +67,21 @@ test("a lead that may be luck is not called better", () => {
     return entryOf(competition({ challengers }), 2, EPOCH_MS).standing.title;
   };
   assert.deepEqual(["close", "unknown"].map(title), ["Too close to call", "So far: above the margin"]);
+});
+
+test("an exact copy is not too close to call", () => {
+  const challengers = [challenger(2, 3, 0, estimate("", "close"))];
+  assert.equal(entryOf(competition({ challengers }), 2, EPOCH_MS).standing.title, "Not so far: it is level");
+});
+
+test("a score to beat above 1 is shown as 1, and says whether it can be beaten", () => {
+  const note = (rules, leader_score_ppm) =>
+    targetNote(1_005_000, competition({ rules, score_to_beat: { leader_score_ppm } }));
+  assert.equal(formatTarget(1_005_000), "1.0000");
+  assert.deepEqual(
+    [note(3, 995_000), note(5, 1e6), note(5, 995_000), targetNote(900_000, competition())],
+    ["It cannot be beaten", "It cannot be beaten", "This near 1, less is enough", undefined],
+  );
 });
 
 test("an entry's answers state the margin once", () => {

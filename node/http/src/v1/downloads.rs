@@ -15,6 +15,7 @@ use axum::response::{IntoResponse, Response};
 use ganglion_api::internal::{
     Download, Downloads, LeaderDownload, PackageDownload, Privacy, leading_submission,
 };
+use ganglion_api::package::PackageState;
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{State as Ledger, Submission};
 use ganglion_types::Digest;
@@ -46,6 +47,8 @@ enum Obstacle {
     DownloadsOff,
     LeaderNotOffered,
     Fetching,
+    /// Waiting is unlikely to help. The text says why.
+    Failed(String),
 }
 
 impl Obstacle {
@@ -54,6 +57,7 @@ impl Obstacle {
             Self::Private(_) => "private",
             Self::DownloadsOff | Self::LeaderNotOffered => "not_offered",
             Self::Fetching => "fetching",
+            Self::Failed(_) => "failed",
         }
     }
 
@@ -75,6 +79,8 @@ impl Obstacle {
             Self::Fetching => ApiError::busy("this node does not hold the whole archive yet")
                 .with_hint("Try again later. If this lasts, the node's log says why.")
                 .with_retry_after(FETCHING_RETRY_SECONDS),
+            Self::Failed(reason) => ApiError::busy(format!("the archive is missing: {reason}"))
+                .with_hint("Use another node, or tell this one's operator. Its log has details."),
         }
     }
 }
@@ -106,7 +112,20 @@ impl Content {
                 store.is_some_and(|store| store.holding(row).held_bytes == row.size)
             }
         };
-        (!is_held).then_some(Obstacle::Fetching)
+        (!is_held).then(|| self.failure(app).map_or(Obstacle::Fetching, Obstacle::Failed))
+    }
+
+    /// Why the node does not get an archive that it lacks, if its store knows.
+    fn failure(&self, app: &App) -> Option<String> {
+        match self {
+            Self::Package(_) => {
+                let current = app.package_store.as_ref()?.status().current?;
+                // The store's own text may contain a path, which visitors must not see.
+                let reason = "the package is invalid, or the node cannot store it";
+                (current.state == PackageState::Failed).then(|| reason.into())
+            }
+            Self::Leader(row) => app.submission_store.as_ref()?.storage_problem(row),
+        }
     }
 
     /// Reads a part, which the store verifies against its hash.
@@ -121,6 +140,16 @@ impl Content {
             }
         }
     }
+}
+
+/// Only a competition offers its package, because only its contestants need the files in advance.
+fn offered_package(state: &Ledger) -> Result<PackageId, ApiError> {
+    let id = state.task_params().and_then(PackageId::of).ok_or_else(no_package)?;
+    if state.hyperparameters().extensions.competition.is_none() {
+        return Err(ApiError::not_found("only a competition offers its package as a download")
+            .with_hint("Join the subnet, and use `ganglion package download`."));
+    }
+    Ok(id)
 }
 
 fn offers_leader(app: &App) -> bool {
@@ -234,7 +263,7 @@ fn describe_leader(app: &App, state: &Ledger, track: TrackState<'_>) -> Option<L
 )]
 pub(crate) async fn list(State(app): Shared) -> Response {
     let state = app.context.view.state();
-    let package = state.task_params().and_then(PackageId::of).map(|id| PackageDownload {
+    let package = offered_package(&state).ok().map(|id| PackageDownload {
         download: Archive::package(&app, &state, id).describe("v1/downloads/package".into()),
         digest: id.digest.to_hex(),
     });
@@ -254,7 +283,7 @@ pub(crate) async fn list(State(app): Shared) -> Response {
 )]
 pub(crate) async fn package(State(app): Shared, request: Request) -> Response {
     let state = app.context.view.state();
-    let id = state.task_params().and_then(PackageId::of).ok_or_else(no_package);
+    let id = offered_package(&state);
     uncached(id.and_then(|id| Archive::package(&app, &state, id).serve(&app, &request)))
 }
 

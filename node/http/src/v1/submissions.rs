@@ -1,11 +1,13 @@
 //! `/v1/submissions`: a competition's submissions, their bytes, and validators' reports on them.
 
+use std::sync::Arc;
+
 use axum::Json;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
-use ganglion_api::internal::{entry_scores, former_winners};
+use ganglion_api::internal::{entry_estimate, entry_scores, former_winners};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{
@@ -35,9 +37,8 @@ pub(super) fn store(app: &App) -> Result<&dyn SubmissionStore, ApiError> {
         .ok_or_else(|| ApiError::busy("the node is still joining the subnet"))
 }
 
-fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiError> {
-    let state = app.context.view.state();
-    terms_of(&state)?;
+fn row_of(app: &App, state: &Ledger, id: &str) -> Result<(Uid, Submission), ApiError> {
+    terms_of(state)?;
     if let Some(commitment) = Digest::from_hex(id) {
         let rows = state.submissions().iter().map(|(uid, row)| (*uid, row.clone()));
         // Only winners are found, because anybody can repeat a commitment in a new record.
@@ -45,29 +46,42 @@ fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiErro
             matches!(row.status, SubmissionStatus::Leading | SubmissionStatus::Replaced)
         });
         if let Some((uid, row)) =
-            won.chain(former_winners(&state)).find(|(_, row)| row.commitment == commitment)
+            won.chain(former_winners(state)).find(|(_, row)| row.commitment == commitment)
         {
-            return Ok((SubmissionDetail::of(&state, uid, &row), row));
+            return Ok((uid, row));
         }
     }
     let led = match id.strip_prefix("leader:") {
         Some(name) => Some(
-            TrackState::named(&state, name).ok_or_else(|| app.absent("there is no such track"))?,
+            TrackState::named(state, name).ok_or_else(|| app.absent("there is no such track"))?,
         ),
-        None => (id == "leader").then(|| TrackState::default_of(&state)),
+        None => (id == "leader").then(|| TrackState::default_of(state)),
     };
     let uid = match led {
         Some(track) => track.leader_uid().ok_or_else(|| app.absent("there is no leader yet"))?,
-        None => find(app, &state, id)?.0,
+        None => find(app, state, id)?.0,
     };
     let row = state.submissions().get(&uid);
     let row = row.ok_or_else(|| app.absent(&format!("uid {uid} has no submission")))?;
-    Ok((SubmissionDetail::of(&state, uid, row), row.clone()))
+    Ok((uid, row.clone()))
+}
+
+/// Looks up a submission and describes it. Its estimate is too much work for an async thread.
+async fn detail_of(app: &Arc<App>, id: String) -> Result<(SubmissionDetail, Submission), ApiError> {
+    app.read(move |app| {
+        let state = app.context.view.state();
+        let (uid, row) = row_of(app, &state, &id)?;
+        let mut detail = SubmissionDetail::of(&state, uid, &row);
+        // A former winner has no place, even if its uid has another entry in the queue by now.
+        detail.estimate = detail.place.and_then(|_| entry_estimate(&state, uid));
+        Ok((detail, row))
+    })
+    .await
 }
 
 /// Looks up a submission, and checks that the caller may read its content.
 fn readable(app: &App, headers: &HeaderMap, id: &str) -> Result<Submission, ApiError> {
-    let (_, row) = row_of(app, id)?;
+    let (_, row) = row_of(app, &app.context.view.state(), id)?;
     privacy::check(app, headers, &row).map(|()| row)
 }
 
@@ -106,7 +120,7 @@ pub(crate) async fn get(
     State(app): Shared,
     id: Participant,
 ) -> Result<Json<SubmissionDetail>, ApiError> {
-    let (detail, row) = row_of(&app, &id?.0)?;
+    let (detail, row) = detail_of(&app, id?.0).await?;
     Ok(Json(with_reported(&app, detail, &row).await))
 }
 
@@ -122,7 +136,7 @@ pub(crate) async fn reports(
     headers: HeaderMap,
     id: Participant,
 ) -> Result<Json<SubmissionReports>, ApiError> {
-    let (detail, row) = row_of(&app, &id?.0)?;
+    let (detail, row) = detail_of(&app, id?.0).await?;
     let store = store(&app)?;
     let (detail, validators) =
         futures::future::join(with_reported(&app, detail, &row), store.reports(&row)).await;

@@ -15,7 +15,7 @@ use ganglion_sandbox::archive;
 use ganglion_services::fixture::{self, hotkey, key};
 use ganglion_services::notices::Level;
 use ganglion_types::package::BYTES_MAX;
-use ganglion_types::{Manifest, proto};
+use ganglion_types::{Competition, Manifest, PayoutRules, proto};
 use ganglion_watchdog::WATCHDOG;
 use ganglion_worker::WorkerState;
 use tempfile::TempDir;
@@ -48,7 +48,18 @@ enum PeerKind {
 
 impl Subnet {
     fn with(archive: Vec<u8>) -> Self {
+        Self::of(Manifest::clone(fixture::genesis(true).manifest()), archive)
+    }
+
+    fn competition(archive: Vec<u8>) -> Self {
         let mut manifest = Manifest::clone(fixture::genesis(true).manifest());
+        let extensions = &mut manifest.hyperparameters.extensions;
+        extensions.payout = Some(PayoutRules::LEADER);
+        extensions.competition.insert(Competition::DEFAULT).time_limit_ms = 100;
+        Self::of(manifest, archive)
+    }
+
+    fn of(mut manifest: Manifest, archive: Vec<u8>) -> Self {
         let id = PackageId::of_index(&ganglion_project::internal::index_of(&archive).unwrap());
         id.put_into(manifest.task.params.get_or_insert_default());
         Self { state: State::genesis(Arc::new(manifest)).unwrap(), archive, addresses: Vec::new() }
@@ -206,11 +217,31 @@ async fn a_package_that_cannot_be_unpacked_leaves_nothing_and_runs_nothing() {
 }
 
 #[tokio::test]
+async fn only_a_competition_offers_its_package() {
+    let mut subnet = Subnet::with(archive_of(&[("ganglion.toml", "validator = 'true'")]));
+    let node = subnet.node(1, PeerKind::Founder).await;
+    node.reaches(PackageState::Fetched).await;
+    let site = node.site(Explorer::default()).await;
+    assert_eq!(site.status_for_all("/v1/downloads/package").await, 404);
+    assert!(site.downloads().await["package"].is_null());
+}
+
+#[tokio::test]
+async fn an_invalid_package_is_not_listed_as_fetching() {
+    let mut subnet = Subnet::competition(archive_of(&[("a", "x")]));
+    let node = subnet.node(1, PeerKind::Founder).await;
+    node.reaches(PackageState::Failed).await;
+    let listed = &node.site(Explorer::default()).await.downloads().await["package"];
+    assert_eq!(listed["state"], "failed");
+    assert!(listed["reason"].as_str().unwrap().contains("invalid"), "{listed}");
+}
+
+#[tokio::test]
 async fn a_node_serves_exactly_the_archive_without_consenting_to_run_it() {
     const ROUTE: &str = "/v1/downloads/package";
     let large = "#".repeat(600_000);
     let mut subnet =
-        Subnet::with(archive_of(&[("ganglion.toml", "validator = 'true'"), ("a", &large)]));
+        Subnet::competition(archive_of(&[("ganglion.toml", "validator = 'true'"), ("a", &large)]));
     let newcomer = subnet.node(3, PeerKind::Newcomer).await;
     let site = newcomer.site(Explorer::default()).await;
     assert_eq!(site.status_for_all(ROUTE).await, 503);

@@ -8,7 +8,7 @@ use ganglion_types::Digest;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use tokio::time::Instant;
 
-use super::{Submissions, blocking, lock};
+use super::{MachineProblem, Submissions, blocking, lock};
 use crate::reports::entries;
 
 impl Submissions {
@@ -77,6 +77,14 @@ impl SubmissionStore for Submissions {
 
     fn offers_leader(&self) -> bool {
         self.0.offer_leader
+    }
+
+    fn storage_problem(&self, row: &Submission) -> Option<String> {
+        Some(match self.machine_problem(row)? {
+            MachineProblem::NoCapacity(reason) => reason,
+            // The operating system's error may contain a path.
+            MachineProblem::Disk(_) => "the node cannot write it to its disk".into(),
+        })
     }
 
     fn hosted_track(&self) -> Option<&str> {

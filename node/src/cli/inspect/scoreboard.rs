@@ -11,6 +11,7 @@ use ganglion_api::internal::{
 use ganglion_api::ranking::{ProgressPoint, Ranking};
 use ganglion_api::scoreboard::{EntryScores, MetricValue};
 use ganglion_base::text::line;
+use ganglion_types::extensions::MILLION;
 
 use super::epoch::wrapped;
 use crate::cli::common::api::{Rows, short};
@@ -21,6 +22,8 @@ const BAR_COLUMNS: u64 = 40;
 const PARAMS_CHARS: usize = 160;
 /// The status of the leader's row.
 const LEADING: &str = "leading";
+/// Follows a score to beat that is shown as 1.
+const UNBEATABLE: &str = "; it cannot be beaten";
 
 /// Returns `*` for a figure that validators reported but did not certify.
 const fn mark(is_certified: bool) -> &'static str {
@@ -73,9 +76,15 @@ pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String 
     let mut text = wrapped(&text);
     text.extend(description.map(|about| wrapped(&format!("About: {}", line(about)))));
     if let Some(target) = board.score_to_beat {
-        let [needed, leader] = [target.score_ppm, target.leader_score_ppm]
+        let [needed, leader] = [target.score_ppm.min(MILLION), target.leader_score_ppm]
             .map(|score| show_score(score) + mark(target.certified));
-        let note = if target.score_ppm < 1_000_000 { "" } else { "; no score exceeds 1" };
+        let note = match target.score_ppm {
+            ..MILLION => "",
+            _ if board.rules >= 4 && target.leader_score_ppm < MILLION => {
+                "; this near 1, less is enough"
+            }
+            _ => UNBEATABLE,
+        };
         let source = match &board.track {
             Some(track) if track.least_score_ppm == target.score_ppm => "the least_score".into(),
             _ => format!("the leader's recent {leader} plus the margin"),
@@ -141,7 +150,9 @@ fn miners(ranking: &Ranking, limit: usize) -> String {
     text.extend(table.notes.iter().map(|note| wrapped(note)));
 
     if let Some(score) = ranking.score_to_beat_ppm {
-        let _ = writeln!(text, "Score to beat: {}", show_marked_score(score, false));
+        let note = if score < MILLION { "" } else { UNBEATABLE };
+        let score = show_marked_score(score.min(MILLION), false);
+        let _ = writeln!(text, "Score to beat: {score}{note}");
     }
     text
 }
@@ -253,7 +264,7 @@ fn history(ranking: &Ranking, limit: usize) -> String {
 
 /// Formats the score that a new miner needs, with the best miner's metrics.
 pub(crate) fn target_text(ranking: &Ranking) -> Option<String> {
-    let mut text = format!("a score of {}", show_score(ranking.score_to_beat_ppm?));
+    let mut text = format!("a score of {}", show_score(ranking.score_to_beat_ppm?.min(MILLION)));
     if let Some(first) = ranking.miners.first().filter(|miner| !miner.metrics.is_empty()) {
         let _ = write!(text, "; the best model has {}", metrics_text(&first.metrics));
     }

@@ -7,9 +7,11 @@ import {
   answersTasks,
   formatMetric,
   formatScore,
+  formatTarget,
   hasLeaderRule,
   isCompetition,
   perDay,
+  targetNote,
 } from "../leaderboard/contest.ts";
 import { usePrize } from "../join/entering.tsx";
 import { PackageLink } from "../join/package.tsx";
@@ -56,9 +58,12 @@ function Figures() {
         {has_scores && (
           <Stat
             label="Score to beat"
-            hint={target === null ? "Not known yet" : isLed ? "To take the lead" : "To rank first"}
+            hint={
+              targetNote(target, board) ??
+              (target === null ? "Not known yet" : isLed ? "To take the lead" : "To rank first")
+            }
           >
-            {target === null ? <None /> : formatScore(target)}
+            {target === null ? <None /> : formatTarget(target)}
           </Stat>
         )}
         <Stat label="Miners" hint={has_scores && `${miners.filter(({ rank }) => rank).length} with a rank`}>

@@ -31,7 +31,7 @@ interface ChallengerProps {
 
 function Challenger({ row, board, limit }: ChallengerProps) {
   const lead = isCompetition(board) && row.epochs === 0 ? null : row.lead_ppm;
-  const counted = { epochs: row.epochs, hold: row.hold, isOpposed: board.leader !== null };
+  const counted = { epochs: row.epochs, hold: row.hold };
   const hasMeans = board.leader !== null && row.validators.length > 0;
   const waits = row.epochs >= row.hold && row !== board.challengers[0];
   return (

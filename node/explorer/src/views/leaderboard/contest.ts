@@ -18,7 +18,7 @@ export const isCompetition = ({ mode }: Leaderboard): boolean => mode === "submi
 /** Whether the ledger's leads and margins are in score and uncapped, rather than in weight. */
 export const comparesScores = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 3;
 
-/** Whether trials against a leader run until the validators are sure. `hold` is then only their limit. */
+/** Whether trials run until the validators are sure. `hold` is then only their limit. */
 export const hasOpenTrials = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 4;
 
 /** A competition has no live miners, so only a node that runs the leader answers tasks. */
@@ -84,6 +84,16 @@ export function formatTrueLead({ lead_ppm, scores }: Compared, cap: number | nul
 }
 
 export const formatScore = (ppm: number): string => (ppm / 1e6).toFixed(4);
+
+/** The margin can lift the score to beat above 1, which no score reaches. */
+export const formatTarget = (ppm: number): string => formatScore(Math.min(ppm, 1e6));
+
+/** What a score to beat of 1 or more means. In open trials, the margin shrinks near a perfect score. */
+export function targetNote(ppm: number | null, board: Leaderboard): string | undefined {
+  if (ppm === null || ppm < 1e6) return undefined;
+  const hasRoom = hasOpenTrials(board) && (board.score_to_beat?.leader_score_ppm ?? 1e6) < 1e6;
+  return hasRoom ? "This near 1, less is enough" : "It cannot be beaten";
+}
 
 /** The margin, which applies to weights, as a lead in score. Both are millionths. */
 export const scoreMargin = (margin: number, power: number): number =>

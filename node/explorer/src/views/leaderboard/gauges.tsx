@@ -71,21 +71,19 @@ const MAX_STEPS = 24;
 interface Counted {
   epochs: number;
   hold: number;
-  /** Whether there is a leader to beat. A first leader always needs exactly `hold` epochs. */
-  isOpposed: boolean;
 }
 
 /** An open trial usually ends long before `hold`, so that limit is not shown as its goal. */
-export function CountedEpochs({ epochs, hold, isOpposed }: Counted) {
+export function CountedEpochs({ epochs, hold }: Counted) {
   const { epoch_ms } = useSubnet();
-  const isOpen = hasOpenTrials(useBoard()) && isOpposed;
+  const isOpen = hasOpenTrials(useBoard());
   if (!isOpen) return <>{`${formatCount(epochs)} of ${plural(hold, "epoch")}`}</>;
   return <>{epochs > 0 ? formatEpochs(epochs, epoch_ms) : "No epoch yet"}</>;
 }
 
 /** Decorative, because its figures are beside it. An open trial has no known end, and so no gauge. */
-export function HoldGauge({ epochs, hold, isOpposed }: Counted) {
-  if (hasOpenTrials(useBoard()) && isOpposed) return null;
+export function HoldGauge({ epochs, hold }: Counted) {
+  if (hasOpenTrials(useBoard())) return null;
   return (
     <div class="hold-gauge">
       {hold > MAX_STEPS ? (

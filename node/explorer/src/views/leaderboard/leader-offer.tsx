@@ -22,6 +22,7 @@ export function LeaderOffer({ offer }: { offer: LeaderDownload | undefined }) {
     <div class="leader-offer">
       <DownloadButton of={offer} what="the leader" />
       {offer?.state === "fetching" && <p>This node is still fetching the leader for its visitors.</p>}
+      {offer?.state === "failed" && <p>This node cannot store the leader for its visitors.</p>}
       <p>
         {!offer?.url && "The leader’s entry is public. "}
         <strong>It is a stranger’s code,</strong> so run it only in Ganglion’s sandbox.

@@ -8,10 +8,11 @@ import {
   answersTasks,
   formatEpochs,
   formatPpm,
-  formatScore,
+  formatTarget,
   isCompetition,
   poolOf,
   qualifyingScore,
+  targetNote,
 } from "./contest.ts";
 import { LeaderOffer } from "./leader-offer.tsx";
 import { Lead, sourceOf } from "./parts.tsx";
@@ -51,9 +52,9 @@ function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
       {target ? (
         <Stat
           label="Score to beat"
-          hint={`${target.score_ppm < 1e6 ? "Includes the margin" : "No score exceeds 1"}; ${sourceOf(target)}`}
+          hint={`${targetNote(target.score_ppm, board) ?? "Includes the margin"}; ${sourceOf(target)}`}
         >
-          {formatScore(target.score_ppm)}
+          {formatTarget(target.score_ppm)}
         </Stat>
       ) : (
         !isCompetition(board) && (
@@ -76,7 +77,7 @@ function Vacant({ board }: { board: Leaderboard }) {
         <h2>{board.former_leaders.length > 0 ? "The lead is vacant" : "No leader yet"}</h2>
         <p class="muted">
           {isCompetition(board)
-            ? `The first submission that scores ${qualifyingScore(board)} in a trial of ${hold} takes the lead.`
+            ? `The first submission that scores ${qualifyingScore(board)} in a trial of at most ${hold} takes the lead.`
             : `The first miner that has weight for ${hold} in a row takes the lead.`}{" "}
           Until then, {poolOf(board)} is burned.
         </p>

@@ -16,7 +16,7 @@ import {
 import { RecordNotice } from "../account/record-notice.tsx";
 import { TrackTiles } from "../tracks/tiles.tsx";
 import { ChallengersCard } from "./challengers.tsx";
-import { formatPpm, formatScore, goalOf, hasLeaderRule, isCompetition } from "./contest.ts";
+import { formatPpm, formatTarget, goalOf, hasLeaderRule, isCompetition, targetNote } from "./contest.ts";
 import { CommitmentsCard, HistoryCard } from "./history.tsx";
 import { LeaderCard } from "./leader.tsx";
 import { ProgressCard } from "./progress.tsx";
@@ -117,6 +117,7 @@ function LiveMiners({ board }: { board: Board }) {
 export function Leaderboard() {
   const board = useBoard();
   const target = board.ranking.score_to_beat_ppm;
+  const note = targetNote(target, board);
   const join = (
     <a class="button primary" href={href("/join", { track: board.track?.name })}>
       {isCompetition(board) ? "Submit an entry" : "How to join"}
@@ -128,7 +129,7 @@ export function Leaderboard() {
         The standings after <EpochLink epoch={board.epoch} />.{" "}
         {target !== null && (
           <>
-            The score to beat is <strong>{formatScore(target)}</strong>.
+            The score to beat is <strong>{formatTarget(target)}</strong>.{note && ` ${note}.`}
           </>
         )}
         {isCompetition(board) && ` To win, an entry must ${goalOf(board)}.`}

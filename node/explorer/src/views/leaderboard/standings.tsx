@@ -31,7 +31,7 @@ function Contenders({ standings, epoch, ...naming }: Naming & { standings: Stand
   const { leader, challenger, hold } = standings;
   const board = useBoard();
   const [leaderHint, challengerHint] = standingsHints(standings, board, epoch);
-  const counted = challenger && { epochs: challenger.epochs, hold, isOpposed: Boolean(leader) };
+  const counted = challenger && { epochs: challenger.epochs, hold };
   const trial = board.challengers.find(({ uid }) => epoch === board.epoch && uid === challenger?.uid);
   return (
     <>

@@ -3,7 +3,7 @@ import { useBoard, useSubnet } from "../../api/hooks.ts";
 import { href } from "../../app/router.ts";
 import { Amount, classes, formatCount, None, plural, Sentence, Stat, Stats } from "../../ui/index.ts";
 import { PerDay } from "../account/earnings.tsx";
-import { formatScore } from "../leaderboard/contest.ts";
+import { formatScore, formatTarget, targetNote } from "../leaderboard/contest.ts";
 import { entryOf } from "./entry.ts";
 import type { Finding } from "./finding.ts";
 import type { Profile } from "./load.ts";
@@ -23,7 +23,8 @@ function Answer({ question, finding: { title, text, urgent } }: { question: stri
 
 /** The score and the rank are the leaderboard's, so that the two pages cannot disagree. */
 function Figures({ row, epoch }: Profile) {
-  const { ranking, track } = useBoard();
+  const board = useBoard();
+  const { ranking, track } = board;
   const { miners, score_to_beat_ppm: target } = ranking;
   const { score_ppm = null, rank = null } = miners.find(({ uid }) => uid === row.uid) ?? {};
   const ranked = plural(miners.filter((one) => one.rank !== null).length, "ranked miner");
@@ -34,9 +35,11 @@ function Figures({ row, epoch }: Profile) {
       </Stat>
       <Stat
         label="Score to beat"
-        hint={<a href={href("/leaderboard", { track: track?.name })}>Leaderboard</a>}
+        hint={
+          targetNote(target, board) ?? <a href={href("/leaderboard", { track: track?.name })}>Leaderboard</a>
+        }
       >
-        {target === null ? <None /> : formatScore(target)}
+        {target === null ? <None /> : formatTarget(target)}
       </Stat>
       <Stat label="Rank" hint={rank === null ? "Given after a verdict" : `Of ${ranked}`}>
         {rank === null ? <None /> : formatCount(rank)}

@@ -52,14 +52,21 @@ const OUTLOOKS = new Map([
   ["behind", "Not so far"],
 ]);
 
+function headline(row: ChallengerRow, label: string): string {
+  if (row.epochs === 0) return "No result yet";
+  const expected = row.estimate?.outlook ?? "";
+  // An exact copy of the leader is level in every round, so chance cannot help it.
+  if (expected === "close" && row.lead_ppm === 0) return "Not so far: it is level";
+  return OUTLOOKS.get(expected) ?? `So far: ${label}`;
+}
+
 function onTrial(row: ChallengerRow, board: Leaderboard): Entry {
   const { text: label, tone } = outlook(row, board);
   const lead = board.leader && row.epochs > 0 ? `Its lead is ${formatTrueLead(row, leadCap(board))}. ` : "";
   const luck = board.leader && comparesScores(board) && !row.second_trial ? ` ${luckNote(board)}` : "";
   return {
     standing: {
-      title:
-        row.epochs > 0 ? (OUTLOOKS.get(row.estimate?.outlook ?? "") ?? `So far: ${label}`) : "No result yet",
+      title: headline(row, label),
       text: `${lead}To win, it must ${goalOf(board)}.`,
       urgent: tone === "bad",
     },

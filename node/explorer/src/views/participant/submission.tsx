@@ -124,7 +124,6 @@ function Access({ uid, private: isPrivate, released_at, status }: SubmissionDeta
 function Summary(submission: SubmissionDetail) {
   const { status, size, epochs, hold, scores } = submission;
   const { epoch_ms } = useSubnet();
-  const { leader } = useBoard();
   return (
     <Facts>
       <Fact label="Status">
@@ -134,7 +133,7 @@ function Summary(submission: SubmissionDetail) {
       {status !== "queued" && (
         <Fact label="Trial">
           {status === "on_trial" ? (
-            <CountedEpochs epochs={epochs} hold={hold} isOpposed={leader !== null} />
+            <CountedEpochs epochs={epochs} hold={hold} />
           ) : (
             formatEpochs(epochs, epoch_ms)
           )}{" "}

@@ -4,7 +4,7 @@
 //! since.
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
-use ganglion_api::internal::show_capped_lead;
+use ganglion_api::internal::{describe_challenger, show_capped_lead};
 use ganglion_base::internal::counted;
 use ganglion_consensus::internal::track_results;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
@@ -81,7 +81,7 @@ impl<'a> Contest<'a> {
             "Leader rule: the miners' part goes to the leader, apart from what [payout] burns or \
              gives to others. Leader: {}. Challenger: {}.{stalled}",
             standings.leader_text(),
-            standings.challenger_text(),
+            describe_challenger(&standings),
         ))
     }
 

@@ -1,5 +1,6 @@
 //! Explains the pay of tracks and their miners (`docs/spec/tracks.md`).
 
+use ganglion_api::internal::describe_challenger;
 use ganglion_consensus::internal::{TrackState, scored_since};
 use ganglion_consensus::ledger::ResultRow;
 
@@ -15,7 +16,7 @@ impl Explainer<'_> {
                 format!(
                     " Leader: {}. Challenger: {}.",
                     standings.leader_text(),
-                    standings.challenger_text()
+                    describe_challenger(&standings)
                 )
             });
             format!("Track {}.{}", track.text(), lead.unwrap_or_default())

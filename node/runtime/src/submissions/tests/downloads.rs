@@ -176,6 +176,20 @@ async fn former_leaders_leave_the_offered_one_its_share_of_the_quota() {
 }
 
 #[tokio::test]
+async fn a_leader_that_exceeds_the_quota_is_listed_with_that_reason() {
+    let (mut subnet, [a, b]) = (public_subnet(), dirs());
+    let author = subnet.honest(3, &a).await;
+    let options = Options { offer_leader: true, quota: Some(1), ..Options::default() };
+    let observer = subnet.node(9, &b, options, PeerKind::Honest).await;
+    subnet.win(3, &author, &archive(1)).await;
+    observer.submissions.plan();
+
+    let listed = &observer.site().await.downloads().await["leaders"][0];
+    assert_eq!(listed["state"], "failed");
+    assert!(listed["reason"].as_str().unwrap().contains("submission_quota"), "{listed}");
+}
+
+#[tokio::test]
 async fn each_active_track_offers_its_own_leader() {
     let (mut subnet, [a, b, c]) = (two_tracks(0), dirs());
     let miners = [subnet.honest(3, &a).await, subnet.honest(5, &b).await];

@@ -1,6 +1,6 @@
 //! Tests of competitions with tracks. Miners 3 and 4 are on track `a`, and 5 and 6 on `b`.
 
-use ganglion_api::internal::Privacy;
+use ganglion_api::internal::{Privacy, entry_estimate};
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_consensus::internal::{TrackState, tracks};
 use ganglion_subnet::internal::{Excuse, Incident, RoundEnd, Scheduler};
@@ -171,6 +171,31 @@ async fn a_longer_queue_takes_no_space_from_the_head_of_another_track() {
 
     let detail = SubmissionDetail::of(&subnet.state, uid(5), &subnet.state.submissions()[&uid(5)]);
     assert_eq!((detail.place, detail.track.as_deref()), (Some(1), Some("b")));
+}
+
+#[test]
+fn each_track_has_its_own_estimates() {
+    let mut subnet = two_tracks(0);
+    subnet.enter([3, 4, 5]);
+    // The first entry of `b` waits for no entry of `a`, although it was recorded after them.
+    let likely = |miner| entry_estimate(&subnet.state, uid(miner)).unwrap().likely.epochs;
+    assert!(likely(5) == likely(3) && likely(4) > likely(3));
+
+    // The same score is behind on one track and ahead on the other.
+    let mut subnet = two_tracks(0);
+    subnet.enter([3, 5]);
+    let score = |who| match who {
+        _ if who == uid(3) => 800_000,
+        _ if who == uid(5) => 200_000,
+        _ => 500_000,
+    };
+    while !subnet.state.queue().is_empty() {
+        subnet.play(score);
+    }
+    subnet.enter([4, 6]);
+    subnet.play(score);
+    let outlook = |miner| entry_estimate(&subnet.state, uid(miner)).map(|it| it.outlook);
+    assert_eq!([3, 4, 6].map(outlook), [None, Some("behind".into()), Some("ahead".into())]);
 }
 
 #[tokio::test]
