@@ -122,12 +122,65 @@ fn a_copy_ties_and_the_other_entrys_faults_fail_no_command() {
     }
 }
 
+/// Replaces the runner with one that is `right` for its first `loads` loads, and then has `fault`.
+fn change_after(home: &Ganglion, loads: u32, fault: &str) {
+    let runner = format!(
+        "[ -n \"$GANGLION_SUBMISSION\" ] && fault=$(cat \"$GANGLION_SUBMISSION\")\n\
+         [ \"$fault\" = right ] && echo >>{log} && [ $(wc -l <{log}) -gt {loads} ] && fault={fault}\n\
+         exec /bin/sh \"${{0%/*}}/multiply.sh\" \"$fault\"\n",
+        log = home.path("loads").display()
+    );
+    home.file("wine/runner.sh", &runner, 0o644);
+}
+
+#[test]
+fn a_problem_after_the_first_round_is_a_warning() {
+    for fault in ["raises", "missing"] {
+        let home = project();
+        change_after(&home, 1, fault);
+        let played = report(&home, CHECK, "right --against half");
+        assert_eq!(played["ok"], true);
+        assert!(played["warnings"].to_string().contains("passed the first round"), "{played}");
+        assert!(played["comparison"]["own_problem"].is_string(), "{played}");
+        assert_ne!(played["comparison"]["verdict"], "better_by_margin", "{played}");
+    }
+}
+
+#[test]
+fn a_downloaded_package_is_neither_installed_nor_played_unasked() {
+    let home = project();
+    let package = format!("{PACKAGE}requirements = 'requirements.txt'\n");
+    home.file("wine/ganglion.toml", &package, 0o644);
+    home.file("wine/requirements.txt", "", 0o644);
+    let is_installed = || home.path("home/projects").exists();
+
+    let own = "--validator wine/other.sh --runner wine/other.sh";
+    home.file("wine/other.sh", &format!("#!/bin/sh\n{RUNNER}"), 0o755);
+    let unrelated = run(&home, CHECK, &format!("half {own}"));
+    assert!(unrelated.code == 0 && !is_installed(), "{unrelated:?}");
+
+    home.file("wine/.ganglion-download", "", 0o644);
+    let marked = run(&home, CHECK, "half");
+    assert!(marked.code == 0 && marked.err.contains("was downloaded"), "{marked:?}");
+
+    // This is how `tar` unpacks a browser's download.
+    fs::remove_file(home.path("wine/.ganglion-download")).unwrap();
+    let testnet = fs::File::open(home.path("wine/testnet.toml")).unwrap();
+    testnet.set_modified(std::time::UNIX_EPOCH).unwrap();
+    assert!(run(&home, CHECK, "half").err.contains("was downloaded"));
+    let unpacked = run(&home, DEV, "half");
+    assert!(unpacked.code == 2 && unpacked.err.contains("is ignored"), "{unpacked:?}");
+    assert!(!is_installed());
+}
+
 #[test]
 fn without_the_flags_an_entry_plays_alone() {
     let home = project();
     for command in [DEV, CHECK] {
         let alone = run(&home, command, "half");
-        assert!(alone.code == 0 && alone.out.contains("--leader or --against"), "{alone:?}");
+        // Scripts read the output of `worker check`, so its advice stays out of it.
+        let advice = if command == DEV { &alone.out } else { &alone.err };
+        assert!(alone.code == 0 && advice.contains("--leader or --against"), "{alone:?}");
         assert!(!alone.out.contains("differs"), "{alone:?}");
 
         let typo = run(&home, command, "half --against nowhere");

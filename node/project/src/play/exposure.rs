@@ -15,6 +15,7 @@ use ganglion_worker::protocol::LIVE_DATA;
 use ganglion_worker::{MadeTask, WorkerHandle};
 
 use self::opens::Opens;
+use super::distinct::{DistinctTasks, telling_secret};
 use super::plan::Plan;
 use crate::conditions::pack_of;
 use crate::install::{FILES, sample};
@@ -22,8 +23,6 @@ use crate::programs::Installed;
 
 /// The extensions of programs, their settings and their manuals.
 const NOT_DATA: [&str; 10] = ["py", "pyc", "so", "sh", "js", "mjs", "ts", "wasm", "toml", "md"];
-/// Shorter secrets are labels, which always repeat.
-const SECRET_BYTES_MIN: usize = 65;
 const CURE: &str = "Miners can look answers up: see docs/guides/data.md.";
 
 /// The observations of one play.
@@ -42,6 +41,7 @@ struct Seen {
     read: BTreeSet<usize>,
     inputs: Repeats,
     secrets: Repeats,
+    tasks: DistinctTasks,
 }
 
 #[derive(Debug, Default)]
@@ -106,18 +106,18 @@ impl Exposure {
             return;
         }
         let mut seen = lock(&self.seen);
+        seen.tasks.add(tasks);
         for task in tasks {
             seen.inputs.add(&task.input);
-            // Noise hides a repeated item in the input, but not in the secret.
-            if task.secret.len() >= SECRET_BYTES_MIN {
-                seen.secrets.add(&task.secret);
+            if let Some(secret) = telling_secret(task) {
+                seen.secrets.add(secret);
             }
         }
     }
 
-    /// Returns how many of the counted tasks had the input of an earlier one.
+    /// Returns how many of the counted tasks were the same as an earlier one.
     pub(super) fn repeats(&self) -> usize {
-        lock(&self.seen).inputs.repeated()
+        lock(&self.seen).tasks.repeats()
     }
 
     pub(super) fn warnings(&self, plan: &Plan, installed: &Installed) -> Vec<String> {

@@ -6,6 +6,7 @@
 
 pub(crate) mod advice;
 pub(crate) mod comparison;
+mod distinct;
 mod episodes;
 pub(crate) mod evaluating;
 mod exposure;

@@ -51,6 +51,8 @@ pub struct Contestant {
     /// The episodes of each round, if the subnet has them.
     episodes: Vec<Played>,
     pub(super) resident: Resident,
+    /// Whether it had passed when its [error](Self::error) was settled, if that has happened.
+    settled: Option<Result<(), String>>,
 }
 
 fn unusable_temporary(error: io::Error) -> Failure {
@@ -133,6 +135,25 @@ impl Contestant {
         self.scores.push(scores.into_iter().flatten().map(counted).collect());
     }
 
+    /// Forgets the scores of its last round, if that has the number `round`.
+    pub(super) fn drop_scores_of(&mut self, round: u32) {
+        let dropped = if self.scores.len() == round as usize { self.scores.pop() } else { None };
+        if dropped.is_some_and(|scores| !scores.is_empty()) {
+            self.means.pop();
+        }
+    }
+
+    /// Lets the rounds so far decide whether it passes. A comparison plays as many more as fit into
+    /// its time, and an exit code must not depend on the machine's speed.
+    pub(super) fn settle(&mut self) {
+        self.settled = Some(self.problem().map_or(Ok(()), Err));
+    }
+
+    /// Returns the [problem](Self::problem) that fails a check.
+    pub fn error(&self) -> Option<String> {
+        self.settled.clone().map_or_else(|| self.problem(), Result::err)
+    }
+
     /// Records why the scores of a round of `tasks` tasks do not count.
     pub(super) fn lose_round(&mut self, reason: String, tasks: usize) {
         self.reasons.add_important(&reason, tasks);
@@ -143,9 +164,11 @@ impl Contestant {
         self.tasks += u32::try_from(tasks).unwrap_or(0);
         if let Some(failure) = evaluation.failure.clone() {
             self.failure = Some((failure.reason.code(), failure.message));
-            self.points = 0;
-            self.means.clear();
-            self.scores.clear();
+            if self.settled.is_none() {
+                self.points = 0;
+                self.means.clear();
+                self.scores.clear();
+            }
         }
         self.rounds.push(evaluation);
     }
@@ -159,7 +182,7 @@ impl Contestant {
             times: self.times(plan),
             spaces: self.spaces(plan),
             hint: self.hint(plan),
-            problems: Vec::from_iter(self.problem().map(|message| Problem { code, message })),
+            problems: Vec::from_iter(self.error().map(|message| Problem { code, message })),
             reason: self.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
             bytes: self.bytes.unwrap_or(0),
             task_scores: self.scores,
@@ -321,14 +344,17 @@ impl Contestant {
         self.resources(plan).into_iter().filter_map(space_use).collect()
     }
 
-    /// Names the limits that the submission could exceed on a validator.
+    /// Names the limits that the submission could exceed on a validator, and any problem that does
+    /// not fail the check.
     pub fn warnings(&self, plan: &Plan) -> Vec<String> {
+        let later = self.problem().filter(|_| self.error().is_none());
+        let later = later.map(|why| format!("the entry passed the first round, but later {why}"));
         if self.failure.is_some() {
-            return Vec::new();
+            return Vec::from_iter(later);
         }
         let times = self.times(plan).into_iter().map(|it| it.warning("the entry", &plan.reader));
         let spaces = self.spaces(plan).into_iter().map(|it| it.warning("the entry", &plan.reader));
-        times.chain(spaces).flatten().collect()
+        times.chain(spaces).flatten().chain(later).collect()
     }
 
     /// Says what to change, if its [problem](Self::problem) is that it exceeded a limit.
@@ -367,7 +393,7 @@ impl Contestant {
         let failure = self.failure.as_ref();
         json!({
             "schema": "ganglion/submission-check/1",
-            "ok": self.problem().is_none(),
+            "ok": self.error().is_none(),
             "score": self.score(),
             "metrics": self.metrics.get(),
             "reasons": reasons::json(&self.reasons),

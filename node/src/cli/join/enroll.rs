@@ -223,7 +223,9 @@ impl Enrollment {
 
     /// Tells an observer how to take part.
     fn note_observing(&self) {
-        if self.manifest.hyperparameters.extensions.competition.is_some() {
+        // A script may take "Joined." to mean that the node has a uid.
+        let is_competition = self.manifest.hyperparameters.extensions.competition.is_some();
+        if is_competition && terminal::is_interactive(&self.global) {
             let flags = summary::flags(&self.global, &self.args);
             return output::note(&format!(
                 "Joined. This node observes. To enter the competition, leave it running, and test and \

@@ -79,8 +79,8 @@ pub(crate) fn fetched(
 ) -> Result<Option<PackageStatus>, Failure> {
     let began = Instant::now();
     // A host's question needs the package. Its warning does not, so a script is not held up.
-    let is_needed = join.config.package_worker().is_some()
-        || (hosts_with_package(join) && terminal::is_interactive(&join.global));
+    let is_needed =
+        join.config.package_worker().is_some() || (hosts_with_package(join) && may_ask_host(join));
     wait(|| {
         let waits = is_needed || began.elapsed() < DESCRIPTION_WAIT;
         Ok(match current(client)? {
@@ -108,6 +108,11 @@ fn hosts_with_package(join: &Enrollment) -> bool {
     settings.host_leader
         && settings.runner_command.is_empty()
         && join.manifest.hyperparameters.extensions.competition.is_some()
+}
+
+/// With `--yes`, a host starts unattended even on a terminal, and gets the warning instead.
+fn may_ask_host(join: &Enrollment) -> bool {
+    terminal::is_interactive(&join.global) && !join.args.yes
 }
 
 /// Asks before any of the package's programs runs, unless it is allowed already.
@@ -177,6 +182,8 @@ fn is_agreed(
 ) -> Result<bool, Failure> {
     let invalid = || Failure::environment(Code::NODE_ANSWER, "the node sent an invalid digest");
     let digest = Digest::from_hex(&package.digest).ok_or_else(invalid)?;
+    let may_ask =
+        if worker.is_some() { terminal::is_interactive(&join.global) } else { may_ask_host(join) };
     let mut rows = vec![("package", digest.to_hex())];
     rows.extend(worker.map(|command| ("it runs", command)));
     rows.extend(package.runner.clone().map(|runner| ("its runner", runner)));
@@ -201,7 +208,7 @@ fn is_agreed(
     let context = format!(
         "{code}\nTo read it first, use `ganglion package download{flags}` while the node runs."
     );
-    let answer = if terminal::is_interactive(&join.global) {
+    let answer = if may_ask {
         terminal::ask(&context, "Run it? [y]es, [a]lso every upgrade, [N]o")
     } else {
         output::note(&context);

@@ -19,7 +19,7 @@ use crate::cli::exit::Failure;
 use crate::cli::inspect::scoreboard::target_text;
 use crate::cli::model::Model;
 use crate::cli::subnet::current::Current;
-use crate::cli::subnet::safety::{self, Advice};
+use crate::cli::subnet::safety::{self, FetchWarning};
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -58,8 +58,9 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>, r
     }
     output::note(&columns(&rows));
     // Only validators have a say in the subnet's settings.
-    let advice = if role == Some(Role::Validator) { Advice::Shown } else { Advice::Omitted };
-    safety::note_with(manifest, "at genesis", advice);
+    let fetch =
+        if role == Some(Role::Validator) { FetchWarning::Shown } else { FetchWarning::Omitted };
+    safety::note_with(manifest, "at genesis", fetch);
 }
 
 /// Prints the rows about the synced ledger. If that has other values than the manifest, this also

@@ -24,6 +24,9 @@ use crate::files::shell_word;
 
 /// How long the scorer and the sandbox get to stop after Ctrl-C.
 const STOP_GRACE: Duration = Duration::from_secs(2);
+/// How long the round may delay a command that nobody may be watching. That includes installing the
+/// package, and waiting for another command that does.
+const UNATTENDED_TIME: Duration = Duration::from_secs(60);
 
 /// The test of one submission, with the package and the settings of a local node.
 pub(crate) struct Preflight<'a> {
@@ -102,7 +105,13 @@ impl Preflight<'_> {
             }
             Box::pin(play_one_round(self.global, self.api, self.path, self.track)).await
         };
-        match until_interrupted(round) {
+        let limit = if self.may_ask { Duration::MAX } else { UNATTENDED_TIME };
+        let timed = until_interrupted(async { tokio::time::timeout(limit, round).await });
+        let Ok(played) = timed.unwrap_or_else(|failure| Ok(Err(failure))) else {
+            let seconds = UNATTENDED_TIME.as_secs();
+            return Outcome::Untested(format!("the round did not end within {seconds} seconds"));
+        };
+        match played {
             Ok(Some(entry)) => match entry.void_reason() {
                 Some(reason) => Outcome::Untested(reason.into()),
                 None => Outcome::Played(Box::new(entry)),
@@ -127,13 +136,13 @@ impl Preflight<'_> {
 }
 
 /// Runs `round` to completion. On a signal, kills its processes before this one ends.
-fn until_interrupted<T>(round: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+fn until_interrupted<T>(round: impl Future<Output = T>) -> Result<T, Failure> {
     signals::intercept_during(STOP_GRACE, |stop| {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         // Dropping the runtime kills the processes.
         runtime.map_err(anyhow::Error::new)?.block_on(async {
             tokio::select! {
-                played = round => played,
+                played = round => Ok(played),
                 signal = stop.requested() => Err(anyhow::anyhow!(signal.description()).into()),
             }
         })

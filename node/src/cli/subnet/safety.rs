@@ -12,35 +12,22 @@ use crate::manifest::Committee;
 use crate::safety::marking::{Members, can_grow};
 use crate::safety::{cheating, flaws, old_rules, takeovers, tolerance, verdict};
 
-/// The words with which a warning's last sentence begins if it says which setting to change.
-const ADVICE_OPENINGS: [&str; 8] =
-    ["Add ", "For a real launch", "Keep ", "Lower ", "Make ", "Raise ", "Set ", "Spread "];
-
-/// Whether warnings say which setting to change, which is of no use to those who cannot.
+/// Whether to warn that the largest possible entry could arrive too late. Few contestants have one,
+/// and only validators can change the setting.
 #[derive(Clone, Copy)]
-pub(crate) enum Advice {
+pub(crate) enum FetchWarning {
     Shown,
     Omitted,
-}
-
-impl Advice {
-    fn apply(self, warning: &str) -> &str {
-        let is_advice = |last: &str| ADVICE_OPENINGS.iter().any(|words| last.starts_with(words));
-        match (self, warning.rsplit_once(". ")) {
-            (Self::Omitted, Some((facts, last))) if is_advice(last) => &warning[..=facts.len()],
-            _ => warning,
-        }
-    }
 }
 
 /// Prints all findings and the verdict to standard error. `when` says which values they are about,
 /// if those may have been revised.
 pub(crate) fn note(manifest: &Manifest, when: &str) {
-    note_with(manifest, when, Advice::Shown);
+    note_with(manifest, when, FetchWarning::Shown);
 }
 
 /// Like [`note`], for a reader who may be unable to change the settings.
-pub(crate) fn note_with(manifest: &Manifest, when: &str, advice: Advice) {
+pub(crate) fn note_with(manifest: &Manifest, when: &str, fetch: FetchWarning) {
     let committee = Committee::at_genesis(manifest);
     let mut current = Current::at_genesis(manifest);
     // A subnet is usually launched without miners, which says nothing about how many will come.
@@ -49,13 +36,12 @@ pub(crate) fn note_with(manifest: &Manifest, when: &str, advice: Advice) {
     }
 
     let mut warnings = warnings(manifest, &current);
-    if matches!(advice, Advice::Omitted) {
-        // This one is about the largest possible entry, which few contestants have.
+    if matches!(fetch, FetchWarning::Omitted) {
         let fetch = payout::short_fetch(&current);
         warnings.retain(|warning| Some(warning) != fetch.as_ref());
     }
     for warning in warnings {
-        output::note(&format!("Warning: {}", advice.apply(&warning)));
+        output::note(&format!("Warning: {warning}"));
     }
     output::note(&format!("Founders: {}.", tolerance(&committee)));
     output::note(&format!("Pay: {}", division(manifest)));

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Once;
+use std::time::UNIX_EPOCH;
 
 use ganglion_project::internal::Reader;
 use ganglion_testnet::behaviour::Behaviour;
@@ -20,19 +21,42 @@ pub(crate) const FILE_NAME: &str = "testnet.toml";
 /// Marks a directory whose testnet file came in a package. Hidden files are never packed.
 pub(crate) const DOWNLOADED: &str = ".ganglion-download";
 
+/// Returns whether `file` was unpacked with `tar`, as a browser's download of a package is. That has
+/// no marker, but packing gives all files the time 0. A hand-made archive can have other times.
+fn is_from_archive(file: &Path) -> bool {
+    file.metadata().and_then(|it| it.modified()).is_ok_and(|time| time == UNIX_EPOCH)
+}
+
+fn is_marked(dir: &Path) -> bool {
+    dir.join(DOWNLOADED).symlink_metadata().is_ok()
+}
+
+/// Returns whether `file`, whose path is absolute, came in a package or lies within one.
+pub(crate) fn is_downloaded(file: &Path) -> bool {
+    is_from_archive(file) || file.ancestors().skip(1).any(is_marked)
+}
+
 /// Returns a project's own testnet file. One that came in a package does not count, because its
 /// commands would run unconfined and without consent.
 pub(crate) fn file_in(project: &Path) -> Option<PathBuf> {
     static NOTED: Once = Once::new();
-    let is_own = project.join(DOWNLOADED).symlink_metadata().is_err();
-    if !is_own {
-        NOTED.call_once(|| {
-            output::note(&format!(
-                "Note: the downloaded {FILE_NAME} is ignored. Delete {DOWNLOADED} to trust its commands."
-            ));
-        });
+    let file = project.join(FILE_NAME);
+    if !file.exists() {
+        return None;
     }
-    Some(project.join(FILE_NAME)).filter(|file| is_own && file.exists())
+    let cure = if is_marked(project) {
+        format!("Delete {DOWNLOADED}")
+    } else if is_from_archive(&file) {
+        format!("Run `touch {FILE_NAME}`")
+    } else {
+        return Some(file);
+    };
+    NOTED.call_once(|| {
+        output::note(&format!(
+            "Note: the downloaded {FILE_NAME} is ignored. {cure} to trust its commands."
+        ));
+    });
+    None
 }
 
 /// Returns the reader of advice about the limits in a project's own testnet file.

@@ -97,7 +97,8 @@ only with your consent. Otherwise give --testnet, or --validator and --runner wi
 
 With --leader or --against, it compares two entries as `ganglion dev` does: it plays new tasks until
 the result is clear or the time is up, or else exactly --rounds rounds. With --testnet, the commands
-that the project names run with its requirements.
+that the project names run with its requirements. Without --rounds, only the first round of a
+comparison decides the exit code.
 
 Examples:
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
@@ -223,13 +224,7 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
         // Only a file or a flag makes the check fail on time.
         plan.enforced = plan.enforced && (!is_joined || args.rounds.plan(None, None)?.enforced);
         args.rounds.note_track(&plan);
-        let mut miner = Program::new(args.command.clone());
-        let project = TestedProject::of(global, args.rounds.testnet.as_deref()).await;
-        if let Some(project) = &project {
-            project.equip(&mut plan.validator);
-            project.equip(&mut miner);
-        }
-        return check_rounds(global, &plan, &miner).await;
+        return Box::pin(check_rounds(global, args, plan)).await;
     }
     if args.rounds != RoundArgs::default() {
         return Err(Failure::input(Code::USAGE, "the flags about rounds need --validator")
@@ -248,14 +243,28 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     result
 }
 
-async fn check_rounds(global: &Global, plan: &Plan, miner: &Program) -> Result<(), Failure> {
-    let outcome = play(plan, miner, &mut ProgressLine::new()).await?;
-    if global.json {
-        output::print_json(&outcome.json(plan))?;
-    } else {
-        output::print(&outcome.text(plan))?;
+async fn check_rounds(global: &Global, args: &CheckArgs, mut plan: Plan) -> Result<(), Failure> {
+    let in_use = [&plan.validator.command[..], &args.command];
+    let project = TestedProject::of(global, args.rounds.testnet.as_deref(), in_use).await;
+    let mut miner = Program::new(args.command.clone());
+    let unequipped = (plan.validator.clone(), miner.clone());
+    if let Some(project) = &project {
+        project.equip(&mut plan.validator);
+        project.equip(&mut miner);
     }
-    outcome.check(plan)
+
+    let mut played = play(&plan, &miner, &mut ProgressLine::new()).await;
+    if project.as_ref().is_some_and(|project| project.falls_back(&played)) {
+        (plan.validator, miner) = unequipped;
+        played = play(&plan, &miner, &mut ProgressLine::new()).await;
+    }
+    let outcome = played?;
+    if global.json {
+        output::print_json(&outcome.json(&plan))?;
+    } else {
+        output::print(&outcome.text(&plan))?;
+    }
+    outcome.check(&plan)
 }
 
 async fn wait_for_hello(handle: &WorkerHandle) -> Result<Started, Failure> {

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_config::internal::HostArgs;
-use ganglion_config::package::Project;
+use ganglion_config::package::{FILE_NAME, Project};
 use ganglion_config::paths::command::make_absolute;
 use ganglion_project::internal::{Host, Installed, Packed, Workspace};
 use ganglion_sandbox::Settings;
@@ -13,8 +13,12 @@ use ganglion_worker::Program;
 
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::subnet::tested::Tested;
+use crate::cli::subnet::tested::{Tested, is_downloaded};
 use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+
+/// The failures of a worker and of a runner that do not start.
+const START_FAILURES: [Code; 2] = [Code::WORKER_SILENT, Code::RUNNER];
 
 /// The project that a testnet file publishes.
 pub(super) struct TestedProject {
@@ -39,9 +43,15 @@ async fn install(global: &Global, dir: &Path) -> Result<Installed, Failure> {
 }
 
 impl TestedProject {
-    /// Finds the project of `testnet`, and installs its requirements where `dev` does.
-    pub(super) async fn of(global: &Global, testnet: Option<&Path>) -> Option<Self> {
-        let tested = Tested::load(testnet?).ok()?;
+    /// Finds the project of `testnet`, and installs its requirements where `dev` does. Returns `None`
+    /// if none of the commands `in_use` is the project's, or if the project is a stranger's.
+    pub(super) async fn of(
+        global: &Global,
+        testnet: Option<&Path>,
+        in_use: [&[String]; 2],
+    ) -> Option<Self> {
+        let testnet = testnet?;
+        let tested = Tested::load(testnet).ok()?;
         let dir = tested.package()?.canonicalize().ok()?;
         let project = Project::read(&dir).ok()?;
 
@@ -54,24 +64,56 @@ impl TestedProject {
         }
         let commands = commands.iter().map(|words| canonical(words, &dir)).collect();
 
-        let mut installed = None;
-        if project.requirements.is_some() {
+        let mut found = Self { dir, project, commands, installed: None };
+        if !in_use.iter().any(|words| found.is_own(words)) {
+            return None;
+        }
+        // Installing runs code, and `runner_paths` would show the user's files to an entry.
+        let files = [testnet.canonicalize().ok()?, found.dir.join(FILE_NAME)];
+        if files.iter().any(|file| is_downloaded(file)) {
+            output::note(
+                "Note: the package was downloaded, so its requirements and runner_paths are not used.",
+            );
+            return None;
+        }
+
+        if found.project.requirements.is_some() {
             // The active environment may have the requirements, even on a machine without an index.
             let warn = |failure: &Failure| {
                 output::note(failure.render().trim_end());
                 output::note("Warning: the check goes on without the project's requirements.");
             };
-            installed = Box::pin(install(global, &dir)).await.inspect_err(warn).ok();
+            found.installed = Box::pin(install(global, &found.dir)).await.inspect_err(warn).ok();
         }
-        Some(Self { dir, project, commands, installed })
+        Some(found)
+    }
+
+    fn is_own(&self, words: &[String]) -> bool {
+        let is_named = |here: PathBuf| self.commands.contains(&canonical(words, &here));
+        !words.is_empty() && std::env::current_dir().is_ok_and(is_named)
+    }
+
+    /// Returns whether a play should be repeated in the user's environment, and warns if so. That
+    /// environment may have a library which the project's requirements lack.
+    pub(super) fn falls_back<T>(&self, played: &Result<T, Failure>) -> bool {
+        let is_start =
+            |failure: &&Failure| START_FAILURES.into_iter().any(|code| failure.has_code(code));
+        let failure = played.as_ref().err().filter(is_start);
+        let Some(failure) = failure.filter(|_| self.installed.is_some()) else { return false };
+        output::note(&format!(
+            "Warning: with only the project's requirements, {}\nThe check goes on in your own \
+             environment. Nodes lack that, so add any missing library to the file that \
+             `requirements` names in {FILE_NAME}.",
+            output::cause_of(failure)
+        ));
+        true
     }
 
     /// Returns the installation and the command with absolute paths, if it is the project's.
     fn own_command(&self, words: &[String]) -> Option<(&Installed, Vec<String>)> {
         let installed = self.installed.as_ref()?;
         let here = std::env::current_dir().ok()?;
-        let is_own = !words.is_empty() && self.commands.contains(&canonical(words, &here));
-        let words = make_absolute(words, &here).ok().filter(|_| is_own)?;
+        let words = make_absolute(words, &here).ok().filter(|_| self.is_own(words))?;
         Some((installed, installed.runner_in(&self.dir, &words)))
     }
 
@@ -88,10 +130,17 @@ impl TestedProject {
         }
     }
 
-    /// Gives the runner the requirements, and the files that the project lets it read.
+    /// Gives the runner the requirements.
     pub(super) fn equip_runner(&self, settings: &mut Settings) {
         if let Some((_, words)) = self.own_command(&settings.runner) {
             settings.runner = words;
+        }
+    }
+
+    /// Lets the project's runner read the files that the project names.
+    pub(super) fn add_runner_paths(&self, settings: &mut Settings) {
+        if !self.is_own(&settings.runner) {
+            return;
         }
         let paths = self.project.runner_paths.iter().map(|path| self.dir.join(path));
         settings.runner_paths.extend(paths.filter(|path| path.exists()));

@@ -53,28 +53,27 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     let mut plan = args.rounds.plan(manifest, own_track)?;
     args.rounds.note_track(&plan);
     flags.require_files(path)?;
-    let project = TestedProject::of(global, args.rounds.testnet.as_deref()).await;
-    let sandbox = sandbox(global, args, &mut plan, joined.as_mut(), project.as_ref()).await?;
+    let (mut settings, packaged) = settings(global, args, &mut plan, joined.as_mut()).await?;
+    let in_use = [&plan.validator.command[..], &settings.runner];
+    let project = TestedProject::of(global, args.rounds.testnet.as_deref(), in_use).await;
 
-    let mut progress = ProgressLine::new();
-    let temporary = scratch()?;
-    progress.show("packing the submission");
-    let mut outcome = Contestant::packed(path, temporary.path().join("submission"), &plan)?;
-    let mut compared: Option<(Contestant, Comparison)> = None;
-    if !outcome.has_failed() {
-        progress.clear();
-        let leaders = Leaders::default();
-        let named = flags.leader.then(|| api.client(global)).transpose()?;
-        let client = named.as_ref().or(joined.as_ref().and_then(Joined::client));
-        if let Some(rival) = flags.find(client, plan.track.as_deref(), &leaders)? {
-            let comparing = compare(&mut plan, &sandbox, &mut outcome, &rival, &mut progress);
-            compared = Some(Box::pin(comparing).await?);
-        } else {
-            let alone = std::slice::from_mut(&mut outcome);
-            evaluate(&mut plan, &sandbox, alone, &mut progress).await?;
-        }
+    let unequipped = plan.validator.clone();
+    let mut equipped = settings.clone();
+    if let Some(project) = &project {
+        project.add_runner_paths(&mut settings);
+        project.add_runner_paths(&mut equipped);
+        project.equip_runner(&mut equipped);
+        project.equip(&mut plan.validator);
     }
-    progress.clear();
+    let sandbox = packaged.unwrap_or_else(|| Sandbox::new(equipped));
+
+    let entry = Entry { global, args, path, joined: joined.as_ref(), leaders: Leaders::default() };
+    let mut played = Box::pin(entry.play(&mut plan, &sandbox)).await;
+    if project.as_ref().is_some_and(|project| project.falls_back(&played)) {
+        plan.validator = unequipped;
+        played = Box::pin(entry.play(&mut plan, &Sandbox::new(settings))).await;
+    }
+    let (outcome, compared) = played?;
 
     if global.json {
         let mut report = plan.with_track(outcome.json(&plan));
@@ -84,12 +83,11 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
         report["comparison"] = compared.map(|(_, comparison)| comparison.json()).into();
         output::print_json(&report)?;
     } else {
-        let ending = match compared {
-            Some((other, comparison)) => comparison.text(&other.metric_lines()),
-            None if outcome.problem().is_none() => flags.closing_text(),
-            None => String::new(),
-        };
-        output::print(&(outcome.text(&plan) + &ending))?;
+        let ending = compared.as_ref().map(|(other, it)| it.text(&other.metric_lines()));
+        output::print(&(outcome.text(&plan) + ending.as_deref().unwrap_or_default()))?;
+        if compared.is_none() && outcome.problem().is_none() {
+            output::note(flags.closing_text().trim_end());
+        }
         for warning in outcome.warnings(&plan) {
             output::note(&format!("Warning: {warning}"));
         }
@@ -97,9 +95,47 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
             output::note(&format!("The runner's last output:\n  {}", outcome.log().join("\n  ")));
         }
     }
-    let Some(why) = outcome.problem() else { return Ok(()) };
+    let Some(why) = outcome.error() else { return Ok(()) };
     let hint = outcome.hint(&plan).unwrap_or_else(|| Code::SUBMISSION_FAILED.hint().into());
     Err(Failure::check(Code::SUBMISSION_FAILED, why).with_hint(hint))
+}
+
+/// The entry that a check is about.
+struct Entry<'a> {
+    global: &'a Global,
+    args: &'a CheckArgs,
+    path: &'a Path,
+    joined: Option<&'a Joined>,
+    leaders: Leaders,
+}
+
+/// An entry's results, and those of the entry with which it was compared.
+type Results = (Contestant, Option<(Contestant, Comparison)>);
+
+impl Entry<'_> {
+    async fn play(&self, plan: &mut Plan, sandbox: &Sandbox) -> Result<Results, Failure> {
+        let SubmissionArgs { rival: flags, api, .. } = &self.args.submission;
+        let mut progress = ProgressLine::new();
+        let temporary = scratch()?;
+        progress.show("packing the submission");
+        let mut outcome = Contestant::packed(self.path, temporary.path().join("submission"), plan)?;
+        progress.clear();
+        if outcome.has_failed() {
+            return Ok((outcome, None));
+        }
+
+        let named = flags.leader.then(|| api.client(self.global)).transpose()?;
+        let client = named.as_ref().or(self.joined.and_then(Joined::client));
+        let mut compared = None;
+        if let Some(rival) = flags.find(client, plan.track.as_deref(), &self.leaders)? {
+            let comparing = compare(plan, sandbox, &mut outcome, &rival, &mut progress);
+            compared = Some(Box::pin(comparing).await?);
+        } else {
+            evaluate(plan, sandbox, std::slice::from_mut(&mut outcome), &mut progress).await?;
+        }
+        progress.clear();
+        Ok((outcome, compared))
+    }
 }
 
 /// Plays one round of the entry at `path` in the competition of the selected node. It asks nothing,
@@ -142,13 +178,13 @@ fn missing(flag: &str) -> Failure {
     )
 }
 
-async fn sandbox(
+/// Returns the sandbox's settings, and the package's sandbox if its runner is needed.
+async fn settings(
     global: &Global,
     args: &CheckArgs,
     plan: &mut Plan,
     joined: Option<&mut Joined>,
-    project: Option<&TestedProject>,
-) -> Result<Sandbox, Failure> {
+) -> Result<(Settings, Option<Sandbox>), Failure> {
     let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
     let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
     let mut settings = Settings::default();
@@ -164,13 +200,9 @@ async fn sandbox(
         None => None,
     };
     settings.scorer = expand_home(&plan.validator.command)?;
-    if let Some(project) = project {
-        project.equip(&mut plan.validator);
-        project.equip_runner(&mut settings);
-    }
     match (settings.scorer.is_empty(), settings.runner.is_empty() && packaged.is_none()) {
         (true, _) => Err(missing("--validator")),
         (_, true) => Err(missing("--runner")),
-        _ => Ok(packaged.unwrap_or_else(|| Sandbox::new(settings))),
+        _ => Ok((settings, packaged)),
     }
 }

@@ -110,8 +110,8 @@ fn assert_notes(output: &CommandOutput, text: &str) {
 #[test]
 fn submit_plays_a_round_only_with_consent_and_asks_only_on_a_terminal() {
     let contest = Contest::start(PATIENT);
-    let (_node, log) = contest.logged(contest.join(""), "ganglion submit PATH");
-    assert!(!log.contains("Raise ") && !log.contains("Lower "), "{log}");
+    let (_node, log) = contest.logged(contest.join(""), "This node observes. To take part");
+    assert!(!log.contains("to fetch a submission") && !log.contains("Joined."), "{log}");
     contest.until_fetched();
     let untested = contest.run("submit broken --dry-run");
     assert_notes(&untested, "Not tested: you have not yet allowed");
@@ -178,6 +178,11 @@ fn a_host_is_asked_for_consent_on_a_terminal_and_warned_otherwise() {
     assert!(log.contains("does not host the leader") && log.contains("--allow-code"), "{log}");
     drop(node);
 
+    let mut unattended = Terminal::start(contest.join("--host-leader --yes"));
+    unattended.until("does not host the leader");
+    assert!(!unattended.screen().contains("Run it?"), "{}", unattended.screen());
+    drop(unattended);
+
     let mut host = Terminal::start(contest.join("--host-leader"));
     host.answer("Run it?", "y");
     host.until("This node observes");
@@ -188,7 +193,7 @@ fn a_host_is_asked_for_consent_on_a_terminal_and_warned_otherwise() {
 fn a_terminal_follows_an_entry_that_is_submitted_after_a_plain_join() {
     let contest = Contest::start("--time-limit 100ms --epoch-length 2s");
     let mut node = Terminal::start(contest.join(""));
-    node.until("This node observes");
+    node.until("ganglion submit PATH");
     let refused = contest.run("submit broken");
     assert!(refused.code == 2 && refused.err.contains("--no-password"), "{refused:?}");
 

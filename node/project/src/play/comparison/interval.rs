@@ -9,6 +9,11 @@
 //! fair and large winnings are rare at any time, which gives the bound for repeated looks
 //! (Orabona and Jun, "Tight concentrations and confidence sequences from the regret of universal
 //! portfolio", 2024).
+//!
+//! If scores vary from load to load, a round's tasks are not independent. A mean is then ruled out
+//! only if Student's test on the rounds' means rules it out too.
+
+use super::pairs::Side;
 
 /// The chance that any of the early looks is wrong in one direction. The last look has 2 %, so the
 /// whole comparison is wrong in each direction at most 2.5 % of the time.
@@ -27,6 +32,42 @@ pub(super) enum Look {
     Last,
 }
 
+impl Look {
+    /// Returns the log-likelihood ratio that rules a mean out, after `count` observations.
+    fn threshold(self, count: usize) -> f64 {
+        match self {
+            Self::Early => (2.0 * (count as f64 + 1.0).sqrt() / EARLY_ERROR).ln(),
+            Self::Last => LAST_QUANTILE.powi(2) / 2.0,
+        }
+    }
+
+    /// Returns how many rounds Student's test needs. Fewer can agree closely by chance.
+    const fn rounds_min(self) -> usize {
+        match self {
+            Self::Early => 8,
+            Self::Last => 4,
+        }
+    }
+}
+
+/// Returns Student's interval for the mean of `rounds`, which is endless if they are too few.
+fn interval_of_rounds(rounds: &[f64], look: Look) -> [f64; 2] {
+    if rounds.len() < look.rounds_min() {
+        return [f64::NEG_INFINITY, f64::INFINITY];
+    }
+    let count = rounds.len() as f64;
+    let freedom = count - 1.0;
+    let mean = rounds.iter().sum::<f64>() / count;
+    let variance = rounds.iter().map(|round| (round - mean).powi(2)).sum::<f64>() / freedom;
+
+    // Wallace's approximation (1959) turns a normal quantile into Student's. Both are squared here.
+    let correction = (8.0 * freedom + 3.0) / (8.0 * freedom + 1.0);
+    let normal = 2.0 * look.threshold(rounds.len()) * correction.powi(2);
+    let student = freedom * (normal / freedom).exp_m1();
+    let radius = (student * variance / count).sqrt();
+    [mean - radius, mean + radius]
+}
+
 /// The differences between two entries' scores, one for each task.
 #[derive(Clone, Debug)]
 pub(super) struct Differences {
@@ -35,33 +76,40 @@ pub(super) struct Differences {
     range: f64,
     /// The log-likelihood ratio that rules a mean out.
     threshold: f64,
+    /// The means that the rounds do not rule out, if scores vary from load to load.
+    by_rounds: Option<[f64; 2]>,
+    unfinished: Option<(Side, usize)>,
 }
 
 impl Differences {
-    /// Takes pairs of scores from 0 to 1, of which there must be at least one.
-    pub(super) fn new(pairs: &[[f64; 2]], look: Look) -> Self {
+    /// Takes pairs of scores from 0 to 1, of which there must be at least one. `rounds` has each
+    /// round's mean difference, if scores vary from load to load. `unfinished` names the entry that
+    /// held up a dropped round, and that round's number of tasks.
+    pub(super) fn new(
+        pairs: &[[f64; 2]],
+        rounds: Option<&[f64]>,
+        unfinished: Option<(Side, usize)>,
+        look: Look,
+    ) -> Self {
         // With a range of 1, no number of tasks could separate entries whose scores are all tiny.
         let highest = pairs.iter().flatten().copied().fold(0.0, f64::max);
-        let count = pairs.len() as f64;
-        let threshold = match look {
-            Look::Early => (2.0 * (count + 1.0).sqrt() / EARLY_ERROR).ln(),
-            Look::Last => LAST_QUANTILE.powi(2) / 2.0,
-        };
         Self {
             values: pairs.iter().map(|[own, other]| own - other).collect(),
             range: if highest > 0.0 { highest } else { 1.0 },
-            threshold,
+            threshold: look.threshold(pairs.len()),
+            by_rounds: rounds.map(|rounds| interval_of_rounds(rounds, look)),
+            unfinished,
         }
     }
 
     /// Returns whether the whole interval lies above `mean`.
     pub(super) fn is_above(&self, mean: f64) -> bool {
-        self.rules_out(mean, 1.0)
+        self.by_rounds.is_none_or(|[low, _]| low > mean) && self.rules_out(mean, Side::Own)
     }
 
     /// Returns whether the whole interval lies below `mean`.
     pub(super) fn is_below(&self, mean: f64) -> bool {
-        self.rules_out(mean, -1.0)
+        self.by_rounds.is_none_or(|[_, high]| high < mean) && self.rules_out(mean, Side::Other)
     }
 
     /// Returns the lowest and the highest mean that are not ruled out.
@@ -71,16 +119,21 @@ impl Differences {
         [low, high]
     }
 
-    /// Bets that the differences are above `mean`, or with a `sign` of -1 that they are below it.
-    fn rules_out(&self, mean: f64, sign: f64) -> bool {
+    /// Bets that the differences are more in favour of `side` than `mean` is.
+    fn rules_out(&self, mean: f64, side: Side) -> bool {
+        let sign = if side == Side::Own { 1.0 } else { -1.0 };
         let worst_loss = self.range + sign * mean;
         if worst_loss <= 0.0 {
             return true;
         }
 
-        // Each return is relative to the stake, all of which the imagined task loses.
+        // An entry that hangs would score 0, so it must not gain from the round being dropped.
+        let dropped = self.unfinished.filter(|(slow, _)| *slow == side);
+        let imagined = 1 + dropped.map_or(0, |(_, tasks)| tasks);
+
+        // Each return is relative to the stake, all of which an imagined task loses.
         let returns = self.values.iter().map(|value| sign * (value - mean) / worst_loss);
-        let returns: Vec<f64> = returns.chain([-1.0]).collect();
+        let returns: Vec<f64> = returns.chain(std::iter::repeat_n(-1.0, imagined)).collect();
         let slope = |share: f64| returns.iter().map(|it| it / (1.0 + share * it)).sum::<f64>();
         if slope(0.0) <= 0.0 {
             return false;

@@ -1,9 +1,11 @@
 //! Plays the user's entry against another on the same tasks, and says whether it is better.
 //!
-//! `stopping` chooses the tasks and ends the play, `interval` has the statistics, and `report` the
-//! words. `docs/spec/sandbox.md`, "Comparing two entries", describes the method.
+//! `stopping` chooses the tasks and ends the play, `pairs` keeps the scores, `interval` has the
+//! statistics, and `report` the words. `docs/spec/sandbox.md`, "Comparing two entries", describes
+//! the method.
 
 mod interval;
+mod pairs;
 mod report;
 mod stopping;
 #[cfg(test)]
@@ -18,11 +20,12 @@ use ganglion_consensus::internal::score_to_exceed;
 use ganglion_sandbox::internal::list_submission;
 use ganglion_sandbox::{Sandbox, archive};
 use ganglion_worker::{MadeTask, Role, SCORE_ONE, WorkerHandle};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
+use self::pairs::Side;
 pub use self::report::Comparison;
 use self::report::Finding;
-use self::stopping::{Budget, Contest};
+use self::stopping::{Budget, Contest, Round};
 use super::evaluating::{Arena, Loading};
 use super::plan::Plan;
 use super::starting::spawn;
@@ -150,6 +153,7 @@ async fn play(
         stop,
         time,
         problem: other.problem().filter(|_| !own.has_failed()),
+        own_problem: own.problem(),
         lost_round: own.lost_round.clone().or_else(|| other.lost_round.clone()),
     })
 }
@@ -165,30 +169,98 @@ struct Sandboxed<'a> {
     progress: &'a mut dyn Progress,
 }
 
+/// Gives `entry` its turn, after which it stays loaded if it `may_pause`. An entry that fails while
+/// it is restricted in that way repeats the turn, and plays all further ones, as on a validator.
+async fn turn(
+    arena: &Arena<'_>,
+    entry: &mut Contestant,
+    (round, tasks): (u32, &[MadeTask]),
+    may_pause: &mut bool,
+    progress: &mut dyn Progress,
+) -> Result<(), Failure> {
+    if *may_pause {
+        *may_pause = Box::pin(arena.turn(entry, round, tasks, Loading::Once, progress)).await?;
+    }
+    if !*may_pause {
+        Box::pin(arena.turn(entry, round, tasks, Loading::AsValidators, progress)).await?;
+    }
+    Ok(())
+}
+
+/// Pairs the scores of the entries' last round.
+fn last_scores(entries: [&Contestant; 2]) -> Round {
+    if entries.iter().any(|entry| entry.has_failed()) {
+        return Round::Scored(Vec::new());
+    }
+    let [own, other] = entries.map(|entry| entry.scores.last().into_iter().flatten());
+    Round::Scored(own.zip(other).map(|(own, other)| [*own, *other]).collect())
+}
+
 impl Contest for Sandboxed<'_> {
     async fn draw(&mut self, round: u32, index: u32) -> Result<Vec<MadeTask>, Failure> {
         self.arena.draw(round, index).await
     }
 
-    async fn play(&mut self, round: u32, tasks: &[MadeTask]) -> Result<Vec<[i64; 2]>, Failure> {
+    async fn play(
+        &mut self,
+        round: u32,
+        tasks: &[MadeTask],
+        deadline: Option<Duration>,
+    ) -> Result<Round, Failure> {
         self.arena.check_environment().await?;
-        for (entry, may_pause) in self.entries.iter_mut().zip(&mut self.may_pause) {
+        for (at, side) in [Side::Own, Side::Other].into_iter().enumerate() {
             // The first round is always played as on a validator, to show whether the entry keeps
             // the limits. After it, loading a large model each time would leave few tasks to compare.
-            if round > 1 && *may_pause {
-                let turn = self.arena.turn(entry, round, tasks, Loading::Once, self.progress);
-                *may_pause = Box::pin(turn).await?;
-                if *may_pause {
-                    continue;
-                }
-            }
-            let turn = self.arena.turn(entry, round, tasks, Loading::AsValidators, self.progress);
-            Box::pin(turn).await?;
+            let may_pause = if round > 1 { &mut self.may_pause[at] } else { &mut false };
+            let turn =
+                turn(&self.arena, self.entries[at], (round, tasks), may_pause, self.progress);
+            let played = match deadline {
+                Some(deadline) => timeout_at(self.began + deadline, turn).await,
+                None => Ok(turn.await),
+            };
+            let Ok(played) = played else {
+                self.entries.iter_mut().for_each(|entry| entry.drop_scores_of(round));
+                return Ok(Round::Unfinished(side));
+            };
+            played?;
         }
 
-        let [own, other] =
-            self.entries.each_ref().map(|entry| entry.scores.last().into_iter().flatten());
-        Ok(own.zip(other).map(|(own, other)| [*own, *other]).collect())
+        if round == 1 && self.arena.plan.rounds.is_none() {
+            self.entries[0].settle();
+        }
+        Ok(last_scores([self.entries[0], self.entries[1]]))
+    }
+
+    async fn replay(
+        &mut self,
+        round: u32,
+        tasks: &[MadeTask],
+        deadline: Duration,
+    ) -> Result<Round, Failure> {
+        let mut copies = self.entries.each_ref().map(|it| Contestant::unpacked(it.dir.clone()));
+        for (at, side) in [Side::Own, Side::Other].into_iter().enumerate() {
+            self.entries[at].resident.unload().await;
+            let may_pause = &mut self.may_pause[at];
+            let turn = turn(&self.arena, &mut copies[at], (round, tasks), may_pause, self.progress);
+            let Ok(played) = timeout_at(self.began + deadline, turn).await else {
+                return Ok(Round::Unfinished(side));
+            };
+            played?;
+            // The next round can use this load.
+            std::mem::swap(&mut self.entries[at].resident, &mut copies[at].resident);
+        }
+        Ok(last_scores(copies.each_ref()))
+    }
+
+    fn validators_reload(&self) -> bool {
+        !self.arena.plan.competition.keep_loaded
+    }
+
+    async fn reload_always(&mut self) {
+        self.may_pause = [false; 2];
+        for entry in &mut self.entries {
+            entry.resident.unload().await;
+        }
     }
 
     fn has_failed(&self) -> [bool; 2] {

@@ -6,7 +6,8 @@ use ganglion_base::internal::counted;
 use ganglion_base::text::line;
 use serde_json::{Value, json};
 
-use super::stopping::{Pairs, Stop, Verdict};
+use super::pairs::{Pairs, Side, Verdict};
+use super::stopping::Stop;
 use crate::play::report::{ms, time};
 
 /// How the user's entry did against another on the same tasks.
@@ -20,6 +21,8 @@ pub struct Comparison {
     pub(super) time: Duration,
     /// Why the other entry lost some or all of its score.
     pub(super) problem: Option<String>,
+    /// Why the user's entry did.
+    pub(super) own_problem: Option<String>,
     /// Why a whole round did not count for one of the two.
     pub(super) lost_round: Option<String>,
 }
@@ -33,6 +36,11 @@ pub(super) struct Finding {
     interval: [f64; 2],
     margin: f64,
     verdict: Verdict,
+    /// The number of rounds, if scores varied from load to load.
+    loads: Option<usize>,
+    has_variants: bool,
+    /// The entry that held up the last round, if that was dropped.
+    unfinished: Option<Side>,
 }
 
 impl Finding {
@@ -44,7 +52,38 @@ impl Finding {
         let interval =
             if stop == Stop::SameFiles { [0.0; 2] } else { pairs.differences(stop).interval() };
         let verdict = pairs.verdict(stop, margin);
-        Some(Self { tasks: pairs.count(), own, other, interval, margin, verdict })
+        Some(Self {
+            tasks: pairs.count(),
+            own,
+            other,
+            interval,
+            margin,
+            verdict,
+            loads: pairs.loads(),
+            has_variants: pairs.drawn.has_variants(),
+            unfinished: pairs.unfinished.map(|(side, _)| side),
+        })
+    }
+
+    /// Says what has widened the interval, in a line for each cause.
+    fn notes(&self) -> String {
+        let mut text = String::new();
+        if let Some(loads) = self.loads {
+            text += &format!(
+                "An entry's scores changed when it was loaded again, so the interval rests on {}.\n",
+                counted(loads, "round")
+            );
+        }
+        if self.has_variants {
+            text += "Tasks with the same secret count once, because they seem to be variants of one item.\n";
+        }
+        if let Some(side) = self.unfinished {
+            let entry = if side == Side::Own { "Your entry" } else { "The other entry" };
+            text += &format!(
+                "{entry} was unusually slow in the last round, which was dropped for both. It may hang.\n"
+            );
+        }
+        text
     }
 
     fn difference(&self) -> f64 {
@@ -72,7 +111,12 @@ A local score cannot be compared with the leaderboard's score to beat, which is 
         let Some(found) = &self.finding else {
             let why = match (problem, self.stop) {
                 (Some(problem), Stop::Failure) => problem.into_owned(),
-                (None, Stop::Failure) => "your entry failed".into(),
+                (None, Stop::Failure) => {
+                    format!(
+                        "of your entry: {}",
+                        line(self.own_problem.as_deref().unwrap_or("it failed"))
+                    )
+                }
                 _ => line(self.lost_round.as_deref().unwrap_or("no round counted")).into_owned(),
             };
             return format!("{name:<10} not compared, because {why}\n");
@@ -104,7 +148,14 @@ A local score cannot be compared with the leaderboard's score to beat, which is 
             self.ending()
         );
 
-        text += &format!("\n{}{}\n", sentence(found.verdict), self.advice(found.verdict));
+        text += &format!("\n{}{}\n", self.sentence(found.verdict), self.advice(found.verdict));
+        if let Some(why) = &self.own_problem {
+            text += &format!(
+                "This verdict already counts your entry's problem as scores of 0. Correct it anyway: {}\n",
+                line(why)
+            );
+        }
+        text += &found.notes();
         if let Some(why) = &self.lost_round {
             text += &format!(
                 "A whole round was lost, so the result is less certain than it looks: {}\n",
@@ -112,6 +163,15 @@ A local score cannot be compared with the leaderboard's score to beat, which is 
             );
         }
         text + Self::CAVEAT
+    }
+
+    const fn sentence(&self, verdict: Verdict) -> &'static str {
+        match (verdict, self.stop) {
+            (_, Stop::SameFiles) => {
+                "Both entries are the same, so any difference between their scores is chance."
+            }
+            _ => sentence(verdict),
+        }
     }
 
     const fn ending(&self) -> &'static str {
@@ -157,6 +217,9 @@ A local score cannot be compared with the leaderboard's score to beat, which is 
             "distinct_tasks": found.map_or(0, |it| it.tasks),
             "time_ms": ms(self.time),
             "stopped": self.stop,
+            "loads": found.and_then(|it| it.loads),
+            "unfinished": found.and_then(|it| it.unfinished),
+            "own_problem": self.own_problem,
             "other_problem": self.problem,
             "lost_round": self.lost_round,
         })

@@ -1,13 +1,13 @@
-//! Which tasks a comparison plays, when it stops, and what it concludes.
+//! Which tasks a comparison plays, and when it stops.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ganglion_base::exit::Failure;
-use ganglion_worker::{MadeTask, SCORE_ONE};
+use ganglion_worker::MadeTask;
 use serde::Serialize;
 
-use super::interval::{Differences, Look};
+use super::pairs::{Pairs, Side, Verdict};
 
 /// A comparison without `--rounds` stops at this many tasks, to bound its memory.
 const TASKS_MAX: usize = 50_000;
@@ -15,15 +15,54 @@ const TASKS_MAX: usize = 50_000;
 const REPEATS_MAX: usize = 500;
 /// Entries that differ on 1 % of all tasks tie on this many only one time in twenty.
 const TIES_ENOUGH: usize = 300;
+/// A load that tosses a coin gives the first load's scores this often in a row one time in 32.
+const RELOADS_MAX: usize = 5;
+/// No further reload begins after this long, so a model that loads slowly has only one.
+const RELOADS_TIME: Duration = Duration::from_secs(3);
+/// How many tasks a reloaded entry answers again.
+const RELOAD_TASKS: usize = 32;
+/// The largest difference, in millionths, that is put down to the rounding of floats.
+const ROUNDING: i64 = 2;
+/// A round may run past the limit until it has taken this many times as long as any before it.
+/// Ordinary rounds therefore finish, and their results do not decide which of them count.
+const OVERRUN: u32 = 2;
 
-/// Two entries, and the validator whose tasks they play.
+/// How a round ended.
+pub(super) enum Round {
+    /// Both scores for each task in millionths, the user's first. There are none if the round is
+    /// void or an entry has failed.
+    Scored(Vec<[i64; 2]>),
+    /// This entry was playing at the deadline. The round counts for neither.
+    Unfinished(Side),
+}
+
+/// Two entries, and the validator whose tasks they play. A deadline counts from the beginning of
+/// the comparison.
 pub(super) trait Contest {
     /// Draws a batch. Each `index` has another seed.
     async fn draw(&mut self, round: u32, index: u32) -> Result<Vec<MadeTask>, Failure>;
 
-    /// Plays both entries, and returns their scores for each task in millionths, the user's first.
-    /// There are none if the round is void or an entry has failed.
-    async fn play(&mut self, round: u32, tasks: &[MadeTask]) -> Result<Vec<[i64; 2]>, Failure>;
+    /// Plays both entries.
+    async fn play(
+        &mut self,
+        round: u32,
+        tasks: &[MadeTask],
+        deadline: Option<Duration>,
+    ) -> Result<Round, Failure>;
+
+    /// Loads both entries again, and plays tasks of `round` without adding to their results.
+    async fn replay(
+        &mut self,
+        round: u32,
+        tasks: &[MadeTask],
+        deadline: Duration,
+    ) -> Result<Round, Failure>;
+
+    /// Returns whether validators load an entry again for each round.
+    fn validators_reload(&self) -> bool;
+
+    /// Loads the entries again for each further round.
+    async fn reload_always(&mut self);
 
     /// Returns for each entry whether it has failed, and plays no more.
     fn has_failed(&self) -> [bool; 2];
@@ -60,89 +99,6 @@ pub(super) enum Stop {
     Failure,
 }
 
-/// How the user's entry compares with the other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(super) enum Verdict {
-    BetterByMargin,
-    /// It is better, and the interval contains the margin.
-    Better,
-    BetterBelowMargin,
-    /// The interval contains 0.
-    Chance,
-    Same,
-    Worse,
-}
-
-/// The two entries' scores on each distinct task.
-#[derive(Debug, Default)]
-pub(super) struct Pairs {
-    seen: BTreeSet<[u8; 32]>,
-    scores: Vec<[f64; 2]>,
-}
-
-/// Identifies a task by its content, because many seeds draw the same row of a small data set.
-fn identity(task: &MadeTask) -> [u8; 32] {
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(&(task.input.len() as u64).to_be_bytes());
-    hasher.update(&task.input).update(&task.secret).finalize().into()
-}
-
-impl Pairs {
-    fn add(&mut self, tasks: &[MadeTask], scores: &[[i64; 2]]) {
-        for (task, pair) in tasks.iter().zip(scores) {
-            if self.seen.insert(identity(task)) {
-                self.scores.push(pair.map(|score| score as f64 / SCORE_ONE as f64));
-            }
-        }
-    }
-
-    pub(super) const fn count(&self) -> usize {
-        self.scores.len()
-    }
-
-    /// Returns the mean score of the user's entry, and that of the other.
-    pub(super) fn means(&self) -> [f64; 2] {
-        let sum = |side: usize| self.scores.iter().map(|pair| pair[side]).sum::<f64>();
-        [0, 1].map(|side| sum(side) / self.count().max(1) as f64)
-    }
-
-    /// Returns the differences for an interval that is valid although the play ended with `stop`.
-    pub(super) fn differences(&self, stop: Stop) -> Differences {
-        Differences::new(&self.scores, if stop == Stop::Decided { Look::Early } else { Look::Last })
-    }
-
-    /// Compares the interval with 0 and with `margin`.
-    pub(super) fn verdict(&self, stop: Stop, margin: f64) -> Verdict {
-        let differences = self.differences(stop);
-        if self.scores.iter().all(|[own, other]| own == other) {
-            Verdict::Same
-        } else if differences.is_below(0.0) {
-            Verdict::Worse
-        } else if !differences.is_above(0.0) {
-            Verdict::Chance
-        } else if differences.is_above(margin) {
-            Verdict::BetterByMargin
-        } else if differences.is_below(margin) {
-            Verdict::BetterBelowMargin
-        } else {
-            Verdict::Better
-        }
-    }
-
-    /// Returns why further tasks would not change the verdict, if that is so.
-    fn early_stop(&self, contest: &impl Contest, is_first_look: bool) -> Option<Stop> {
-        match self.verdict(Stop::Decided, contest.margin(self.means()[1])) {
-            Verdict::Same if is_first_look && contest.is_copy() => Some(Stop::SameFiles),
-            Verdict::Same => (self.count() >= TIES_ENOUGH).then_some(Stop::Decided),
-            Verdict::Better | Verdict::Chance => None,
-            Verdict::BetterByMargin | Verdict::BetterBelowMargin | Verdict::Worse => {
-                Some(Stop::Decided)
-            }
-        }
-    }
-}
-
 /// Plays rounds, at least one, until `budget` or the result says to stop.
 pub(super) async fn play(
     contest: &mut impl Contest,
@@ -164,14 +120,21 @@ async fn play_rounds(
     pairs: &mut Pairs,
     rounds: u32,
 ) -> Result<Stop, Failure> {
+    let is_copy = contest.is_copy();
     for round in 1..=rounds {
         let tasks = contest.draw(round, 0).await?;
-        pairs.add(&tasks, &contest.play(round, &tasks).await?);
+        if let Round::Scored(scores) = contest.play(round, &tasks, None).await? {
+            let is_first = pairs.count() == 0 && !scores.is_empty();
+            pairs.add(&tasks, &scores);
+            if is_first && !is_copy {
+                pairs.varies_by_load = varies_by_load(contest, round, &tasks, &scores).await?;
+            }
+        }
         if contest.has_failed()[0] {
             return Ok(Stop::Failure);
         }
     }
-    Ok(Stop::Rounds)
+    Ok(if is_copy { Stop::SameFiles } else { Stop::Rounds })
 }
 
 async fn play_until_clear(
@@ -181,54 +144,130 @@ async fn play_until_clear(
     batch_size: usize,
 ) -> Result<Stop, Failure> {
     let mut looked_at = 0;
+    let mut longest = Duration::ZERO;
     let mut round = 0;
     loop {
         round += 1;
         let began = contest.elapsed();
-        let tasks = new_tasks(contest, pairs, round, limit, batch_size).await?;
+        let tasks = if pairs.varies_by_load {
+            // A further load is evidence even on old tasks, which a small stand-in soon needs.
+            contest.draw(round, 0).await?
+        } else {
+            new_tasks(contest, pairs, round, limit, batch_size).await?
+        };
         if tasks.is_empty() {
             return Ok(if contest.elapsed() < limit { Stop::NoNewTasks } else { Stop::Time });
         }
-        pairs.add(&tasks, &contest.play(round, &tasks).await?);
+
+        // The first round shows whether the entries keep the subnet's limits, so it has only those.
+        let deadline = (round > 1).then(|| limit.max(contest.elapsed() + longest * OVERRUN));
+        let scores = match contest.play(round, &tasks, deadline).await? {
+            Round::Scored(scores) => scores,
+            Round::Unfinished(side) => {
+                pairs.unfinished = Some((side, tasks.len()));
+                return Ok(Stop::Time);
+            }
+        };
+        let is_first = pairs.count() == 0 && !scores.is_empty();
+        pairs.add(&tasks, &scores);
         if contest.has_failed().contains(&true) {
             return Ok(Stop::Failure);
         }
+        if is_first && contest.is_copy() {
+            return Ok(Stop::SameFiles);
+        }
+
+        // The play ends with the round that is nearest to the limit.
+        let time = contest.elapsed() - began;
+        longest = longest.max(time);
+        let is_over = |now: Duration| now + time / 2 >= limit;
+        if is_first {
+            let is_open = matches!(pairs.verdict(Stop::Time, 0.0), Verdict::Chance | Verdict::Same);
+            if is_open && is_over(contest.elapsed()) {
+                // A reload could only widen the interval, which contains 0 already.
+                return Ok(Stop::Time);
+            }
+            pairs.varies_by_load = varies_by_load(contest, round, &tasks, &scores).await?;
+            if pairs.varies_by_load {
+                contest.reload_always().await;
+            }
+        }
 
         // A look takes time in proportion to all tasks so far, so it waits for a tenth more.
-        if pairs.count() > looked_at + looked_at / 10 {
-            if let Some(stop) = pairs.early_stop(contest, looked_at == 0) {
-                return Ok(stop);
+        if pairs.played() > looked_at + looked_at / 10 {
+            if is_clear(pairs, contest) {
+                return Ok(Stop::Decided);
             }
-            looked_at = pairs.count();
+            looked_at = pairs.played();
         }
-
-        // A round is never cut short, so this ends with the round that is nearest to the limit.
-        let now = contest.elapsed();
-        if now + (now - began) / 2 >= limit {
+        if is_over(contest.elapsed()) {
             return Ok(Stop::Time);
         }
-        if pairs.count() >= TASKS_MAX {
+        if pairs.played() >= TASKS_MAX {
             return Ok(Stop::TaskLimit);
         }
     }
+}
+
+/// Returns whether further tasks would not change the verdict.
+fn is_clear(pairs: &Pairs, contest: &impl Contest) -> bool {
+    match pairs.verdict(Stop::Decided, contest.margin(pairs.means()[1])) {
+        Verdict::Same => pairs.count() >= TIES_ENOUGH,
+        Verdict::Better | Verdict::Chance => false,
+        Verdict::BetterByMargin | Verdict::BetterBelowMargin | Verdict::Worse => true,
+    }
+}
+
+/// Returns whether a new load fails to repeat the `scores` that `tasks` got.
+///
+/// An entry that draws random numbers while it loads is lucky or unlucky on all tasks of that load.
+/// Validators average that out over their rounds, and so must a comparison.
+async fn varies_by_load(
+    contest: &mut impl Contest,
+    round: u32,
+    tasks: &[MadeTask],
+    scores: &[[i64; 2]],
+) -> Result<bool, Failure> {
+    if !contest.validators_reload() {
+        return Ok(false);
+    }
+    let tasks = &tasks[..tasks.len().min(RELOAD_TASKS)];
+    let began = contest.elapsed();
+    // All the time so far went into the round that is repeated.
+    let patience = (began * OVERRUN).max(RELOADS_TIME);
+
+    for _ in 0..RELOADS_MAX {
+        let deadline = contest.elapsed() + patience;
+        let Round::Scored(again) = contest.replay(round, tasks, deadline).await? else {
+            return Ok(true);
+        };
+        let mut both = again.as_flattened().iter().zip(scores.as_flattened());
+        if again.is_empty() || both.any(|(again, first)| (again - first).abs() > ROUNDING) {
+            return Ok(true);
+        }
+        if contest.elapsed() >= RELOADS_TIME {
+            break;
+        }
+    }
+    Ok(false)
 }
 
 /// Draws up to `batch_size` tasks that have not been played, since repeated ones would use time and
 /// tell nothing.
 async fn new_tasks(
     contest: &mut impl Contest,
-    pairs: &Pairs,
+    pairs: &mut Pairs,
     round: u32,
     limit: Duration,
     batch_size: usize,
 ) -> Result<Vec<MadeTask>, Failure> {
     let mut tasks = Vec::new();
-    let mut drawn = BTreeSet::new();
+    let mut taken = BTreeSet::new();
     let mut repeats = 0;
     for index in 0.. {
-        for task in contest.draw(round, index).await? {
-            let id = identity(&task);
-            if pairs.seen.contains(&id) || !drawn.insert(id) {
+        let batch = contest.draw(round, index).await?;
+        for (id, task) in pairs.drawn.add(&batch).into_iter().zip(batch) {
+            if pairs.has(&id) || !taken.insert(id) {
                 repeats += 1;
             } else {
                 repeats = 0;

@@ -1,7 +1,8 @@
 use ganglion_types::PayoutRules;
 use ganglion_types::internal::Rules;
 
-use super::stopping::{Pairs, Stop, Verdict};
+use super::pairs::{Pairs, Verdict};
+use super::stopping::Stop;
 use super::*;
 
 const COMPARISONS: u64 = 200;
@@ -13,7 +14,8 @@ const ENDLESS: u64 = u64::MAX;
 /// Gives the user's score and the other's, from three numbers between 0 and 1 that the task fixes.
 type Scores = fn([f64; 3]) -> [f64; 2];
 
-/// Two entries whose scores depend only on the task. Each round takes a second.
+/// Two entries whose scores depend only on the task, unless they have `luck`. Each round takes a
+/// second, and a replay no time.
 struct Simulated {
     seed: u64,
     stand_in: u64,
@@ -22,6 +24,12 @@ struct Simulated {
     round_time: Duration,
     rounds: u32,
     played: usize,
+    /// What a load adds to all of an entry's scores, from a number between 0 and 1.
+    luck: fn(f64) -> f64,
+    loads: u64,
+    reloads: bool,
+    /// The round in which this entry hangs.
+    hang: Option<(u32, Side)>,
 }
 
 fn random(key: [u64; 3]) -> [u64; 4] {
@@ -33,7 +41,31 @@ fn random(key: [u64; 3]) -> [u64; 4] {
 impl Simulated {
     const fn new(seed: u64, stand_in: u64, scores: Scores) -> Self {
         let round_time = Duration::from_secs(1);
-        Self { seed, stand_in, scores, is_copy: false, round_time, rounds: 0, played: 0 }
+        Self {
+            seed,
+            stand_in,
+            scores,
+            is_copy: false,
+            round_time,
+            rounds: 0,
+            played: 0,
+            luck: |_| 0.0,
+            loads: 0,
+            reloads: false,
+            hang: None,
+        }
+    }
+
+    fn score(&self, tasks: &[MadeTask]) -> Round {
+        let fraction = |number: u64| number as f64 / u64::MAX as f64;
+        let luck = random([self.seed, self.loads, u64::MAX]).map(fraction).map(self.luck);
+        let scores = |task: &MadeTask| {
+            let row = u64::from_le_bytes(task.input[..].try_into().unwrap());
+            let [numbers @ .., _] = random([self.seed, row, 0]);
+            let scores = (self.scores)(numbers.map(fraction));
+            [0, 1].map(|side| ((scores[side] + luck[side]) * SCORE_ONE as f64).round() as i64)
+        };
+        Round::Scored(tasks.iter().map(scores).collect())
     }
 
     fn compare(&mut self, budget: Budget) -> (Pairs, Stop, Verdict) {
@@ -52,16 +84,33 @@ impl Contest for Simulated {
         Ok(rows.map(|row| task(row % self.stand_in)).collect())
     }
 
-    async fn play(&mut self, _: u32, tasks: &[MadeTask]) -> Result<Vec<[i64; 2]>, Failure> {
+    async fn play(
+        &mut self,
+        round: u32,
+        tasks: &[MadeTask],
+        deadline: Option<Duration>,
+    ) -> Result<Round, Failure> {
+        if let Some((_, side)) = self.hang.filter(|(at, _)| *at == round) {
+            assert_eq!(deadline, Some(Duration::from_secs(15)));
+            return Ok(Round::Unfinished(side));
+        }
         self.rounds += 1;
         self.played += tasks.len();
-        let scores = |task: &MadeTask| {
-            let row = u64::from_le_bytes(task.input[..].try_into().unwrap());
-            let [numbers @ .., _] = random([self.seed, row, 0]);
-            let scores = (self.scores)(numbers.map(|it| it as f64 / u64::MAX as f64));
-            scores.map(|score| (score * SCORE_ONE as f64).round() as i64)
-        };
-        Ok(tasks.iter().map(scores).collect())
+        self.loads += u64::from(self.reloads);
+        Ok(self.score(tasks))
+    }
+
+    async fn replay(&mut self, _: u32, tasks: &[MadeTask], _: Duration) -> Result<Round, Failure> {
+        self.loads += 1;
+        Ok(self.score(tasks))
+    }
+
+    fn validators_reload(&self) -> bool {
+        true
+    }
+
+    async fn reload_always(&mut self) {
+        self.reloads = true;
     }
 
     fn has_failed(&self) -> [bool; 2] {
@@ -87,7 +136,12 @@ fn passes(number: f64, accuracy: f64) -> f64 {
 
 /// Counts the comparisons in which the user's entry is called better, by the margin or not.
 fn called_better(name: &str, stand_in: u64, scores: Scores) -> usize {
-    let verdict = |seed| Simulated::new(seed, stand_in, scores).compare(BUDGET).2;
+    called_better_with(name, stand_in, scores, |_| 0.0)
+}
+
+fn called_better_with(name: &str, stand_in: u64, scores: Scores, luck: fn(f64) -> f64) -> usize {
+    let verdict =
+        |seed| Simulated { luck, ..Simulated::new(seed, stand_in, scores) }.compare(BUDGET).2;
     let better = [Verdict::BetterByMargin, Verdict::Better, Verdict::BetterBelowMargin];
     let count = (0..COMPARISONS).filter(|seed| better.contains(&verdict(*seed))).count();
     let tasks = if stand_in == ENDLESS { "endless".into() } else { stand_in.to_string() };
@@ -140,6 +194,38 @@ fn a_clearly_better_entry_is_recognised() {
             assert!(called_better(name, stand_in, scores) >= 180, "{name}, from {stand_in} tasks");
         }
     }
+}
+
+#[test]
+fn the_luck_of_a_load_is_not_taken_for_skill() {
+    let equal: Scores = |[task, ..]| [0.4 * task; 2];
+    let better: Scores = |[task, ..]| [0.2 + 0.4 * task, 0.4 * task];
+    for stand_in in [ENDLESS, 100] {
+        assert!(called_better_with("lucky loads", stand_in, equal, |it| 0.4 * it) <= 10);
+        assert!(called_better_with("a coin", stand_in, equal, |it| 0.4 * it.round()) <= 10);
+        assert!(called_better_with("better, with luck", stand_in, better, |it| 0.2 * it) >= 180);
+    }
+}
+
+#[test]
+fn a_copy_is_never_better_however_lucky_it_is() {
+    for budget in [BUDGET, Budget::Rounds(3)] {
+        let mut contest = Simulated { is_copy: true, ..Simulated::new(1, ENDLESS, |_| [0.9, 0.1]) };
+        let (_, stop, verdict) = contest.compare(budget);
+        assert_eq!((stop, verdict), (Stop::SameFiles, Verdict::Same));
+    }
+}
+
+#[test]
+fn an_entry_gains_nothing_from_a_round_that_it_did_not_finish() {
+    let verdict = |side| {
+        let slightly_better = Simulated::new(1, ENDLESS, |_| [0.54, 0.5]);
+        let (pairs, stop, verdict) =
+            Simulated { hang: Some((4, side)), ..slightly_better }.compare(BUDGET);
+        assert_eq!((pairs.count(), stop), (3 * BATCH_SIZE, Stop::Time));
+        verdict
+    };
+    assert_eq!([Side::Other, Side::Own].map(verdict), [Verdict::BetterByMargin, Verdict::Chance]);
 }
 
 #[test]

@@ -1,0 +1,117 @@
+//! The scores that a comparison has collected, and what they show.
+
+use std::collections::BTreeMap;
+
+use ganglion_worker::{MadeTask, SCORE_ONE};
+use serde::Serialize;
+
+use super::interval::{Differences, Look};
+use super::stopping::Stop;
+use crate::play::distinct::{DistinctTasks, TaskId};
+
+/// How the user's entry compares with the other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Verdict {
+    BetterByMargin,
+    /// It is better, and the interval contains the margin.
+    Better,
+    BetterBelowMargin,
+    /// The interval contains 0.
+    Chance,
+    Same,
+    Worse,
+}
+
+/// One of the two entries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Side {
+    Own,
+    Other,
+}
+
+/// The two entries' scores on each distinct task, and in each round.
+#[derive(Debug, Default)]
+pub(super) struct Pairs {
+    pub(super) drawn: DistinctTasks,
+    /// The sums of each task's scores in millionths, and how often it was played.
+    tasks: BTreeMap<TaskId, ([i64; 2], u32)>,
+    /// The mean difference in each round that counted.
+    rounds: Vec<f64>,
+    /// The number of tasks played, with their repeats.
+    played: usize,
+    /// Whether an entry's scores may depend on its load, so that a round's tasks share their luck.
+    pub(super) varies_by_load: bool,
+    /// The entry that was playing when a round was dropped, and that round's number of tasks.
+    pub(super) unfinished: Option<(Side, usize)>,
+}
+
+impl Pairs {
+    pub(super) fn add(&mut self, tasks: &[MadeTask], scores: &[[i64; 2]]) {
+        for (id, [own, other]) in self.drawn.add(tasks).into_iter().zip(scores) {
+            let (sums, count) = self.tasks.entry(id).or_default();
+            *sums = [sums[0] + own, sums[1] + other];
+            *count += 1;
+        }
+        if !scores.is_empty() {
+            let lead: i64 = scores.iter().map(|[own, other]| own - other).sum();
+            self.rounds.push(lead as f64 / SCORE_ONE as f64 / scores.len() as f64);
+        }
+        self.played += scores.len();
+    }
+
+    pub(super) fn has(&self, id: &TaskId) -> bool {
+        self.tasks.contains_key(id)
+    }
+
+    /// Returns the number of distinct tasks.
+    pub(super) fn count(&self) -> usize {
+        self.tasks.len()
+    }
+
+    pub(super) const fn played(&self) -> usize {
+        self.played
+    }
+
+    /// Returns the number of rounds, if the interval depends on it.
+    pub(super) fn loads(&self) -> Option<usize> {
+        self.varies_by_load.then_some(self.rounds.len())
+    }
+
+    fn scores(&self) -> impl Iterator<Item = [f64; 2]> {
+        let mean = |sum: i64, count: u32| sum as f64 / f64::from(count) / SCORE_ONE as f64;
+        self.tasks.values().map(move |(sums, count)| sums.map(|sum| mean(sum, *count)))
+    }
+
+    /// Returns the mean score of the user's entry, and that of the other.
+    pub(super) fn means(&self) -> [f64; 2] {
+        let sum = |side: usize| self.scores().map(|pair| pair[side]).sum::<f64>();
+        [0, 1].map(|side| sum(side) / self.count().max(1) as f64)
+    }
+
+    /// Returns the differences for an interval that is valid although the play ended with `stop`.
+    pub(super) fn differences(&self, stop: Stop) -> Differences {
+        let look = if stop == Stop::Decided { Look::Early } else { Look::Last };
+        let rounds = self.varies_by_load.then_some(&self.rounds[..]);
+        Differences::new(&Vec::from_iter(self.scores()), rounds, self.unfinished, look)
+    }
+
+    /// Compares the interval with 0 and with `margin`.
+    pub(super) fn verdict(&self, stop: Stop, margin: f64) -> Verdict {
+        let differences = self.differences(stop);
+        if stop == Stop::SameFiles || self.tasks.values().all(|([own, other], _)| own == other) {
+            Verdict::Same
+        } else if differences.is_below(0.0) {
+            Verdict::Worse
+        } else if !differences.is_above(0.0) {
+            Verdict::Chance
+        } else if differences.is_above(margin) {
+            Verdict::BetterByMargin
+        } else if differences.is_below(margin) {
+            Verdict::BetterBelowMargin
+        } else {
+            Verdict::Better
+        }
+    }
+}
