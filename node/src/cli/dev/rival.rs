@@ -31,7 +31,7 @@ pub(crate) struct RivalArgs {
     /// Compare with this file, directory or downloaded .tar on the same tasks
     #[arg(long, value_name = "PATH", group = "rival", requires = "submission")]
     pub(crate) against: Option<PathBuf>,
-    /// How long to compare at most; a first round may take the whole time_limit
+    /// How long to compare at most; the first round always finishes
     #[arg(long, value_name = "DURATION", default_value = "15s", value_parser = parse_ms)]
     #[arg(requires = "rival")]
     compare_time: u64,

@@ -98,7 +98,7 @@ only with your consent. Otherwise give --testnet, or --validator and --runner wi
 With --leader or --against, it compares two entries as `ganglion dev` does: it plays new tasks until
 the result is clear or the time is up, or else exactly --rounds rounds. With --testnet, the commands
 that the project names run with its requirements. Without --rounds, only the first round of a
-comparison decides the exit code.
+comparison decides the exit code. That round may take the subnet's whole time_limit for each entry.
 
 Examples:
   ganglion worker check --validator 'python3 validator.py' -- python3 miner.py
