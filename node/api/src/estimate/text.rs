@@ -118,8 +118,8 @@ pub(super) fn win_time(clear: &Period, trial: u16, longest: &Period) -> String {
         format!(" A close win of a large entry takes up to {longest}.")
     };
     format!(
-        "With an empty queue, a clear win takes {clear} from submitting, with a trial of {}.{close} \
-         {LABEL}",
+        "With an empty queue, the quickest win takes {clear} from submitting, with a trial of {}. A \
+         smaller or noisier gain takes longer.{close} {LABEL}",
         epochs(trial)
     )
 }

@@ -1,6 +1,7 @@
 //! The warnings of `ganglion dev`. Each names what to change.
 
 use ganglion_base::diagnostics::Code;
+use ganglion_consensus::internal::score_to_exceed;
 use ganglion_packs::{Pack, pack_of};
 
 use super::headroom::Reader;
@@ -166,8 +167,15 @@ fn close(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
     let second = rows[1..].iter().find(|row| !row.is_useless())?;
     let (is_close, cure) = match plan.rules.extensions.leader_rule() {
         Some(rule) => {
-            let needed = second.score * (1.0 + f64::from(rule.margin) / 1e6);
-            (best.score < needed.min(1.0) || best.score <= second.score, "lower the margin")
+            let extensions = &plan.rules.extensions;
+            let needed = if extensions.competition.is_some() {
+                let score = (second.score * 1e6) as u32;
+                f64::from(score_to_exceed(extensions, plan.task.score_power, 0, score)) / 1e6
+            } else {
+                second.score * (1.0 + f64::from(rule.margin) / 1e6)
+            };
+            let is_close = best.score < needed.min(1.0) || best.score <= second.score;
+            (is_close, "lower the margin under [payout] in testnet.toml")
         }
         None => (second.share > best.share * CLOSE, "raise score_power"),
     };

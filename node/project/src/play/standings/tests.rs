@@ -106,6 +106,18 @@ fn only_the_main_miners_time_can_fail_a_strict_play() {
 }
 
 #[test]
+fn entries_are_close_only_if_the_better_one_would_lose_its_trial() {
+    let mut plan = plan();
+    plan.rules.extensions.competition = Some(ganglion_types::Competition::DEFAULT);
+    plan.rules.extensions.payout = Some(PayoutRules::LEADER);
+    let warnings = |best| table(&plan, &[("a", best), ("b", 0.5)]).warnings.join("\n");
+
+    // A margin of 2 % in weight is 1 % in score.
+    assert_eq!(warnings(0.507), "");
+    assert!(warnings(0.503).contains("lower the margin"), "{}", warnings(0.503));
+}
+
+#[test]
 fn a_competition_needs_no_useless_entry() {
     let mut plan = plan();
     plan.rules.extensions.payout = Some(PayoutRules::LEADER);
