@@ -56,7 +56,7 @@ impl<'a> MetricColumns<'a> {
     #[must_use]
     pub fn directions(&self) -> Option<String> {
         let all: Vec<_> = self.0.iter().map(|it| format!("{} {}", it.better, it.name)).collect();
-        (!all.is_empty()).then(|| format!("Better: {}.", all.join(", ")))
+        (!all.is_empty()).then(|| format!("Better models have {}.", all.join(", ")))
     }
 }
 

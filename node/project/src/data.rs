@@ -172,7 +172,7 @@ pub fn check_pinned(project: &Project) -> Result<(), DataError> {
 /// Says that a play's scores come from the stand-in, if the project has one.
 pub fn note_stand_in(project: &Project, progress: &mut dyn Progress) {
     if let Some(path) = &project.public_data {
-        progress.note(&format!("Test data: the public stand-in, {path}."));
+        progress.note(&format!("Test data: the public stand-in, from `{path}`."));
     }
 }
 

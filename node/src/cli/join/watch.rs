@@ -145,7 +145,7 @@ impl Enrollment {
         if let Some(headline) = shown.change(row) {
             let status = status_text(row, clock);
             let next_step = match row.status.as_str() {
-                "leading" => payee::reminder_of_node(client),
+                "leading" => payee::reminder_of_node(client).or(Some(details.as_str())),
                 "lost" => Some(details.as_str()),
                 _ => None,
             };
