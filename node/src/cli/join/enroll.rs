@@ -227,6 +227,12 @@ impl Enrollment {
         let is_competition = self.manifest.hyperparameters.extensions.competition.is_some();
         if is_competition && terminal::is_interactive(&self.global) {
             let flags = summary::flags(&self.global, &self.args);
+            if self.config.competition().host_leader {
+                output::note(&format!(
+                    "The node hosts the leader while that is public and the subnet's code is allowed. \
+                     To try it, run `ganglion task submit --sample{flags}`."
+                ));
+            }
             return output::note(&format!(
                 "Joined. This node observes. To enter the competition, leave it running, and test and \
                  submit from a second terminal:\n  ganglion dev --once --submission PATH{flags}\n  \
