@@ -101,8 +101,10 @@ step_prizes() {
     need_anvil
     need_fashion
     need_release df9ba83b GANGLION_RELEASE_DF9BA83B
+    need_release ad3de44f GANGLION_RELEASE_AD3DE44F evm
     need_evm_binary
     limited 3600 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_DOWNLOADS="$scratch/downloads" \
+        GANGLION_RELEASE_AD3DE44F="${GANGLION_RELEASE_AD3DE44F:-$OUT/ganglion-ad3de44f-evm}" \
         GANGLION_RELEASE_DF9BA83B="${GANGLION_RELEASE_DF9BA83B:-$OUT/ganglion-df9ba83b}" \
         python3 tests/prizes/run.py "$evm_binary"
 }
@@ -572,17 +574,17 @@ step_container() {
 }
 
 # Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable
-# named by $2 is set.
+# named by $2 is set. With a feature as $3, the binary is $OUT/ganglion-COMMIT-FEATURE.
 need_release() {
-    local commit=$1 variable=$2
-    local source="$OUT/source-$commit" built="$OUT/ganglion-$commit"
+    local commit=$1 variable=$2 feature=${3:-}
+    local source="$OUT/source-$commit" built="$OUT/ganglion-$commit${feature:+-$feature}"
     [[ -z ${!variable:-} && ! -x $built ]] || return 0
     git cat-file -e "$commit^{commit}" ||
         fail "commit $commit is missing: run 'git fetch --unshallow' or set $variable"
     mkdir -p "$source"
     git archive "$commit" | tar -xC "$source"
     run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$commit" \
-        cargo build --release --locked --bin ganglion
+        cargo build --release --locked --bin ganglion ${feature:+--features "$feature"}
     cp "$source/target/release/ganglion" "$built"
     # Each build takes gigabytes, and "mixed" makes seven.
     rm -rf "$source"

@@ -6,7 +6,8 @@ The program needs the feature `evm`. Needs anvil on PATH, root, `ip`, `unshare`,
 bubblewrap, and /usr/bin/python3 with the module venv.
 In `accidents`, one miner runs $GANGLION_RELEASE_DF9BA83B, release 0.5.0, if that is set.
 `competition` needs the files of tests/projects/fashion.py in the directory $GANGLION_DOWNLOADS.
-Without a name, all of these run:
+`releases` needs $GANGLION_RELEASE_AD3DE44F, release 0.6.0 with the feature `evm`.
+Without a name, all of these run except `requests`, which takes a quarter of an hour:
 """
 
 import subprocess
@@ -20,10 +21,12 @@ from tests.harness.processes import run
 from tests.harness.script import binary_argument, enter_namespaces, time_limit, workspace
 from tests.prizes.accidents import accidents
 from tests.prizes.competition import competition
+from tests.prizes.referees import releases, requests
 from tests.prizes.testnets import testnet, tracks
 
 SCENARIO_SECONDS = 1500
-SCENARIOS = {scenario.__name__: scenario for scenario in (testnet, tracks, accidents, competition)}
+USUAL = (testnet, tracks, accidents, competition, releases)
+SCENARIOS = {scenario.__name__: scenario for scenario in (*USUAL, requests)}
 
 
 def play(binary: Path, name: str) -> None:
@@ -41,7 +44,8 @@ def main() -> None:
     usage = f"{__doc__}{listed}"
     binary = binary_argument(usage)
     # `enter_namespaces` adds this word.
-    names = [word for word in sys.argv[2:] if word != "inside"] or list(SCENARIOS)
+    names = [word for word in sys.argv[2:] if word != "inside"]
+    names = names or [scenario.__name__ for scenario in USUAL]
     if not set(names) <= set(SCENARIOS):
         sys.exit(usage)
     if len(names) == 1:

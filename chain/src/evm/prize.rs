@@ -1,11 +1,12 @@
 //! The `GanglionPrize` contract, over the anchors' transport, key and fees.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
 use alloy::consensus::TxEip1559;
 use alloy::eips::{BlockId, BlockNumberOrTag};
-use alloy::primitives::{Address, B256, TxKind, U256, Uint, address};
+use alloy::primitives::{Address, B256, Bytes, TxKind, U256, Uint, address};
 use alloy::providers::Provider as _;
 use alloy::rpc::types::{TransactionInput, TransactionRequest};
 use alloy::sol_types::{SolCall, SolValue as _};
@@ -13,7 +14,7 @@ use alloy::transports::TransportError;
 use ganglion_types::{Coldkey, SubnetId};
 
 use super::reads::bad_response;
-use super::{Evm, contract, key};
+use super::{Evm, EvmFinality, contract, key};
 use crate::prize::{Account, Call, Escrows, Head, Holdings, Sponsoring, Standing, Terms, Vote};
 use crate::{AnchorError, Prepared, Reason};
 
@@ -24,6 +25,7 @@ mod source {
     alloy::sol! {
         function balanceOf(address owner) returns (uint256);
         function decimals() returns (uint8);
+        function symbol() returns (string);
         function transfer(address to, uint256 amount) returns (bool);
     }
 }
@@ -34,6 +36,9 @@ const ARTIFACT: &str = include_str!("../../contract/GanglionPrize.json");
 /// The deterministic deployment proxy, which most chains have at this address.
 const FACTORY: Address = address!("0x4e59b44847b379578588920cA78FbF26c0B4956C");
 const STANDINGS_AT_ONCE: usize = 128;
+const SYMBOL_BYTES_MAX: usize = 32;
+/// The pauses before a request about the newest block is repeated, in milliseconds.
+const LATE_BLOCK_PAUSES_MS: [u64; 4] = [100, 300, 1_000, 2_000];
 
 fn narrow<const BITS: usize, const LIMBS: usize>(value: impl Into<u128>) -> Uint<BITS, LIMBS> {
     Uint::saturating_from(value.into())
@@ -94,7 +99,7 @@ fn request(from: Account, to: Account, data: Vec<u8>) -> TransactionRequest {
 }
 
 /// Separates a call that fails from an endpoint that does.
-fn unless_reverted<T>(answer: Result<T, TransportError>) -> Result<Option<T>, AnchorError> {
+fn unless_reverted<T>(answer: Result<T, TransportError>) -> Result<Option<T>, TransportError> {
     let is_revert = |message: &str| {
         let words = ["revert", "out of gas", "gas required", "invalid opcode", "evm error"];
         words.iter().any(|word| message.to_lowercase().contains(word))
@@ -103,12 +108,34 @@ fn unless_reverted<T>(answer: Result<T, TransportError>) -> Result<Option<T>, An
         Err(TransportError::ErrorResp(error)) if error.code == 3 || is_revert(&error.message) => {
             Ok(None)
         }
-        answer => Ok(Some(answer?)),
+        answer => answer.map(Some),
     }
+}
+
+/// Decodes what `symbol()` returned: a string, or in some old tokens 32 bytes padded with zeros.
+fn decode_symbol(output: &[u8]) -> Option<String> {
+    let text = match output.len() {
+        32 => str::from_utf8(output).ok()?.trim_end_matches('\0').to_owned(),
+        _ => source::symbolCall::abi_decode_returns_validate(output).ok()?,
+    };
+    let symbol = text.trim_matches(' ');
+    let is_printable = symbol.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
+    (is_printable && (1..=SYMBOL_BYTES_MAX).contains(&symbol.len())).then(|| symbol.into())
 }
 
 /// For a prize and a fact about it, the first block in which that was seen.
 type Sightings = BTreeMap<(Account, &'static str), (u64, Option<[u8; 32]>)>;
+
+/// The block whose state is read.
+#[derive(Clone, Copy, Debug)]
+enum At {
+    /// The newest that the answering server has.
+    Latest,
+    /// The newest that the provider has shown, which not all of its servers may have yet.
+    Head(u64),
+    /// A final block, whose state the provider may have dropped.
+    Final(u64),
+}
 
 /// The prizes of an EVM chain. Its calls block, so it must stay outside async code.
 #[derive(Debug)]
@@ -116,6 +143,8 @@ pub struct EvmEscrows {
     evm: Evm,
     runtime: tokio::runtime::Runtime,
     sightings: Mutex<Sightings>,
+    /// The prizes whose whole deposit has been seen in a final block.
+    final_deposits: Mutex<BTreeSet<Account>>,
 }
 
 impl EvmEscrows {
@@ -130,11 +159,42 @@ impl EvmEscrows {
         if evm.settings.chain_id == 0 {
             evm.settings.chain_id = runtime.block_on(async { evm.node.get_chain_id().await })?;
         }
-        Ok(Self { evm, runtime, sightings: Mutex::default() })
+        Ok(Self { evm, runtime, sightings: Mutex::default(), final_deposits: Mutex::default() })
     }
 
     fn run<F: IntoFuture>(&self, work: impl FnOnce() -> F) -> F::Output {
         self.runtime.block_on(async { work().await })
+    }
+
+    /// Makes a request about a block that the provider has only just shown. Another of its servers
+    /// may answer, and lack that block for a moment, so a refusal is repeated a few times. Providers
+    /// share no error code for that.
+    fn ask_new<T>(&self, ask: impl Fn() -> Result<T, TransportError>) -> Result<T, AnchorError> {
+        let mut pauses = LATE_BLOCK_PAUSES_MS.into_iter();
+        loop {
+            match (ask(), pauses.next()) {
+                (Err(TransportError::ErrorResp(_) | TransportError::NullResp), Some(pause)) => {
+                    self.run(|| tokio::time::sleep(Duration::from_millis(pause)));
+                }
+                (Err(TransportError::ErrorResp(error)), None) => {
+                    return Err(bad_response(&format!("{} ({})", error.message, error.code)));
+                }
+                (answer, _) => return Ok(answer?),
+            }
+        }
+    }
+
+    /// Calls a contract. Returns `None` if that reverts.
+    fn call(&self, of: Account, data: &[u8], at: At) -> Result<Option<Bytes>, AnchorError> {
+        let ask = |block: BlockId| {
+            let request = request(Account::default(), of, data.to_vec());
+            unless_reverted(self.run(|| self.evm.node.call(request.into()).block(block)))
+        };
+        match at {
+            At::Latest => Ok(ask(BlockId::latest())?),
+            At::Head(height) => self.ask_new(|| ask(height.into())),
+            At::Final(height) => Ok(ask(height.into())?),
+        }
     }
 
     /// Calls a view function. Returns `None` if that reverts, or returns something else.
@@ -142,25 +202,54 @@ impl EvmEscrows {
         &self,
         of: Account,
         call: &C,
-        block: BlockId,
+        at: At,
     ) -> Result<Option<C::Return>, AnchorError> {
-        let request = request(Account::default(), of, call.abi_encode());
-        let output = unless_reverted(self.run(|| self.evm.node.call(request.into()).block(block)))?;
+        let output = self.call(of, &call.abi_encode(), at)?;
         Ok(output.and_then(|output| C::abi_decode_returns_validate(&output).ok()))
     }
 
-    /// Returns a prize's state at a height, without its finality.
+    /// Returns the height and time of a block, if the provider has it.
+    fn block_time(&self, which: BlockNumberOrTag) -> Result<Option<(u64, u64)>, AnchorError> {
+        let block = self.run(|| self.evm.block(which))?;
+        Ok(block.map(|block| (block.header.inner.number, block.header.inner.timestamp)))
+    }
+
+    /// Signs a call with a tip and a highest fee for each unit of gas.
+    fn sign(
+        &self,
+        call: &Call,
+        gas: u64,
+        nonce: u64,
+        (tip, fee): (u128, u128),
+    ) -> Result<Prepared, AnchorError> {
+        let (to, data) = self.encode(call);
+        let transaction = TxEip1559 {
+            chain_id: self.chain_id(),
+            nonce,
+            max_priority_fee_per_gas: tip,
+            max_fee_per_gas: fee,
+            gas_limit: gas,
+            to: TxKind::Call(to.0.into()),
+            value: coins_of(call),
+            input: data.into(),
+            ..TxEip1559::default()
+        };
+        let key = self.evm.key()?;
+        self.run(|| self.evm.sign(key, transaction))
+    }
+
+    /// Returns a prize's state in a block, without its finality.
     fn holdings_at(
         &self,
         prize: Account,
         terms: &Terms,
-        height: u64,
+        at: At,
     ) -> Result<Option<Holdings>, AnchorError> {
-        let Some(progress) = self.view(prize, &abi::progressCall {}, height.into())? else {
+        let Some(progress) = self.view(prize, &abi::progressCall {}, at)? else {
             return Ok(None);
         };
         let asked = source::balanceOfCall { owner: prize.0.into() };
-        let balance = self.view(terms.token, &asked, height.into())?.unwrap_or_default();
+        let balance = self.view(terms.token, &asked, at)?.unwrap_or_default();
         Ok(Some(Holdings {
             ends_at: progress.endTime.to(),
             paid: progress.paidTotal.to(),
@@ -196,33 +285,39 @@ impl Escrows for EvmEscrows {
     }
 
     fn head(&self) -> Result<Head, AnchorError> {
-        self.run(async || {
-            let Self { evm, .. } = self;
-            let time_of = async |block: BlockNumberOrTag| {
-                let found =
-                    evm.block(block).await?.ok_or_else(|| bad_response("a missing block"))?;
-                Ok::<_, AnchorError>(found.header.inner.timestamp)
-            };
-            evm.check_chain().await?;
+        self.run(|| self.evm.check_chain())?;
+        let missing = || bad_response("a missing block");
+        let (height, time) = self.block_time(BlockNumberOrTag::Latest)?.ok_or_else(missing)?;
+        let (final_height, final_time) = match self.evm.settings.finality {
+            EvmFinality::Finalized => {
+                self.block_time(BlockNumberOrTag::Finalized)?.unwrap_or_default()
+            }
+            EvmFinality::Blocks(0) => (height, time),
+            EvmFinality::Blocks(depth) => {
+                self.block_time(height.saturating_sub(depth).into())?.ok_or_else(missing)?
+            }
+        };
 
-            let (height, final_height) = evm.heights().await?;
-            let account = self.account().0;
-            Ok(Head {
-                height,
-                time: time_of(height.into()).await?,
-                final_height,
-                final_time: time_of(final_height.into()).await?,
-                nonce: evm.nonce(&account, height.into()).await?,
-                coins: evm.balance(&account).await?,
-            })
+        let account = self.account().0;
+        let nonce = || self.evm.node.get_transaction_count(account.into()).number(height);
+        Ok(Head {
+            height,
+            time,
+            final_height: final_height.min(height),
+            final_time: final_time.min(time),
+            nonce: self.ask_new(|| self.run(nonce))?,
+            coins: self.run(|| self.evm.balance(&account))?,
         })
     }
 
     fn terms(&self, prize: Account) -> Result<Option<Terms>, AnchorError> {
-        if self.run(|| self.evm.node.get_code_at(prize.0.into()).latest())?.is_empty() {
+        // Both requests name one block, or a late server could make a new prize look like a fake.
+        let height = self.run(|| self.evm.node.get_block_number())?;
+        let code = || self.evm.node.get_code_at(prize.0.into()).number(height);
+        if self.ask_new(|| self.run(code))?.is_empty() {
             return Ok(None);
         }
-        let terms = self.view(prize, &abi::termsCall {}, BlockId::latest())?.map(decode_terms);
+        let terms = self.view(prize, &abi::termsCall {}, At::Head(height))?.map(decode_terms);
 
         // Equal runtime code would prove nothing, because a constructor can approve a thief.
         let text = match terms.filter(|terms| self.address_of(terms) == prize) {
@@ -235,17 +330,29 @@ impl Escrows for EvmEscrows {
         Err(AnchorError::Mismatch(Reason::new(text)))
     }
 
+    fn symbol(&self, token: Account) -> Result<Option<String>, AnchorError> {
+        let output = self.call(token, &source::symbolCall {}.abi_encode(), At::Latest)?;
+        Ok(output.and_then(|output| decode_symbol(&output)))
+    }
+
     fn holdings(
         &self,
         prize: Account,
         terms: &Terms,
         head: &Head,
     ) -> Result<Holdings, AnchorError> {
-        let now = self.holdings_at(prize, terms, head.height)?;
+        let now = self.holdings_at(prize, terms, At::Head(head.height))?;
         let now = now.ok_or_else(|| bad_response("the contract is not in the newest block"))?;
         let is_full = |holdings: &Holdings| holdings.shortfall(terms) == 0;
 
-        let (is_final, was_full) = match self.holdings_at(prize, terms, head.final_height) {
+        // A quorum pays only once it has seen a final deposit, and what is final stays so.
+        let mut final_deposits = self.final_deposits.lock().unwrap_or_else(PoisonError::into_inner);
+        if now.paid > 0 || final_deposits.contains(&prize) {
+            return Ok(Holdings { is_final: true, is_funded: is_full(&now), ..now });
+        }
+
+        let then = self.holdings_at(prize, terms, At::Final(head.final_height));
+        let (is_final, was_full) = match &then {
             Ok(then) => (then.is_some(), then.as_ref().is_some_and(is_full)),
             Err(_) => (
                 // Referees accept only a final contract.
@@ -254,10 +361,11 @@ impl Escrows for EvmEscrows {
                 is_full(&now) && self.has_become_final((prize, "is full"), head)?,
             ),
         };
-        // A quorum pays only once it has seen a final deposit.
-        let has_paid = now.paid > 0;
-        let is_funded = is_full(&now) && (was_full || has_paid);
-        Ok(Holdings { is_final: is_final || has_paid, is_funded, ..now })
+        if was_full {
+            final_deposits.insert(prize);
+        }
+        let is_funded = is_full(&now) && was_full;
+        Ok(Holdings { is_final, is_funded, hides_finality: then.is_err(), ..now })
     }
 
     fn standings(
@@ -272,8 +380,11 @@ impl Escrows for EvmEscrows {
             let pairs =
                 part.iter().map(|(key, to)| (B256::from(key.as_bytes()), Address::from(to.0)));
             let (coldkeys, to) = pairs.unzip();
-            let found =
-                self.view(prize, &abi::standingsCall { seat, coldkeys, to }, head.height.into())?;
+            let found = self.view(
+                prize,
+                &abi::standingsCall { seat, coldkeys, to },
+                At::Head(head.height),
+            )?;
             let found = found.filter(|found| found.len() == part.len());
 
             let found = found.ok_or_else(|| bad_response("no standings of the prize"))?;
@@ -309,9 +420,8 @@ impl Escrows for EvmEscrows {
     fn estimate(&self, call: &Call) -> Result<Option<u64>, AnchorError> {
         let (to, data) = self.encode(call);
         let request = request(self.account(), to, data).value(coins_of(call));
-        unless_reverted(
-            self.run(|| self.evm.node.estimate_gas(request.into()).block(BlockId::latest())),
-        )
+        let estimate = || self.evm.node.estimate_gas(request.into()).block(BlockId::latest());
+        Ok(unless_reverted(self.run(estimate))?)
     }
 
     fn fee(&self) -> Result<u128, AnchorError> {
@@ -325,21 +435,8 @@ impl Escrows for EvmEscrows {
         nonce: u64,
         replaces: &[u8],
     ) -> Result<Prepared, AnchorError> {
-        let (to, data) = self.encode(call);
-        let (tip, fee) = self.run(|| self.evm.choose_fees(key::fees(replaces)))?;
-        let transaction = TxEip1559 {
-            chain_id: self.chain_id(),
-            nonce,
-            max_priority_fee_per_gas: tip,
-            max_fee_per_gas: fee,
-            gas_limit: gas,
-            to: TxKind::Call(to.0.into()),
-            value: coins_of(call),
-            input: data.into(),
-            ..TxEip1559::default()
-        };
-        let key = self.evm.key()?;
-        self.run(|| self.evm.sign(key, transaction))
+        let fees = self.run(|| self.evm.choose_fees(key::fees(replaces)))?;
+        self.sign(call, gas, nonce, fees)
     }
 
     fn submit(&self, prepared: &Prepared) -> Result<(), AnchorError> {
@@ -383,12 +480,61 @@ impl Sponsoring for EvmEscrows {
     }
 
     fn decimals(&self, token: Account) -> Result<Option<u8>, AnchorError> {
-        self.view(token, &source::decimalsCall {}, BlockId::latest())
+        self.view(token, &source::decimalsCall {}, At::Latest)
+    }
+
+    fn price(&self) -> Result<u128, AnchorError> {
+        let base = self.run(|| self.evm.base_fee())?;
+        Ok(base.saturating_add(self.run(|| self.evm.tip(base))?))
+    }
+
+    fn has_pending(&self) -> Result<bool, AnchorError> {
+        let account = self.account().0;
+        let nonce = |block| self.run(|| self.evm.nonce(&account, block));
+        Ok(nonce(BlockId::pending())? > nonce(BlockId::latest())?)
+    }
+
+    fn prepare_withdrawal(
+        &self,
+        to: Account,
+        coins: u128,
+        gas: u64,
+        nonce: u64,
+    ) -> Result<Option<(Prepared, u128)>, AnchorError> {
+        let (tip, fee) = self.run(|| self.evm.choose_fees(None))?;
+        let amount = coins.saturating_sub(fee.saturating_mul(gas.into()));
+        if amount == 0 {
+            return Ok(None);
+        }
+        Ok(Some((self.sign(&Call::Coins(to, amount), gas, nonce, (tip, fee))?, amount)))
+    }
+
+    fn has_succeeded(&self, transaction: &[u8; 32]) -> Result<Option<bool>, AnchorError> {
+        Ok(self.run(|| self.evm.receipt(transaction))?.map(|receipt| receipt.succeeded))
     }
 
     fn balance(&self, token: Option<Account>, of: Account) -> Result<u128, AnchorError> {
         let Some(token) = token else { return self.run(|| self.evm.balance(&of.0)) };
         let asked = source::balanceOfCall { owner: of.0.into() };
-        Ok(self.view(token, &asked, BlockId::latest())?.unwrap_or_default().saturating_to())
+        Ok(self.view(token, &asked, At::Latest)?.unwrap_or_default().saturating_to())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_symbol_is_a_short_printable_string_or_32_bytes() {
+        let decoded = |text: &str| decode_symbol(&text.to_owned().abi_encode());
+        assert_eq!(decoded("<b>USDC</b>").as_deref(), Some("<b>USDC</b>"));
+        assert_eq!(decode_symbol(&B256::right_padding_from(b"MKR").0).as_deref(), Some("MKR"));
+
+        for text in ["", " ", "US\u{421}", "A\u{1b}[2J", "A\nB", &"A".repeat(33)] {
+            assert_eq!(decoded(text), None, "{text:?}");
+        }
+        for output in [&[][..], &[0; 32], &[0xff; 32], &[0xff; 96]] {
+            assert_eq!(decode_symbol(output), None);
+        }
     }
 }

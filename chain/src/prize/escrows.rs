@@ -37,6 +37,8 @@ pub struct Holdings {
     pub is_final: bool,
     /// Whether the whole deposit is known to be in a final block, and is still accounted for.
     pub is_funded: bool,
+    /// Whether the provider was asked for the final block's state, and no longer has it.
+    pub hides_finality: bool,
 }
 
 impl Holdings {
@@ -120,6 +122,10 @@ pub trait Escrows: Send {
     /// [`AnchorError::Mismatch`] unless our constructor and those terms give that address.
     fn terms(&self, prize: Account) -> Result<Option<Terms>, AnchorError>;
 
+    /// Returns what a token calls itself, which proves nothing. It is `None` unless that is 1 to 32
+    /// printable ASCII characters.
+    fn symbol(&self, token: Account) -> Result<Option<String>, AnchorError>;
+
     /// Returns a prize's state at `head`.
     fn holdings(&self, prize: Account, terms: &Terms, head: &Head)
     -> Result<Holdings, AnchorError>;
@@ -177,6 +183,25 @@ pub trait Sponsoring: Escrows {
 
     /// Returns a token's decimal places, or `None` if it states none.
     fn decimals(&self, token: Account) -> Result<Option<u8>, AnchorError>;
+
+    /// Returns what a unit of gas costs now, in wei. That is less than [`Escrows::fee`] offers.
+    fn price(&self) -> Result<u128, AnchorError>;
+
+    /// Returns whether a transaction of this key waits in the provider's pool.
+    fn has_pending(&self) -> Result<bool, AnchorError>;
+
+    /// Signs a transfer of `coins` less the transfer's own highest fee. Returns it with its amount,
+    /// or `None` if nothing would be left.
+    fn prepare_withdrawal(
+        &self,
+        to: Account,
+        coins: u128,
+        gas: u64,
+        nonce: u64,
+    ) -> Result<Option<(Prepared, u128)>, AnchorError>;
+
+    /// Returns whether a transaction has succeeded, or `None` while it is in no block.
+    fn has_succeeded(&self, transaction: &[u8; 32]) -> Result<Option<bool>, AnchorError>;
 
     /// Returns an account's balance of a token, or with `None`, in wei.
     fn balance(&self, token: Option<Account>, of: Account) -> Result<u128, AnchorError>;

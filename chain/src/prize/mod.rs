@@ -6,8 +6,12 @@
 
 mod account;
 mod book;
+mod duty;
 mod escrows;
+mod gas;
 mod note;
+mod outcome;
+mod pace;
 mod referee;
 mod sending;
 mod terms;
@@ -18,7 +22,8 @@ mod watch;
 pub use account::{Account, AccountError};
 pub use book::{Book, Cursor, Owner, Part, Queue, Reading, Win};
 pub use escrows::{Call, Escrows, Head, Holdings, Row, Sponsoring, Standing, Vote};
+pub use gas::{expected_gas, fee_cap_text, report_gas};
 pub use note::{Note, NoteError};
-pub use referee::{Alert, Host, Outcome, Referee, Summary, Wanted};
-pub use sending::report_gas;
+pub use outcome::{Alert, Outcome, Payee, Summary};
+pub use referee::{Host, Referee, Wanted};
 pub use terms::{COIN_DECIMALS, SLICES_MAX, Slice, Terms, parse_tokens, show_tokens};

@@ -17,21 +17,14 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::referee::{Alert, Host, stalled};
-use super::{Account, Book, Call, Escrows, Head};
+use super::outcome::Setback;
+use super::{Account, Alert, Book, Call, Escrows, Head, Host};
 use crate::{AnchorError, Prepared};
 
 /// The most attempts of one nonce whose receipts are looked for.
 const ATTEMPTS_MAX: usize = 64;
 /// How many times the usual fee a replacement may bid.
 const BID_FACTOR: u128 = 8;
-
-/// Returns the gas limit of a report. An estimate would be too low whenever another referee's
-/// report comes first, and turns a vote into a payment.
-#[must_use]
-pub const fn report_gas(rows: u64) -> u64 {
-    120_000 + 220_000 * rows
-}
 
 /// The attempts to use one nonce. It is stored as JSON, so its keys must not change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,28 +92,28 @@ impl Book {
         host: &mut dyn Host,
         head: &Head,
         job: &Job,
-    ) -> Result<(), Alert> {
+    ) -> Result<(), Setback> {
         let replaced =
             self.pending.as_ref().map(PendingTransaction::last_attempt_bytes).unwrap_or_default();
-        let bid_max = chain.fee().map_err(stalled)?.saturating_mul(BID_FACTOR);
+        let bid_max = chain.fee()?.saturating_mul(BID_FACTOR);
         let spent = self.prizes.get(&job.prize).map_or(0, |sums| sums.spent);
 
         let attempt = match chain.prepare(&job.call, job.gas, head.nonce, &replaced) {
             // An endpoint that drops transactions must not drive the bid up.
             Ok(attempt) if attempt.fee_max / u128::from(job.gas) > bid_max => {
-                Err(stalled("its transactions are not included, although they bid enough"))
+                Err(Setback::stalled("its transactions are not included, although they bid enough"))
             }
             Ok(attempt) if spent.saturating_add(attempt.fee_max) <= job.budget => Ok(attempt),
-            Ok(_) => Err(Alert::BudgetLow),
-            Err(AnchorError::Funds { .. }) => Err(Alert::GasLow),
-            Err(error) => Err(stalled(error)),
+            Ok(_) => Err(Setback::Alert(Alert::BudgetLow)),
+            Err(AnchorError::Funds { .. }) => Err(Setback::Alert(Alert::GasLow)),
+            Err(error) => Err(error.into()),
         };
         let attempt = attempt.inspect_err(|_| self.rebroadcast(chain))?;
 
         // The attempt is stored before it is submitted, so that the budget accounts for every
         // transaction that has left this node, even after a crash.
         self.record_attempt(job.prize, head, &attempt);
-        host.save(self).map_err(Alert::Stalled)?;
+        host.save(self).map_err(Setback::stalled)?;
 
         match chain.submit(&attempt) {
             // After an underpriced attempt, the next one bids more or has the next nonce.
@@ -130,9 +123,9 @@ impl Book {
                 if let Some(pending) = &mut self.pending {
                     pending.last_attempt = hex::encode(replaced);
                 }
-                Err(stalled(error))
+                Err(error.into())
             }
-            Err(error) => Err(stalled(error)),
+            Err(error) => Err(error.into()),
         }
     }
 

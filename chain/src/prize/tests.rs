@@ -1,5 +1,6 @@
 //! Three real referees, on a model of the contract. Seats 3 and 4 are absent, or lie.
 
+mod pace;
 mod world;
 
 use std::collections::BTreeMap;
@@ -290,4 +291,23 @@ fn the_sums_outlive_lost_settings() {
     run.referees[1].step(&seat.clone(), &mut seat.clone(), &BTreeMap::new());
     run.until(240);
     assert_eq!(run.paid(), run.earned());
+}
+
+#[test]
+fn the_summary_has_each_coldkeys_money() {
+    let mut run = Run::new(1_000, 10);
+    run.world().entries = vec![
+        Entry { miner: 2, submitted: 20, decided: 21, wins: true },
+        Entry { miner: 3, submitted: 60, decided: 500, wins: true },
+    ];
+    run.world().notes.remove(&miner(2));
+    run.until(4 * SLICE + 10);
+
+    let seat = Seat(Arc::clone(&run.world), 0);
+    let outcome = run.referees[0].step(&seat, &mut seat.clone(), &[(PRIZE, run.budget)].into());
+    let summary = &outcome.prizes[&PRIZE];
+    let first = Payee { paid: 100, owed: 0, unsettled: 0, has_account: true };
+    let second = Payee { paid: 0, owed: 200, unsettled: 100, has_account: false };
+    assert_eq!(summary.payees, [(miner(1), first), (miner(2), second)].into());
+    assert_eq!(summary.symbol.as_deref(), Some("TEST"));
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::book::{Explained, Sums};
-use super::referee::Line;
+use super::duty::Line;
 use super::{Account, Owner, Queue, Reading};
 
 /// What a referee has seen of one prize since it started.

@@ -73,6 +73,7 @@ const WITHOUT_A_CHAIN: &str = "
     ! prize referee --rpc none
     ! prize create 1 --token 0x00
     ! prize accept 0x00
+    ! prize withdraw 0x00
     ! prize show 0x00
     ! prize stop 0x00
     ! registry show --rpc none --genesis 0x00 --netuid 1";

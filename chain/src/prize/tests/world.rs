@@ -65,6 +65,11 @@ pub(super) struct World {
     pub(super) notes: BTreeMap<Coldkey, (Account, u64)>,
     /// How many blocks each seat's endpoint lags; `None` while it is down.
     pub(super) lag: [Option<usize>; 5],
+    pub(super) final_after: usize,
+    /// The requests that seat 0's calls would take on an EVM chain.
+    pub(super) requests: u64,
+    /// Whether the fee is above every referee's cap.
+    pub(super) is_expensive: bool,
     pub(super) books: [Option<String>; 5],
     signed: Vec<Transaction>,
     pub(super) pool: BTreeMap<u8, usize>,
@@ -91,7 +96,15 @@ impl World {
             ..Holdings::default()
         };
         let blocks = vec![Block { holdings, ..Block::default() }; FINAL_AFTER + 1];
-        Self { terms, blocks, base_fee: 1, coins: u128::MAX, lag: [Some(0); 5], ..Self::default() }
+        Self {
+            terms,
+            blocks,
+            base_fee: 1,
+            coins: u128::MAX,
+            lag: [Some(0); 5],
+            final_after: FINAL_AFTER,
+            ..Self::default()
+        }
     }
 
     pub(super) fn now(&self) -> &Block {
@@ -177,6 +190,13 @@ impl Seat {
     fn world(&self) -> MutexGuard<'_, World> {
         self.0.lock().unwrap()
     }
+
+    /// Returns the world to a call that takes so many requests in `evm::prize`.
+    fn ask(&self, requests: u64) -> MutexGuard<'_, World> {
+        let mut world = self.world();
+        world.requests += if self.1 == 0 { requests } else { 0 };
+        world
+    }
 }
 
 impl Escrows for Seat {
@@ -185,11 +205,11 @@ impl Escrows for Seat {
     }
 
     fn head(&self) -> Result<Head, AnchorError> {
-        let world = self.world();
+        let world = self.ask(5);
         let lag =
             world.lag[usize::from(self.1)].ok_or(AnchorError::Unreachable(Reason::new("down")))?;
         let height = (world.blocks.len() - 1).saturating_sub(lag);
-        let final_height = height.saturating_sub(FINAL_AFTER);
+        let final_height = height.saturating_sub(world.final_after);
         Ok(Head {
             height: height as u64,
             time: world.blocks[height].time,
@@ -201,11 +221,16 @@ impl Escrows for Seat {
     }
 
     fn terms(&self, _: Account) -> Result<Option<Terms>, AnchorError> {
-        Ok(Some(self.world().terms.clone()))
+        Ok(Some(self.ask(3).terms.clone()))
+    }
+
+    fn symbol(&self, _: Account) -> Result<Option<String>, AnchorError> {
+        drop(self.ask(1));
+        Ok(Some("TEST".into()))
     }
 
     fn holdings(&self, _: Account, _: &Terms, head: &Head) -> Result<Holdings, AnchorError> {
-        Ok(self.world().blocks[head.height as usize].holdings)
+        Ok(self.ask(2).blocks[head.height as usize].holdings)
     }
 
     fn standings(
@@ -215,7 +240,7 @@ impl Escrows for Seat {
         seat: u8,
         of: &[(Coldkey, Account)],
     ) -> Result<Vec<Standing>, AnchorError> {
-        let world = self.world();
+        let world = self.ask(1);
         let block = &world.blocks[head.height as usize];
         let standing = |pair: &(Coldkey, Account)| {
             let (paid, serial) = block.paid.get(&pair.0).copied().unwrap_or_default();
@@ -236,16 +261,20 @@ impl Escrows for Seat {
         (_, to): (Account, Account),
         _: u128,
     ) -> Result<bool, AnchorError> {
-        Ok(!self.world().blocked.contains(&to))
+        Ok(!self.ask(1).blocked.contains(&to))
     }
 
     fn estimate(&self, call: &Call) -> Result<Option<u64>, AnchorError> {
-        let world = self.world();
+        let world = self.ask(1);
         Ok(world.execute(world.now(), call).map(|_| 50_000))
     }
 
     fn fee(&self) -> Result<u128, AnchorError> {
-        Ok(2 * self.world().base_fee)
+        let world = self.ask(2);
+        if world.is_expensive {
+            return Err(AnchorError::FeeCap { need: 250_000_000_000, cap: 100_000_000_000 });
+        }
+        Ok(2 * world.base_fee)
     }
 
     fn prepare(
@@ -255,7 +284,7 @@ impl Escrows for Seat {
         nonce: u64,
         replaces: &[u8],
     ) -> Result<Prepared, AnchorError> {
-        let mut world = self.world();
+        let mut world = self.ask(3);
         let before = replaces.try_into().map_or(0, |id| world.signed[usize::from_be_bytes(id)].fee);
         let fee = (2 * world.base_fee).max(before + before / 8 + 1);
         let fee_max = fee * u128::from(gas);
@@ -270,7 +299,7 @@ impl Escrows for Seat {
     }
 
     fn submit(&self, prepared: &Prepared) -> Result<(), AnchorError> {
-        let mut world = self.world();
+        let mut world = self.ask(1);
         let id = usize::from_be_bytes(prepared.bytes[..].try_into().unwrap());
         let Transaction { seat, nonce, fee, .. } = world.signed[id];
         if nonce < world.now().nonces[usize::from(seat)] {
@@ -285,7 +314,7 @@ impl Escrows for Seat {
     }
 
     fn cost(&self, transactions: &[[u8; 32]]) -> Result<u128, AnchorError> {
-        let world = self.world();
+        let world = self.ask(1);
         let ids = transactions.iter().map(|id| usize::from_be_bytes(id[..8].try_into().unwrap()));
         Ok(ids.filter_map(|id| world.now().receipts.get(&id)).sum())
     }
@@ -302,7 +331,8 @@ impl Host for Seat {
             .chain(wanted.has_claims.then_some(wanted.cursor.epoch))
             .min();
         // Only seat 0 is an archive.
-        if self.1 > 0 && oldest.is_some_and(|oldest| oldest + KEPT_SLICES * SLICE < now) {
+        if self.1 > 0 && oldest.is_some_and(|oldest| oldest + KEPT_SLICES * world.terms.slice < now)
+        {
             return Err("pruned".into());
         }
 
@@ -310,7 +340,7 @@ impl Host for Seat {
         let part = |second| Part {
             waits_for: waiting().rfind(|it| it.submitted <= second).map(|it| (0, it.submitted)),
             owner: Some(Owner(world.owner(second, now))),
-            share: 1_000_000_000_000_000_000 / u128::from(SLICE),
+            share: 1_000_000_000_000_000_000 / u128::from(world.terms.slice),
         };
         let wins = world
             .entries

@@ -1,7 +1,7 @@
 //! The referee's thread, which gives the state machine its chain, ledger, notes and disk.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ganglion_base::files::{self, FileError};
 use ganglion_chain::internal::prize::{
@@ -24,6 +24,8 @@ const BOOK: &str = "book.json";
 const BOOK_BYTES_MAX: u64 = 256 << 20;
 /// The pause of a referee that cannot open its files or its chain.
 const RETRY: Duration = Duration::from_secs(5);
+/// How often the settings and the ledger's record are looked at, which takes no request.
+const TICK: Duration = Duration::from_secs(1);
 
 /// The referee's node during one step.
 struct Node<'a> {
@@ -54,12 +56,20 @@ impl Host for Node<'_> {
 /// Starts the thread, which ends when the result is dropped.
 pub(super) fn start(node: Prizes) -> Option<mpsc::SyncSender<()>> {
     let (running, stopped) = mpsc::sync_channel(0);
-    let mut task =
-        Task { node, runtime: Handle::current(), referee: None, chain: None, announced: None };
+    let mut task = Task {
+        node,
+        runtime: Handle::current(),
+        referee: None,
+        chain: None,
+        next_step: None,
+        record: None,
+        announced: None,
+    };
 
     let thread = std::thread::Builder::new().name("referee".into()).spawn(move || {
         loop {
-            let pause = task.step().unwrap_or_else(|reason| {
+            let pause = task.tick().map(|()| TICK).unwrap_or_else(|reason| {
+                task.next_step = Some(Instant::now());
                 *refereed(&task.node.view) = None;
                 let text = format!("The referee cannot run: {reason}.");
                 task.node.view.notices().set(alerts::STALLED, Level::Warning, text);
@@ -81,6 +91,10 @@ struct Task {
     referee: Option<Referee>,
     /// The chain, with the settings that opened it.
     chain: Option<(RefereeSettings, Box<dyn Sponsoring>)>,
+    /// When the chain is read next; `None` if only new settings can give the referee work.
+    next_step: Option<Instant>,
+    /// The record that the last reading calls for.
+    record: Option<String>,
     /// The last epoch that can include the record that was sent last.
     announced: Option<Epoch>,
 }
@@ -96,11 +110,12 @@ fn read_book(node: &Prizes) -> Result<Book, String> {
 }
 
 impl Task {
-    /// Returns the pause until the next step.
-    fn step(&mut self) -> Result<Duration, String> {
-        let dir = &self.node.data_dir;
-        let settings = RefereeSettings::read(dir).map_err(|error| error.to_string())?;
+    /// Takes a step if one is due or the settings have changed, and keeps the record up to date.
+    fn tick(&mut self) -> Result<(), String> {
+        let settings = RefereeSettings::read(&self.node.data_dir);
+        let settings = settings.map_err(|error| error.to_string())?;
         let Some(settings) = settings else {
+            self.next_step = Some(Instant::now());
             *refereed(&self.node.view) = None;
             alerts::publish(
                 self.node.view.notices(),
@@ -109,9 +124,21 @@ impl Task {
                 Account::default(),
             );
             self.announce("");
-            return Ok(RETRY);
+            return Ok(());
         };
 
+        let has_changed = self.chain.as_ref().is_none_or(|(opened, _)| *opened != settings);
+        if has_changed || self.next_step.is_some_and(|due| due <= Instant::now()) {
+            self.step(settings)?;
+        }
+        if let Some(record) = self.record.clone() {
+            self.announce(&record);
+        }
+        Ok(())
+    }
+
+    fn step(&mut self, settings: RefereeSettings) -> Result<(), String> {
+        let dir = &self.node.data_dir;
         // What it knows of block heights holds for one endpoint.
         if self.chain.as_ref().is_some_and(|(opened, _)| opened.rpc != settings.rpc) {
             self.referee = None;
@@ -131,7 +158,7 @@ impl Task {
         let Outcome { head, mut prizes, alerts } = referee.step(&**chain, &mut host, &budgets);
         drop(host);
         alerts::publish(self.node.view.notices(), &alerts, settings, chain.account());
-        let pause = Duration::from_secs(referee.pause());
+        self.next_step = referee.pause().map(|pause| Instant::now() + Duration::from_secs(pause));
 
         let is_complete = prizes.len() == settings.accepted.len();
         // A prize does not pay in a successor that its referees have not followed.
@@ -149,6 +176,7 @@ impl Task {
         refereed(&self.node.view).clone_from(&own);
 
         // An outage of the chain's node must not withdraw a prize from the record.
+        let own = own.or_else(|| settings.accepted.is_empty().then(Refereed::default));
         if let Some(own) = own.filter(|own| is_complete || !own.prizes.is_empty()) {
             let open = own
                 .prizes
@@ -157,9 +185,9 @@ impl Task {
             let offers =
                 open.map(|(prize, (summary, decimals))| Offer::of(*prize, summary, *decimals));
             let record = RefereeRecord::new(settings.chain_id, chain.account(), offers.collect());
-            self.announce(&record.to_string());
+            self.record = Some(record.to_string());
         }
-        Ok(pause)
+        Ok(())
     }
 
     /// Publishes a validator's record, unless the ledger has it or has no room for it. An empty

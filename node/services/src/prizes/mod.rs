@@ -38,7 +38,8 @@ pub fn kept_notes(view: &View) -> MutexGuard<'_, Notes> {
     lock(&view.prizes.notes)
 }
 
-/// Locks the referee's last reading, which is `None` while the chain does not answer.
+/// Locks the referee's last reading, which is `None` without an accepted prize, and once the chain
+/// has stopped answering.
 pub fn refereed(view: &View) -> MutexGuard<'_, Option<Refereed>> {
     lock(&view.prizes.refereed)
 }

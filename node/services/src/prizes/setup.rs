@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_chain::internal::prize::{Account, Sponsoring};
+use ganglion_config::keys::read_secret;
 use ganglion_config::settings::{AnchorBackend, EvmConfig};
 use serde::{Deserialize, Serialize};
 
@@ -95,7 +96,7 @@ impl RefereeSettings {
         }
     }
 
-    /// Stores the settings. A running node follows them within a minute.
+    /// Stores the settings. A running node follows them within seconds.
     ///
     /// # Errors
     /// If the file cannot be written.
@@ -119,6 +120,19 @@ impl RefereeSettings {
     #[must_use]
     pub fn warning(&self) -> Option<&'static str> {
         crate::anchors::chains::warning(&AnchorBackend::Evm(self.config(None)))
+    }
+
+    /// Returns whether the referee's key also pays for the node's `anchors` on the same chain.
+    #[must_use]
+    pub fn pays_for(&self, data_dir: &Path, anchors: &AnchorBackend) -> bool {
+        let AnchorBackend::Evm(EvmConfig { chain_id, key_file: Some(file), .. }) = anchors else {
+            return false;
+        };
+        let keys = [file, &prize_file(data_dir, Self::KEY)].map(|path| read_secret(path));
+        let [Ok(first), Ok(second)] = &keys else { return false };
+
+        let [first, second] = [first, second].map(|key| key.trim().trim_start_matches("0x"));
+        *chain_id == self.chain_id && first.eq_ignore_ascii_case(second)
     }
 
     fn config(&self, data_dir: Option<&Path>) -> EvmConfig {

@@ -217,7 +217,7 @@ pub(super) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
     check_token(chain, &terms, decimals)?;
 
     let budget = gas_budget(&terms, &report.fit, chain.fee().map_err(chain_failure)?);
-    let deployment = Deployment::plan(chain, &terms, budget)?;
+    let deployment = Deployment::plan(chain, &terms, budget, report.fit.payees)?;
     let coins = show_tokens(deployment.cost, COIN_DECIMALS);
     let mut rows = describe(&terms, decimals, &report, chain.account());
     rows.push((
@@ -227,6 +227,7 @@ pub(super) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
             show_span(terms.end - terms.start)
         ),
     ));
+    rows.push(("", deployment.expected_text()));
 
     let mut doubts = doubts(&terms, &report);
     doubts.extend(accept::missing_history(&client, terms.start));

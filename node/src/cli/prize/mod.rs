@@ -5,13 +5,17 @@ mod create;
 mod deploy;
 mod referee;
 pub(crate) mod show;
+mod wait;
+mod withdraw;
 
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use ganglion_api::internal::{PrizeRow, PrizesReport};
 use ganglion_chain::AnchorError;
-use ganglion_chain::internal::prize::{Account, Head, Holdings, Sponsoring, Terms, show_tokens};
+use ganglion_chain::internal::prize::{
+    Account, Head, Holdings, Sponsoring, Terms, fee_cap_text, show_tokens,
+};
 use ganglion_services::internal::prizes::{
     Doubt, RefereeSettings, SetupError, show_span, validator_of,
 };
@@ -36,6 +40,7 @@ pub(crate) enum PrizeCommand {
     Accept(accept::AcceptArgs),
     Show(show::ShowArgs),
     Stop(show::StopArgs),
+    Withdraw(withdraw::WithdrawArgs),
 }
 
 pub(crate) fn run(global: &Global, command: &PrizeCommand) -> Result<(), Failure> {
@@ -45,6 +50,7 @@ pub(crate) fn run(global: &Global, command: &PrizeCommand) -> Result<(), Failure
         PrizeCommand::Accept(args) => accept::run(global, args),
         PrizeCommand::Show(args) => show::run(global, args),
         PrizeCommand::Stop(args) => show::stop(global, args),
+        PrizeCommand::Withdraw(args) => withdraw::run(global, args),
     }
 }
 
@@ -86,6 +92,10 @@ fn chain_failure(error: AnchorError) -> Failure {
     let message = error.to_string();
     match error {
         AnchorError::Mismatch(_) => Failure::check(Code::PRIZE_REFUSED, message),
+        AnchorError::FeeCap { need, cap } => {
+            Failure::environment(Code::CHAIN_UNREACHABLE, fee_cap_text(need, cap))
+                .with_hint("Repeat this command once the fee is below the cap.")
+        }
         _ => Failure::environment(Code::CHAIN_UNREACHABLE, message).with_hint(
             "Check the chain's URL. `ganglion prize referee --rpc URL` changes a referee's.",
         ),
@@ -175,6 +185,8 @@ impl Prize {
             "closed; do not send anything".into()
         } else if holdings.is_funded {
             "yes, in full; code and terms match the address".into()
+        } else if holdings.shortfall(terms) == 0 && holdings.hides_finality {
+            "in full; this provider cannot show finality".into()
         } else if holdings.shortfall(terms) == 0 {
             "NOT YET: the deposit is not known to be final".into()
         } else if holdings.is_ready(terms) {

@@ -1,7 +1,8 @@
 //! `ganglion prize referee`: gives a node a key and a chain.
 
 use clap::Args;
-use ganglion_chain::internal::prize::{COIN_DECIMALS, show_tokens};
+use ganglion_chain::AnchorError;
+use ganglion_chain::internal::prize::{COIN_DECIMALS, fee_cap_text, show_tokens};
 use ganglion_services::internal::prizes::{RefereeSettings, prize_file, write_prize_file};
 use serde_json::json;
 use zeroize::Zeroizing;
@@ -18,8 +19,9 @@ const FEE_CAP_GWEI: u64 = 100;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Creates a key that votes and pays for gas, and stores the chain's URL. The node needs no restart.
-A validator publishes the key's account, so that sponsors can name it. It spends nothing until you
-accept a prize. Repeat the command to change a setting; the key stays.
+A validator publishes the key's account, so that sponsors can name it. It spends nothing, and sends
+the chain no request, until you accept a prize. Repeat the command to change a setting; the key
+stays. `ganglion prize withdraw` returns unused gas.
 
 Example:
   ganglion prize referee --rpc https://rpc.example")]
@@ -58,6 +60,9 @@ pub(super) fn run(global: &Global, args: &RefereeArgs) -> Result<(), Failure> {
         output::note(
             "Warning: the chain has no final block. If it reports none, add --final-after.",
         );
+    }
+    if let Err(AnchorError::FeeCap { need, cap }) = reader.fee() {
+        output::note(&format!("Warning: {}.", fee_cap_text(need, cap)));
     }
     settings.chain_id = reader.chain_id();
     settings.warning().inspect(|warning| output::note(&format!("Warning: {warning}.")));
