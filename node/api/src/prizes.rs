@@ -73,6 +73,15 @@ pub struct PrizeFit {
     pub least_grace: u64,
     /// The number of coldkeys that a slice is likely to pay.
     pub payees: u64,
+    /// The part of the miners' pay that `payout.burn` burns, in millionths.
+    #[serde(default)]
+    pub burn_ppm: u32,
+    /// Under the leader rule, the share of the tracks that have no leader, in millionths.
+    #[serde(default)]
+    pub leaderless_ppm: u32,
+    /// The time from a win until a private entry is released; 0 if entries are public at once.
+    #[serde(default)]
+    pub release_after: u64,
 }
 
 /// A page of the newest payout notes that this node has seen.

@@ -30,8 +30,10 @@ pub mod prizes {
     pub use crate::metrics::prizes::prize_metrics;
     pub use crate::prizes::notes::Notes;
     pub use crate::prizes::record::{Offer, REFEREE_RECORD, RefereeRecord};
-    pub use crate::prizes::report::{offer_text, prizes_report, show_span};
-    pub use crate::prizes::review::{Doubt, doubts, gas_budget, unfit_text, validator_of};
+    pub use crate::prizes::report::{fit, offer_text, prizes_report, show_span};
+    pub use crate::prizes::review::{
+        Doubt, can_stop, doubts, gas_budget, short_grace_text, unfit_text, validator_of,
+    };
     pub use crate::prizes::setup::{
         Accepted, RefereeSettings, SetupError, prize_file, write_prize_file,
     };

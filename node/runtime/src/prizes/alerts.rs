@@ -12,7 +12,8 @@ fn describe(prize: Account, alert: &Alert, decimals: u8, own: Account) -> (&'sta
             "prize_mismatch",
             format!(
                 "The prize {prize} has paid {} that this node's book does not explain. Unless this \
-                 node is behind, a quorum may be lying. Tell the sponsor, who can run `ganglion prize stop {prize}`.",
+                 node is behind, a quorum may be lying. Compare with the other referees, and tell \
+                 the sponsor. `ganglion prize show {prize}` gives the terms, which may rule out a stop.",
                 show_tokens(*amount, decimals)
             ),
         ),

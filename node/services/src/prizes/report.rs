@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use ganglion_api::internal::private_epochs;
 use ganglion_api::internal::{PrizeFit, PrizeRow, PrizesReport, RefereeRow};
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_chain::internal::prize::{Terms, show_tokens};
@@ -55,7 +56,9 @@ pub fn offer_text(offer: &Offer, chain_id: u64, now: u64, is_certain: bool) -> S
     format!("{what}{from}{stop}; {state}")
 }
 
-fn fit(state: &State) -> PrizeFit {
+/// Says what the rules in force mean for a prize.
+#[must_use]
+pub fn fit(state: &State) -> PrizeFit {
     let rules = state.hyperparameters();
     let leader = rules.extensions.leader_rule();
     let epoch_ms = state.timing().epoch_ms;
@@ -71,6 +74,7 @@ fn fit(state: &State) -> PrizeFit {
     let payees =
         TrackState::active(state).map(|it| if pays_leader { 1 } else { it.miners().count() });
     let is_competition = rules.extensions.competition.is_some();
+    let leaderless = TrackState::active(state).filter(|track| track.leader().is_none());
     PrizeFit {
         from_submission: is_competition && pays_leader && rules.extensions.rules >= Rules::V5,
         has_leader_rule: leader.is_some(),
@@ -78,6 +82,9 @@ fn fit(state: &State) -> PrizeFit {
         epoch: epoch_ms.div_ceil(1_000),
         least_grace: 7 * DAY + wait.saturating_mul(epoch_ms).div_ceil(1_000),
         payees: payees.sum::<usize>().max(1) as u64,
+        burn_ppm: rules.extensions.payout.map_or(0, |payout| payout.burn),
+        leaderless_ppm: if leader.is_some() { leaderless.map(TrackState::share).sum() } else { 0 },
+        release_after: u64::from(private_epochs(state)).saturating_mul(epoch_ms).div_ceil(1_000),
     }
 }
 

@@ -1,7 +1,8 @@
 //! Judges a prize's terms against the subnet, for `prize create`, `accept` and `show`.
 
 use ganglion_api::internal::{PrizeFit, PrizesReport, RefereeRow};
-use ganglion_chain::internal::prize::{Account, Terms, report_gas};
+use ganglion_chain::internal::prize::{Account, Terms, report_gas, show_tokens};
+use ganglion_types::extensions::MILLION;
 
 use super::report::show_span;
 
@@ -55,13 +56,21 @@ pub fn doubts(terms: &Terms, report: &PrizesReport) -> Vec<Doubt> {
         doubt(false, "one referee alone decides who is paid".into());
     }
 
+    if usize::from(terms.quorum) == terms.referees.len() {
+        let all = terms.quorum;
+        doubt(
+            false,
+            format!(
+                "its quorum of {all} of {all} has no spare referee, and a referee cannot be \
+                 replaced, so one lost key freezes all pay until the refund. A quorum of 2 of 3 \
+                 survives that"
+            ),
+        );
+    }
+
     let fit = &report.fit;
     if terms.grace < fit.least_grace {
-        let [grace, least] = [terms.grace, fit.least_grace].map(show_span);
-        doubt(
-            true,
-            format!("its grace of {grace} is shorter than a full queue's wait and a week, {least}"),
-        );
+        doubt(true, short_grace_text(terms, fit));
     }
     if terms.slice < fit.epoch {
         doubt(
@@ -78,7 +87,63 @@ pub fn doubts(terms: &Terms, report: &PrizesReport) -> Vec<Doubt> {
     if !fit.from_submission {
         doubt(false, unfit_text(fit).into());
     }
+    subnet_warnings(terms, fit).into_iter().for_each(|text| doubt(false, text));
     all
+}
+
+/// Says where the subnet pays out less than the amount, or lets an author gain by delay. None of
+/// this is grave, because referees of earlier releases accept such prizes too.
+fn subnet_warnings(terms: &Terms, fit: &PrizeFit) -> Vec<String> {
+    let percent = |ppm: u32| show_tokens(ppm.into(), 4);
+    let mut all = Vec::new();
+
+    if fit.burn_ppm > 0 {
+        all.push(format!(
+            "the subnet burns {} % of the miners' pay (payout.burn), so miners can win at most {} % \
+             of the amount. The rest stays in the escrow until the refund",
+            percent(fit.burn_ppm),
+            percent(MILLION.saturating_sub(fit.burn_ppm))
+        ));
+    }
+    if fit.leaderless_ppm > 0 {
+        let subject = match fit.leaderless_ppm {
+            MILLION.. => "the subnet has".into(),
+            share => format!("tracks with {} % of the pay have", percent(share)),
+        };
+        let until = if terms.from_submission {
+            "an entry that works is submitted, and the first such entry need not beat anything"
+        } else {
+            "there is one"
+        };
+        all.push(format!("{subject} no leader, so that pay stays for the refund until {until}"));
+    }
+    if terms.from_submission && fit.release_after > 0 {
+        all.push(format!(
+            "a winner is paid from its submission, but released only {} after its win. Its author \
+             can delay that release by filling the queue first, and is still paid for the wait, in \
+             which nobody can build on the entry",
+            show_span(fit.release_after)
+        ));
+    }
+    all
+}
+
+/// Says what it costs that a grace is below the subnet's `least_grace`.
+#[must_use]
+pub fn short_grace_text(terms: &Terms, fit: &PrizeFit) -> String {
+    let [grace, least] = [terms.grace, fit.least_grace].map(show_span);
+    format!(
+        "its grace of {grace} is shorter than a full queue's wait and a week, {least}. Pay that \
+         still waits for trials or an address when it ends returns to the sponsor, so a winner \
+         behind a long queue can get nothing"
+    )
+}
+
+/// Returns whether the contract would accept a stop at the time `now`, for a period that ends at
+/// `ends_at`.
+#[must_use]
+pub const fn can_stop(terms: &Terms, ends_at: u64, now: u64) -> bool {
+    now.saturating_add(terms.notice) < ends_at
 }
 
 /// Says how miners can take more than their part, in a subnet that cannot count from submission.
@@ -100,4 +165,45 @@ pub fn gas_budget(terms: &Terms, fit: &PrizeFit, fee: u128) -> u128 {
     let wei = gas.saturating_mul(fee);
     // Two digits are easier to read.
     wei.checked_next_multiple_of(10_u128.pow(wei.max(10).ilog10() - 1)).unwrap_or(wei)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the doubts about a prize whose three referees are all the subnet's validators.
+    fn doubts_with(change: impl FnOnce(&mut Terms, &mut PrizeFit)) -> Vec<Doubt> {
+        let referees = Vec::from_iter([1, 2, 3].map(|byte| Account([byte; 20])));
+        let row = |account: &Account| RefereeRow {
+            account: account.to_string(),
+            stake_ppm: 333_333,
+            ..RefereeRow::default()
+        };
+        let mut report = PrizesReport::default();
+        report.referees = referees.iter().map(row).collect();
+        report.fit.from_submission = true;
+
+        let mut terms = Terms { amount: 100, end: 100, slice: 10, notice: 100, ..Terms::default() };
+        terms.from_submission = true;
+        terms.quorum = 2;
+        terms.referees = referees;
+        change(&mut terms, &mut report.fit);
+        doubts(&terms, &report)
+    }
+
+    #[test]
+    fn the_warnings_of_a_sound_prize_need_no_override() {
+        assert_eq!(doubts_with(|_, _| ()), []);
+
+        for (found, words) in [
+            (doubts_with(|terms, _| terms.quorum = 3), "3 of 3 has no spare referee"),
+            (doubts_with(|_, fit| fit.burn_ppm = 125_000), "can win at most 87.5 %"),
+            (doubts_with(|_, fit| fit.leaderless_ppm = MILLION), "the subnet has no leader"),
+            (doubts_with(|_, fit| fit.leaderless_ppm = 400_000), "40 % of the pay have no leader"),
+            (doubts_with(|_, fit| fit.release_after = 86_400), "by filling the queue"),
+        ] {
+            let [only] = &found[..] else { panic!("{words}: {found:?}") };
+            assert!(only.text.contains(words) && !only.is_grave, "{only:?}");
+        }
+    }
 }

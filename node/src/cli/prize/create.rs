@@ -5,11 +5,13 @@ use ganglion_api::internal::PrizesReport;
 use ganglion_chain::internal::prize::{
     Account, COIN_DECIMALS, SLICES_MAX, Sponsoring, Terms, parse_tokens, show_tokens,
 };
-use ganglion_services::internal::prizes::{Accepted, doubts, gas_budget, show_span, unfit_text};
+use ganglion_services::internal::prizes::{Accepted, doubts, gas_budget, show_span};
 use ganglion_types::SubnetId;
 
 use super::deploy::Deployment;
-use super::{Agreement, Own, Prize, RISKS, accept, chain_failure, columns, describe, show};
+use super::{
+    Agreement, Own, Prize, RISKS, accept, chain_failure, columns, describe, show, sponsor_warnings,
+};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::payee::prizes;
@@ -20,6 +22,8 @@ use crate::units::{now_ms, parse_ms, parse_time};
 const HOUR: u64 = 60 * 60;
 const DAY: u64 = 24 * HOUR;
 const SEATS_MAX: usize = 7;
+/// The shortest grace that the contract accepts.
+const GRACE_MIN: u64 = 7 * DAY;
 
 /// Commit ERC-20 tokens to the subnet's miners
 #[derive(Debug, Args)]
@@ -43,7 +47,8 @@ pub(crate) struct CreateArgs {
     /// Length of the period, such as 30d; rounded up to whole slices
     #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
     length: u64,
-    /// Your wallet, which holds the tokens, may stop the prize, and gets the rest back
+    /// Your wallet, which holds the tokens and gets the rest back. Only it can stop the prize, if
+    /// --notice allows that
     #[arg(long, value_name = "ADDRESS", value_parser = Account::checked)]
     sponsor: Account,
     /// Start of the period, such as 2027-02-01T00:00:00Z [default: now]
@@ -52,9 +57,14 @@ pub(crate) struct CreateArgs {
     /// Time between payments [default: an hour, or ten epochs if longer]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     slice: Option<u64>,
-    /// Time from a stop to the end [default: the whole period in a competition, otherwise 2d]
+    /// Time from a stop to the end [default: in a competition the whole period, so that the prize
+    /// cannot be stopped; otherwise 2d]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     notice: Option<u64>,
+    /// Time from the end to the refund, in which trials can finish; at least 7d [default: 30d, or a
+    /// week and a full queue's wait if that is longer]
+    #[arg(long, value_name = "DURATION", value_parser = grace)]
+    grace: Option<u64>,
     /// Least payment before the end, in whole tokens [default: a tenth of a slice's part]
     #[arg(long, value_name = "AMOUNT")]
     least: Option<String>,
@@ -78,6 +88,13 @@ fn seconds(text: &str) -> Result<u64, String> {
     let ms = parse_ms(text).map_err(|error| error.to_string())?;
     let is_valid = ms % 1_000 == 0 && (1..=3_650 * DAY).contains(&(ms / 1_000));
     is_valid.then_some(ms / 1_000).ok_or_else(|| "must be whole seconds, from 1s to 3650d".into())
+}
+
+fn grace(text: &str) -> Result<u64, String> {
+    match seconds(text)? {
+        grace @ GRACE_MIN.. => Ok(grace),
+        _ => Err("must be at least 7d, which the contract requires".into()),
+    }
 }
 
 fn invalid(message: impl Into<String>) -> Failure {
@@ -143,7 +160,8 @@ impl CreateArgs {
         } else {
             (2 * DAY).max(2 * slice)
         };
-        let grace = report.fit.least_grace.max(30 * DAY).next_multiple_of(DAY);
+        let grace =
+            self.grace.unwrap_or(report.fit.least_grace.max(30 * DAY).next_multiple_of(DAY));
         let (referees, quorum) = self.referees(chain, report)?;
         Ok(Terms {
             chain_id: chain.chain_id(),
@@ -231,9 +249,7 @@ pub(super) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
 
     let mut doubts = doubts(&terms, &report);
     doubts.extend(accept::missing_history(&client, terms.start));
-    for doubt in doubts.iter_mut().filter(|doubt| doubt.text == unfit_text(&report.fit)) {
-        doubt.is_grave = true;
-    }
+    sponsor_warnings::adapt(&mut doubts, &terms, &report.fit, decimals, now_ms() / 1_000);
     if args.referee.is_empty() && terms.referees.len() == 1 {
         output::note(
             "No other validator offers to referee on this chain. If one has just run `ganglion prize \

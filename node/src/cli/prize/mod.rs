@@ -5,6 +5,7 @@ mod create;
 mod deploy;
 mod referee;
 pub(crate) mod show;
+mod sponsor_warnings;
 mod wait;
 mod withdraw;
 
@@ -29,9 +30,9 @@ use crate::units::show_time;
 
 const RISKS: &str = "\
 The contract has not been audited, and has never run on a live chain. A quorum of referees can take
-all that is released and unpaid, until a stop takes effect; too few referees freeze it until the
-refund. Validators with over half of the stake can choose the winner, and get none of the prize.
-The token's issuer may be able to freeze everything.";
+all that is released and unpaid, which is the whole prize unless its terms allow a stop. Too few
+referees freeze it until the refund. Validators with over half of the stake can choose the winner,
+and get none of the prize. The token's issuer may be able to freeze everything.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PrizeCommand {
@@ -248,7 +249,7 @@ fn describe(
     }));
 
     let stopping = if terms.notice >= terms.end - terms.start {
-        "cannot shorten a period that has begun".into()
+        "the prize cannot be stopped once its period has begun".into()
     } else {
         format!(
             "takes {notice}, in which up to {} more is paid",
@@ -257,9 +258,16 @@ fn describe(
     };
     rows.push(("stopping", stopping));
     rows.push((
+        "grace",
+        format!("{grace} after the end, for trials to finish and miners to name an address"),
+    ));
+    let refund = show_time((terms.end + terms.grace) * 1_000);
+    let sooner =
+        if terms.notice < terms.end - terms.start { ", or sooner after a stop" } else { "" };
+    rows.push((
         "the rest",
         format!(
-            "returns to {} {grace} after the end, also what is unsettled or unclaimed",
+            "returns to {} at {refund}{sooner}, also what is unsettled or unclaimed",
             terms.sponsor
         ),
     ));

@@ -5,7 +5,7 @@ use ganglion_api::internal::PrizesReport;
 use ganglion_base::text;
 use ganglion_chain::internal::prize::{Account, Call, Sponsoring};
 use ganglion_services::internal::prizes::{
-    Doubt, Offer, RefereeSettings, doubts, offer_text, show_span,
+    Doubt, Offer, RefereeSettings, can_stop, doubts, offer_text, show_span,
 };
 use ganglion_types::Coldkey;
 use serde_json::{Value, json};
@@ -74,7 +74,8 @@ pub(crate) struct ShowArgs {
 /// Print the transaction that stops a prize, or that returns its rest
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Sends nothing. Give the printed transaction to the sponsor's wallet.
+Sends nothing. Give the printed transaction to the sponsor's wallet. A prize can be stopped only if
+its terms allow it, which in a competition takes `prize create --notice`.
 
 Example:
   ganglion prize stop 0x5c1d...")]
@@ -107,6 +108,7 @@ pub(super) fn to_json(prize: &Prize, doubts: &[Doubt]) -> Value {
         "closes_at": holdings.ends_at + terms.grace,
         "slice": terms.slice,
         "notice": terms.notice,
+        "grace": terms.grace,
         "from_submission": terms.from_submission,
         "quorum": terms.quorum,
         "referees": seats.collect::<Vec<_>>(),
@@ -272,7 +274,7 @@ pub(super) fn stop(global: &Global, args: &StopArgs) -> Result<(), Failure> {
             Call::Refund(*address, terms.token),
             format!("returns {rest} to the sponsor; any account may send it"),
         )
-    } else if head.time + terms.notice < holdings.ends_at {
+    } else if can_stop(terms, holdings.ends_at, head.time) {
         let [notice, grace] = [terms.notice, terms.grace].map(show_span);
         (
             Call::Stop(*address),
@@ -281,11 +283,22 @@ pub(super) fn stop(global: &Global, args: &StopArgs) -> Result<(), Failure> {
     } else {
         let [end, refund] =
             [0, terms.grace].map(|wait| show_time((holdings.ends_at + wait) * 1_000));
+        let reason = if holdings.ends_at < terms.end {
+            "it has been stopped already".into()
+        } else if head.time >= holdings.ends_at {
+            "its period is over".into()
+        } else {
+            let notice = show_span(terms.notice);
+            format!("under its terms, a stop takes {notice}, and the prize ends by then anyway")
+        };
         return Err(Failure::check(
             Code::PRIZE_REFUSED,
-            format!("a stop cannot bring forward the prize's end, {end}"),
+            format!("a stop cannot bring forward the prize's end, {end}: {reason}"),
         )
-        .with_hint(format!("The rest returns to the sponsor at {refund}.")));
+        .with_hint(format!(
+            "The terms were fixed by `prize create`, and nobody can change them. What has not been \
+             paid returns to the sponsor at {refund}."
+        )));
     };
 
     let (to, data) = chain.encode(&call);

@@ -48,7 +48,7 @@ pub(crate) struct EarningsArgs {
     /// Prize to divide, in any currency: an equal part per epoch, split by the miners' pay
     #[arg(long, value_name = "AMOUNT")]
     pool: Option<Rao>,
-    /// Count the prize from each winner's submission, so that delay earns nothing. Needs a
+    /// Count the prize from each winner's submission, and not from the end of its trial. Needs a
     /// competition under rules 5 that pays only the leader
     #[arg(long, requires = "pool", conflicts_with = "eras")]
     from_submission: bool,

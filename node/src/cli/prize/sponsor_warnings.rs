@@ -1,0 +1,114 @@
+//! What `ganglion prize create` tells a sponsor beyond the doubts that referees and miners see too.
+
+use ganglion_api::internal::PrizeFit;
+use ganglion_chain::internal::prize::{Terms, show_tokens};
+use ganglion_services::internal::prizes::{
+    Doubt, can_stop, short_grace_text, show_span, unfit_text,
+};
+
+use crate::units::show_time;
+
+/// The stop delay that is suggested to the sponsor of a competition, in seconds.
+const WEEK: u64 = 7 * 24 * 60 * 60;
+
+/// Turns the doubts about new terms into those of their sponsor, at the time `now`.
+pub(super) fn adapt(
+    doubts: &mut Vec<Doubt>,
+    terms: &Terms,
+    fit: &PrizeFit,
+    decimals: u8,
+    now: u64,
+) {
+    for doubt in doubts.iter_mut() {
+        if doubt.text == unfit_text(fit) {
+            doubt.is_grave = true;
+        } else if doubt.text == short_grace_text(terms, fit) {
+            // The sponsor has asked for it with --grace, and it is the miners who bear the risk.
+            doubt.is_grave = false;
+            doubt.text += ". Miners see this warning, and each other referee's `prize accept` will need \
+                 --accept-risks";
+        }
+    }
+
+    let text = if !can_stop(terms, terms.end, now) {
+        without_stop(terms, decimals)
+    } else if fit.from_submission {
+        with_stop(terms, decimals, now)
+    } else {
+        return;
+    };
+    doubts.insert(0, Doubt { is_grave: false, text });
+}
+
+fn without_stop(terms: &Terms, decimals: u8) -> String {
+    let amount = show_tokens(terms.amount, decimals);
+    let risk = format!(
+        "this prize cannot be stopped. Miners can count on the whole period, and you can lose all \
+         {amount} if referees lie or validators score falsely."
+    );
+    if terms.end - terms.start <= WEEK {
+        return format!(
+            "{risk} `--notice 7d` would allow a stop in a period of over 7d, and this one needs a \
+             shorter --notice. You would then lose only what is released until the stop takes \
+             effect, but miners could count on no more pay than that"
+        );
+    }
+    let weekly = show_tokens(terms.released(terms.start + WEEK), decimals);
+    format!(
+        "{risk} `--notice 7d` would allow a stop. You would then lose at most {weekly} beyond what \
+         is released when you stop, but miners could count on only 7d of pay, however long their \
+         entries took to build"
+    )
+}
+
+fn with_stop(terms: &Terms, decimals: u8, now: u64) -> String {
+    let notice = show_span(terms.notice);
+    let most = show_tokens(terms.released(terms.start + terms.notice), decimals);
+    let refund = show_time((now + terms.notice + terms.grace) * 1_000);
+    format!(
+        "you can stop this prize with a notice of {notice}, so miners can count on only that much \
+         pay, however long their entries took to build. If referees lie or validators score \
+         falsely, you lose at most {most} beyond what is released when you stop. The earliest \
+         refund, after a stop now, is at {refund}. Without --notice, miners could count on the \
+         whole period, and you could lose everything"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY: u64 = WEEK / 7;
+
+    fn terms(days: u64, notice: u64) -> Terms {
+        Terms { amount: 7_200, end: days * DAY, notice, grace: WEEK, ..Terms::default() }
+    }
+
+    fn competition() -> PrizeFit {
+        PrizeFit { from_submission: true, least_grace: 2 * WEEK, ..PrizeFit::default() }
+    }
+
+    #[test]
+    fn the_sponsor_of_a_competition_learns_what_each_side_risks() {
+        for (terms, words) in [
+            (terms(30, 30 * DAY), ["cannot be stopped", "--notice 7d", "at most 1680"]),
+            (terms(7, WEEK), ["cannot be stopped", "all 7200", "needs a shorter --notice"]),
+            (terms(30, WEEK), ["can stop this prize", "at most 1680", "1970-01-15"]),
+        ] {
+            let mut doubts = Vec::new();
+            adapt(&mut doubts, &terms, &competition(), 0, 0);
+            let [only] = &doubts[..] else { panic!("{doubts:?}") };
+            assert!(!only.is_grave && words.iter().all(|it| only.text.contains(it)), "{only:?}");
+        }
+    }
+
+    #[test]
+    fn a_short_grace_needs_no_override_from_the_sponsor_who_chose_it() {
+        let terms = terms(30, WEEK);
+        let text = short_grace_text(&terms, &competition());
+        let mut doubts = vec![Doubt { is_grave: true, text }];
+        adapt(&mut doubts, &terms, &competition(), 0, 0);
+        assert!(doubts.iter().all(|doubt| !doubt.is_grave), "{doubts:?}");
+        assert!(doubts[1].text.contains("`prize accept` will need --accept-risks"), "{doubts:?}");
+    }
+}
