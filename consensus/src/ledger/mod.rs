@@ -37,6 +37,7 @@ mod external;
 #[cfg(test)]
 #[path = "../../tests/fixture/mod.rs"]
 mod fixture;
+pub(crate) mod forecast;
 mod former;
 pub(crate) mod growth;
 mod hotkey_changes;

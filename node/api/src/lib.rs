@@ -23,6 +23,7 @@ pub mod history;
 #[doc(hidden)]
 pub mod internal;
 pub mod invitation;
+mod lead_risks;
 #[cfg(feature = "consensus")]
 mod leaderboard;
 mod ledger;

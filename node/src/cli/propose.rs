@@ -96,26 +96,30 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let delay = voter.report.pending.revision_delay;
     let notice = show_ms(delay.saturating_mul(manifest.epoch_ms));
     let summary = format!("{changes}\nIt takes effect {notice} after it is approved.");
-    terminal::confirm(global, args.yes || send.dry_run, &summary, "Propose?")?;
+    output::note(&summary);
+    let proposal = |voter: &Voter<'_>| {
+        let effective = Epoch::new(voter.report.pending.epoch.saturating_add(delay));
+        let params = params.clone();
+        let tracks = tracks.clone();
+        match (has_new_code, has_new_tracks) {
+            (false, _) => Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }),
+            (true, true) => {
+                Operation::Extension(ExtensionOp::ReviseTask { effective, params, tracks })
+            }
+            (true, false) => Operation::ReviseTaskParams { effective, params },
+        }
+    };
+    voter.warn_of(proposal(&voter))?;
+    terminal::confirm(global, args.yes || send.dry_run, "", "Propose?")?;
 
     // The ledger has moved on meanwhile.
-    let voter = Voter::new(global, &args.sign)?;
+    let voter = Voter::new(global, &args.sign)?.after(&voter);
     if !send.dry_run {
         project.share_downloads(global.home().path())?;
         pack::upload(&voter.sender.client, &project.packed)?;
     }
-    let effective = Epoch::new(voter.report.pending.epoch.saturating_add(delay));
-    if !has_new_code {
-        let operation = ExtensionOp::ReviseTracks { effective, tracks };
-        return revise::send_proposal(&voter, Operation::Extension(operation));
-    }
-    let operation = if has_new_tracks {
-        Operation::Extension(ExtensionOp::ReviseTask { effective, params, tracks })
-    } else {
-        Operation::ReviseTaskParams { effective, params }
-    };
-    revise::send_proposal(&voter, operation)?;
-    if !send.dry_run && node.config.package_worker().is_some() {
+    revise::send_proposal(&voter, proposal(&voter))?;
+    if has_new_code && !send.dry_run && node.config.package_worker().is_some() {
         package::allow(&node.config.data_dir, Consent::Package(project.packed.id().digest))?;
         output::note(
             "Your node may run the upgrade. Keep it running, so that others can fetch it.",

@@ -10,7 +10,7 @@ use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports};
 use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::Submission;
 use ganglion_types::internal::Rules;
-use ganglion_types::{Competition, Digest, ExtensionOp, PayoutRules, Uid};
+use ganglion_types::{Competition, Digest, ExtensionOp, Manifest, PayoutRules, Uid};
 use tokio::runtime::Runtime;
 use tokio::task::block_in_place;
 
@@ -30,6 +30,10 @@ fn queued() -> Arc<World> {
 }
 
 fn queued_under(version: Rules) -> Arc<World> {
+    queued_with(version, |_| ())
+}
+
+pub(crate) fn queued_with(version: Rules, change: fn(&mut Manifest)) -> Arc<World> {
     let (mut rules, mut table) = (PayoutRules::LEADER, Competition::DEFAULT);
     (rules.hold, table.trials, table.fetch_epochs, table.work, table.time_limit_ms) =
         (3, 1, 1, 1, 100);
@@ -38,6 +42,7 @@ fn queued_under(version: Rules) -> Arc<World> {
         let extensions = &mut manifest.hyperparameters.extensions;
         (extensions.payout, extensions.competition) = (Some(rules), Some(table));
         (extensions.rules, extensions.records_per_uid) = (version, 1);
+        change(manifest);
     });
     send(&world, 2, ExtensionOp::SetRecord { name: "name".into(), value: b"Ada".into() });
     world.close();
@@ -50,7 +55,7 @@ fn queued_under(version: Rules) -> Arc<World> {
 }
 
 /// Closes epochs until `uid` has a verdict. Uid 2 scores 0.4, and uid 3 each of `rival` in turn.
-fn decide(world: &World, uid: u16, rival: &[u32]) {
+pub(crate) fn decide(world: &World, uid: u16, rival: &[u32]) {
     play_until(world, rival, uid, |row| row.decided_at.is_some());
 }
 
@@ -75,36 +80,54 @@ fn play_until(world: &World, rival: &[u32], uid: u16, is_reached: fn(&Submission
 
 /// Runs a command against the test subnet's API as the node of uid 2, with a mock submission store.
 fn as_miner(world: &Arc<World>, args: &[&str], on_upload: fn(&World)) -> CommandOutput {
-    let holding = || Holding::new(&Digest::ZERO, SIZE, SIZE, None);
-    let [for_status, for_upload, for_reports] = [world; 3].map(Arc::clone);
-    let status = move || async move {
-        let mut status = block_in_place(|| for_status.client().get_value("/v1/status").unwrap());
-        status["uid"] = 2.into();
-        status["role"] = "miner".into();
-        status["hotkey"] = hotkey(2).to_string().into();
-        Json(status)
-    };
-    let upload = move |_: axum::body::Bytes| async move {
-        block_in_place(|| on_upload(&for_upload));
-        Json(holding())
-    };
-    let reports = move |uri: axum::http::Uri| async move {
-        let route = uri.path().trim_end_matches("/reports");
-        let row = block_in_place(|| for_reports.client().get(route).unwrap());
-        Json(SubmissionReports::new(row, holding(), Vec::new()))
-    };
-    let router = Router::new()
-        .route("/v1/status", get(status))
-        .route("/v1/uploads", post(upload))
-        .route("/v1/submissions/{uid}/reports", get(reports));
-    let (home, runtime) = (Ganglion::new(), Runtime::new().unwrap());
-    let api = runtime.block_on(async {
-        listen(router.fallback_service(ganglion::http::router(world.context()))).await
-    });
-    let seed = home.file("seed", &secret(&hot(2)), 0o600);
-    home.ok(&["keys", "import", "--mnemonic-file", &seed, "--name", "m", "--no-password"]);
-    home.file("new.py", "pass", 0o600);
-    home.run(&[args, &["--api", &api]].concat())
+    MinerNode::new(world, on_upload).run(args)
+}
+
+/// The test subnet's API as the node of uid 2, and a home that has its hotkey under the name `m`.
+pub(crate) struct MinerNode {
+    pub(crate) home: Ganglion,
+    pub(crate) api: String,
+    _runtime: Runtime,
+}
+
+impl MinerNode {
+    pub(crate) fn new(world: &Arc<World>, on_upload: fn(&World)) -> Self {
+        let holding = || Holding::new(&Digest::ZERO, SIZE, SIZE, None);
+        let [for_status, for_upload, for_reports] = [world; 3].map(Arc::clone);
+        let status = move || async move {
+            let mut status =
+                block_in_place(|| for_status.client().get_value("/v1/status").unwrap());
+            status["uid"] = 2.into();
+            status["role"] = "miner".into();
+            status["hotkey"] = hotkey(2).to_string().into();
+            Json(status)
+        };
+        let upload = move |_: axum::body::Bytes| async move {
+            block_in_place(|| on_upload(&for_upload));
+            Json(holding())
+        };
+        let reports = move |uri: axum::http::Uri| async move {
+            let route = uri.path().trim_end_matches("/reports");
+            let row = block_in_place(|| for_reports.client().get(route).unwrap());
+            Json(SubmissionReports::new(row, holding(), Vec::new()))
+        };
+        let router = Router::new()
+            .route("/v1/status", get(status))
+            .route("/v1/uploads", post(upload))
+            .route("/v1/submissions/{uid}/reports", get(reports));
+        let (home, runtime) = (Ganglion::new(), Runtime::new().unwrap());
+        let api = runtime.block_on(async {
+            listen(router.fallback_service(ganglion::http::router(world.context()))).await
+        });
+        let seed = home.file("seed", &secret(&hot(2)), 0o600);
+        home.ok(&["keys", "import", "--mnemonic-file", &seed, "--name", "m", "--no-password"]);
+        home.file("new.py", "pass", 0o600);
+        Self { home, api, _runtime: runtime }
+    }
+
+    pub(crate) fn run(&self, args: &[&str]) -> CommandOutput {
+        self.home.run(&[args, &["--api", &self.api]].concat())
+    }
 }
 
 #[test]

@@ -24,6 +24,7 @@ mod job_support;
 mod join;
 mod json_flag;
 mod keys;
+mod lead_warnings;
 mod leaderboard;
 mod ledger;
 mod manifest;

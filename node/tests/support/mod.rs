@@ -10,5 +10,6 @@ pub(crate) mod polling;
 pub(crate) mod process;
 pub(crate) mod release;
 pub(crate) mod run;
+pub(crate) mod terminal;
 pub(crate) mod testnet;
 pub(crate) mod world;

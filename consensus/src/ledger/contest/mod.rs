@@ -43,6 +43,7 @@ pub use standings::{
     Contender, ResultExtensions, Standings, has_payout, history_roots, track_results,
 };
 pub use streaks::Streak;
+pub(super) use trials::TrialConditions;
 pub use trials::TrialScores;
 pub use verdicts::longest_trial;
 pub(super) use winners::WinningEntry;

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 
 use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{PayoutRules, Uid};
+use ganglion_types::{Hyperparameters, PayoutRules, TaskParams, Uid};
 
 use super::super::state::State;
 use super::super::tracks::TrackState;
@@ -192,14 +192,14 @@ impl State {
     /// Under `rules = 2`, discards all comparisons if a revision since `before` has changed what is
     /// measured. Evaluations of this epoch, which are revealed in the next, do not count either.
     pub(in crate::ledger) fn restart_revised_trials(&mut self, track: TrackId, before: &Self) {
-        let is_same = self.rules() == before.rules()
-            && has_same_limits(self, before)
-            && self.track(track).params() == before.track(track).params();
+        let restarts = TrialConditions::of(self.track(track))
+            .restart_trials_of(&TrialConditions::of(before.track(track)));
         inject!(
             RuleBug::TrackRevisionRestartsAll,
-            is_same = is_same && self.tracks.table == before.tracks.table
+            restarts =
+                restarts || (self.rules() >= Rules::V2 && self.tracks.table != before.tracks.table)
         );
-        if is_same || self.rules() < Rules::V2 {
+        if !restarts {
             return;
         }
 
@@ -220,10 +220,32 @@ impl State {
     }
 }
 
-/// Whether submissions run under the same limits in both states.
-fn has_same_limits(one: &State, other: &State) -> bool {
-    let one = one.hyperparameters().extensions.competition;
-    let other = other.hyperparameters().extensions.competition;
+/// The conditions under which a track's submissions are measured.
+pub(in crate::ledger) struct TrialConditions<'a> {
+    pub(in crate::ledger) rules: &'a Hyperparameters,
+    /// The subnet's task params with the track's own.
+    pub(in crate::ledger) params: Option<TaskParams>,
+}
+
+impl<'a> TrialConditions<'a> {
+    pub(in crate::ledger) fn of(track: TrackState<'a>) -> Self {
+        Self { rules: track.state.hyperparameters(), params: track.params() }
+    }
+
+    /// Whether these conditions discard the comparisons that were made under `before`.
+    pub(in crate::ledger) fn restart_trials_of(&self, before: &TrialConditions<'_>) -> bool {
+        let version = self.rules.extensions.rules;
+        let is_same = version == before.rules.extensions.rules
+            && has_same_limits(self.rules, before.rules)
+            && self.params == before.params;
+        !is_same && version >= Rules::V2
+    }
+}
+
+/// Whether submissions run under the same limits with both sets of rules.
+fn has_same_limits(one: &Hyperparameters, other: &Hyperparameters) -> bool {
+    let one = one.extensions.competition;
+    let other = other.extensions.competition;
     let (Some(one), Some(other)) = (one, other) else { return one.is_none() && other.is_none() };
     one.max_bytes == other.max_bytes
         && one.memory_bytes == other.memory_bytes

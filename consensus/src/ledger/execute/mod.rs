@@ -272,16 +272,29 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
 /// Returns the outcome of an admissible operation as the only item of the next cut. Commit expiry,
 /// Yuma and the emission run first, but absent members are not unseated.
 pub(super) fn try_operation(state: &State, op: &RegistryOp) -> Result<Outcome, YumaError> {
+    let (mut run, inputs) = run_up_to(state, op)?;
+    run.execute_operations(&inputs);
+    Ok(run.receipts.remove(&ItemId::default()).unwrap_or(Outcome::Applied))
+}
+
+/// Like [`try_operation`], but returns the states just before and just after the operation.
+pub(super) fn states_around(state: &State, op: &RegistryOp) -> Result<(State, State), YumaError> {
+    let (mut run, inputs) = run_up_to(state, op)?;
+    let before = run.state.clone();
+    run.execute_operations(&inputs);
+    Ok((before, run.state))
+}
+
+/// Runs the steps that precede `op`, which gets the default item id.
+fn run_up_to<'a>(state: &State, op: &'a RegistryOp) -> Result<(Execution, Inputs<'a>), YumaError> {
     let mut run = Execution::new(state, state.chain.time);
     let mut inputs = Inputs::default();
-    let id = ItemId::default();
-    inputs.operation(state, id, op);
+    inputs.operation(state, ItemId::default(), op);
 
     run.expire();
     run.apply_heartbeats(&inputs.heartbeats);
     run.close()?;
-    run.execute_operations(&inputs);
-    Ok(run.receipts.remove(&id).unwrap_or(Outcome::Applied))
+    Ok((run, inputs))
 }
 
 fn increase(now: Rao, before: Rao) -> Rao {

@@ -94,6 +94,12 @@ pub fn track_flags(state: &State, epoch: Epoch, seq: u64) -> TrackFlags {
     TrackFlags::of(if is_current { seq } else { 0 }, tracks(state))
 }
 
+/// The subnet's task params, `shared`, with a track's own.
+pub(super) fn params_of(track: Option<&Track>, shared: Option<&TaskParams>) -> Option<TaskParams> {
+    let own = track.filter(|track| !track.params.0.is_empty());
+    own.map(|track| track.merged_params(shared)).or_else(|| shared.cloned())
+}
+
 impl State {
     pub(super) const fn has_tracks(&self) -> bool {
         !tracks(self).is_empty()
@@ -189,9 +195,7 @@ impl<'a> TrackState<'a> {
     /// The subnet's task params with the track's own.
     #[must_use]
     pub fn params(self) -> Option<TaskParams> {
-        let shared = self.state.task_params();
-        let own = self.track().filter(|track| !track.params.0.is_empty());
-        own.map(|track| track.merged_params(shared)).or_else(|| shared.cloned())
+        params_of(self.track(), self.state.task_params())
     }
 
     /// Whether a uid is a miner on this track.

@@ -14,6 +14,7 @@ pub(super) mod forks;
 pub(super) mod gateways;
 pub(super) mod history;
 pub(super) mod invitation;
+mod lead_risks;
 pub(super) mod ledger;
 pub(super) mod links;
 pub(super) mod metagraph;

@@ -5,10 +5,11 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
+use ganglion_api::internal::OpForecast;
 use ganglion_api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpCheck, SubmitOp, SubmittedOp};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::address;
-use ganglion_consensus::internal::{tracks, violations};
+use ganglion_consensus::internal::{ended_leads, restarted_trials, tracks, violations};
 use ganglion_consensus::ledger::{
     self, Failure, Inadmissible, Outcome, Preflight, State as Ledger,
 };
@@ -16,6 +17,7 @@ use ganglion_types::{
     Body as ItemBody, Canonical as _, Epoch, ExtensionOp, Item, Operation, RegistryOp, limits,
 };
 
+use super::lead_risks;
 use crate::guard::read_json;
 use crate::submitted_ops::{self, Claim};
 use crate::{ApiError, BODY_BYTES_MAX, Shared, SubmitError};
@@ -145,14 +147,14 @@ pub(crate) async fn submit(
     responses((
         status = 200,
         description = "Whether the next cut would accept it, and which rule fails if not.",
-        body = OpCheck
+        body = OpForecast
     ))
 )]
 pub(crate) async fn check(
     State(app): Shared,
     headers: HeaderMap,
     body: Body,
-) -> Result<Json<OpCheck>, ApiError> {
+) -> Result<Json<OpForecast>, ApiError> {
     let (_, item) = read_item(&headers, body).await?;
     app.read(move |app| {
         let state = app.now().state;
@@ -160,7 +162,11 @@ pub(crate) async fn check(
         if item.is_signed() && !item.verify() {
             return Err(invalid_signature());
         }
-        Ok(Json(dry_run(&state, op)))
+        Ok(Json(OpForecast {
+            check: dry_run(&state, op),
+            ends_leads: lead_risks::describe(&state, ended_leads(&state, op)),
+            restarts_trials: lead_risks::describe(&state, restarted_trials(&state, &op.operation)),
+        }))
     })
     .await
 }

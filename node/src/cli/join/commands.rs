@@ -110,6 +110,7 @@ impl Enrollment {
 
     pub(super) fn send_track(&self, client: &Client, name: &str) -> Result<(), Failure> {
         let mut words = self.common_flags(client);
+        words.extend(self.args.yes.then(|| "--yes".into()));
         words.extend(["--".into(), name.into()]);
         set_track::run(&self.global, &arguments(words)?)
     }

@@ -27,6 +27,7 @@ use crate::cli::propose;
 use crate::cli::subnet::revisions::support;
 use crate::cli::subnet::task_params::from_json;
 use crate::cli::subnet::{revisions, tracks};
+use crate::cli::wallet::lead_warning::restart_text;
 use crate::diagnostics::Code;
 
 const UNCONFINED: &str = "unconfined";
@@ -69,6 +70,8 @@ pub(super) struct Matter {
     change: Change,
     /// The tracks that it sets, and their difference as text.
     tracks: Option<(Tracks, String)>,
+    /// The warning that it, or undoing it, would restart trials.
+    restart: Option<String>,
 }
 
 pub(super) struct Matters {
@@ -126,6 +129,7 @@ impl Matters {
         for matter in &mut all {
             matter.add_votes(&report, coldkey);
             matter.add_package(&packages);
+            matter.add_restart(client, &report);
         }
         Ok(Self { revisions: all, is_member: coldkey.is_some(), seats: client.get("/v1/seats")? })
     }
@@ -204,6 +208,7 @@ impl Matter {
             heading,
             change,
             tracks: None,
+            restart: None,
         }
     }
 
@@ -218,6 +223,12 @@ impl Matter {
             Some(UNCONFINED) => before != Some(UNCONFINED),
             known => known.is_none(),
         };
+    }
+
+    fn add_restart(&mut self, client: &Client, report: &RevisionsReport) {
+        let subject = if self.stage == Stage::InForce { "undoing it" } else { "this revision" };
+        let found = report.trial_restarts.iter().find(|restart| restart.id == self.id);
+        self.restart = found.and_then(|restart| restart_text(client, subject, &restart.tracks));
     }
 
     /// Notes who has voted. `coldkey` is that of this node's validator, if it has a seat.
@@ -278,6 +289,9 @@ impl Matter {
     /// Prints the revision, with at most `limit` lines of its diff.
     pub(super) fn print(&self, client: &Client, limit: usize) -> Result<(), Failure> {
         let mut text = format!("{}\n", line(&self.heading));
+        if let Some(restart) = &self.restart {
+            let _ = writeln!(text, "  warning  {}", restart.replace("\n  ", "\n           "));
+        }
         if self.tracks.is_some() {
             let _ = write!(text, "  changes  {}", self.tracks_text());
         }
@@ -347,6 +361,7 @@ impl Matter {
             "allowed": self.is_allowed,
             "confinement": self.confinement,
             "changes": changes.trim_end(),
+            "restart_warning": self.restart,
             "diff": lines,
             "unread": diff.map(|diff| diff.unread()),
         })

@@ -17,9 +17,9 @@ use ganglion_base::text::line;
 use ganglion_consensus::ledger::ExtensionRefusal;
 use ganglion_sandbox::internal::list_submission;
 use ganglion_services::quorum::stake_to_certify;
-use ganglion_types::Hotkey;
 use ganglion_types::internal::Declaration;
 use ganglion_types::submission::{SubmissionIndex, commitment};
+use ganglion_types::{ExtensionOp, Hotkey, Operation};
 use serde_json::json;
 
 use self::preflight::Preflight;
@@ -148,7 +148,7 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
         no_wait: false,
         nonce: None,
     };
-    let mut sender = Sender::new(global, &send)?;
+    let mut sender = Sender::new(global, &send)?.confirmed(args.confirm.yes);
     // A switch of tracks must not print a second result.
     sender.is_silent = true;
 
@@ -322,17 +322,22 @@ fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), 
         _ => return Ok(()),
     });
 
-    let loss = match old.status.as_str() {
-        "queued" => format!("it will count from now, not from epoch {}", old.submitted_at),
-        "leading" => "the next entry that works takes the lead without having to beat yours, and \
-                      gets the prize for all epochs since it was submitted"
-            .into(),
-        _ => return Ok(()),
-    };
-    if rules_in_force(&sender.client)? >= 5 {
-        output::note(&format!("warning: if a sponsor's prize counts from submission, {loss}."));
+    if old.status == "queued" && rules_in_force(&sender.client)? >= 5 {
+        output::note(&format!(
+            "warning: if a sponsor's prize counts from submission, it will count from now, not from \
+             epoch {}.",
+            old.submitted_at
+        ));
     }
-    Ok(())
+    warn_of_lead(sender, index)
+}
+
+/// Warns, and asks on a terminal, if recording these files would end the miner's lead.
+fn warn_of_lead(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), Failure> {
+    let hotkey = own_hotkey(sender)?;
+    let commitment = commitment(&hotkey, &index.digest());
+    let draft = ExtensionOp::Submit { commitment, size: index.size(), pow_nonce: 0 };
+    sender.warn_of(*hotkey.as_bytes(), Operation::Extension(draft))
 }
 
 /// Prints what would stop `enter` for want of a key. A dry run also serves to list files on a
@@ -409,8 +414,16 @@ fn enter(
     let size = index.size();
     for _ in 0..ATTEMPTS_MAX {
         let (signer, _) = sender.hotkey(name)?;
-        Recorder { sender, signer: &signer, pair: &pair, commitment, size, threads }
-            .attempt(|| Ok(current(sender, index, args)?.is_none()))?;
+        Recorder { sender, signer: &signer, pair: &pair, commitment, size, threads }.attempt(
+            || {
+                let is_needed = current(sender, index, args)?.is_none();
+                if is_needed {
+                    // The earlier submission may have taken the lead during the proof of work.
+                    warn_of_lead(sender, index)?;
+                }
+                Ok(is_needed)
+            },
+        )?;
         if let Some(row) = current(sender, index, args)? {
             // The node keeps an upload for a day, and the work may have taken longer.
             upload::upload(&sender.client, &args.path, index)?;

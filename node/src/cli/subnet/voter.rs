@@ -47,6 +47,17 @@ impl<'a> Voter<'a> {
         Ok(Self { sender, signer, report })
     }
 
+    /// Continues the command of an `earlier` voter, without repeating its warning.
+    pub(crate) fn after(self, earlier: &Self) -> Self {
+        self.sender.inherit_warning(&earlier.sender);
+        self
+    }
+
+    /// Warns now, and not when it is sent, if this proposal would restart trials.
+    pub(crate) fn warn_of(&self, proposal: Operation) -> Result<(), Failure> {
+        self.sender.warn_of(self.signer.public, proposal)
+    }
+
     pub(crate) fn send(
         &self,
         operation: Operation,

@@ -4,6 +4,7 @@ use clap::Args;
 use ganglion_types::{Operation, Role};
 use serde_json::json;
 
+use super::lead_warning::LeadArgs;
 use super::role::{RoleFlag, SeedArgs};
 use super::sending::{SendArgs, Sender};
 use super::{balances, role};
@@ -17,6 +18,7 @@ use crate::keys::{KeyKind, KeyPair};
 #[command(after_help = "\
 A running validator renews its task-seed chain by itself. A validator that becomes a
 miner keeps its stake, which no longer counts, and loses its permit, weights and bonds.
+A miner that becomes a validator loses any lead, and with it a prize that is not settled.
 Restart its node with the worker that the new role needs.
 
 Examples:
@@ -33,6 +35,8 @@ pub(crate) struct ServeArgs {
     #[command(flatten)]
     seed: SeedArgs,
     #[command(flatten)]
+    lead: LeadArgs,
+    #[command(flatten)]
     send: SendArgs,
 }
 
@@ -40,7 +44,8 @@ pub(crate) struct ServeArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 All stake on the uid, the owner's and delegated, returns to its balances unbonding_epochs later. The
-next registration may reuse the uid. A uid must be held for at least four epochs.
+next registration may reuse the uid. A uid must be held for at least four epochs. A leader that
+leaves can lose a prize that is not settled yet, so the command warns, and asks on a terminal.
 
 Examples:
   ganglion deregister --hotkey m1 --dry-run
@@ -51,11 +56,13 @@ pub(crate) struct DeregisterArgs {
     #[arg(long, value_name = "NAME")]
     hotkey: String,
     #[command(flatten)]
+    lead: LeadArgs,
+    #[command(flatten)]
     send: SendArgs,
 }
 
 pub(crate) fn serve(global: &Global, args: &ServeArgs) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.send)?;
+    let sender = Sender::new(global, &args.send)?.confirmed(args.lead.yes);
     let name = given_or_only(global, KeyKind::Hotkey, args.hotkey.as_deref())?;
     let (signer, row) = sender.hotkey(&name)?;
     let is_validator = row.role == Role::Validator.name();
@@ -77,7 +84,7 @@ pub(crate) fn serve(global: &Global, args: &ServeArgs) -> Result<(), Failure> {
 }
 
 pub(crate) fn deregister(global: &Global, args: &DeregisterArgs) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.send)?;
+    let sender = Sender::new(global, &args.send)?.confirmed(args.lead.yes);
     let (signer, _) = sender.hotkey(&args.hotkey)?;
     let hotkey = signer.address();
     let summarise =

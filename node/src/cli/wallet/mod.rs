@@ -8,6 +8,7 @@ pub(crate) mod describe;
 pub(crate) mod funds;
 pub(crate) mod hints;
 pub(crate) mod journal;
+pub(crate) mod lead_warning;
 pub(crate) mod link;
 pub(crate) mod membership;
 pub(crate) mod nonces;

@@ -8,7 +8,8 @@ use serde_json::json;
 
 use super::describe::operation_text;
 use super::journal::{Entry, Journal};
-use super::sending::unless_busy;
+use super::lead_warning::{self, LeadArgs};
+use super::sending::{forecast, unless_busy};
 use super::signed::Signed;
 use super::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use crate::api::types::{OpStatus, Status};
@@ -41,6 +42,8 @@ pub(crate) struct OperationArgs {
     #[arg(long, conflicts_with = "resend")]
     forget: bool,
     #[command(flatten)]
+    lead: LeadArgs,
+    #[command(flatten)]
     api: ApiArgs,
 }
 
@@ -72,6 +75,10 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
     let op = unless_busy(|| signed.status(&client))?;
     if !args.resend || executed(&op).is_some() {
         return report(global, (&op, &status), Some(&signed), entry);
+    }
+    // The signer may have taken the lead since it signed.
+    if let Ok(found) = forecast(&client, signed.subnet(), &signed.op) {
+        lead_warning::warn(global, &client, &found, !args.lead.yes)?;
     }
     let flags = args.api.flags(global);
     resend(

@@ -19,7 +19,7 @@ const ANSWER_BYTES_MAX: u64 = 256;
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct ConfirmArgs {
-    /// Do not ask before naming a coldkey that has no account yet
+    /// Do not ask for confirmation, as before naming a coldkey that has no account yet
     #[arg(long, short)]
     pub(crate) yes: bool,
 }

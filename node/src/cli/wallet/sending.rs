@@ -5,6 +5,7 @@
 //!                            │ no
 //!       ──/v1/ops/check──► would it succeed? ──no──► error with a hint (--force continues)
 //!                            │ yes          └─ --dry-run: reported, and nothing is signed
+//!              ends a lead? ──yes──► warning, and a question on a terminal
 //!                            ▼
 //!          key unlocked ──► seal, sign ──/v1/ops──► wait for the cut ──► outcome, new figures
 //!                                   ▲────── nonce taken ──────┘
@@ -12,10 +13,11 @@
 //! Checking first avoids spending a nonce, or prompting for a password, on an operation that would fail.
 
 use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_api::internal::OutcomeKind;
+use ganglion_api::internal::{OpForecast, OutcomeKind};
 use ganglion_base::internal::pause;
 use ganglion_base::text;
 use ganglion_types::ids::hex;
@@ -125,6 +127,10 @@ pub(crate) struct Sender<'a> {
     pub(crate) subnet: SubnetId,
     /// Suppresses the report, for commands that use standard output for something else.
     pub(crate) is_silent: bool,
+    /// Whether the user has agreed to end a lead without being asked.
+    pub(super) yes: bool,
+    /// Whether this command has warned of a lead or of trials, which it does only once.
+    pub(super) has_warned: AtomicBool,
 }
 
 impl<'a> Sender<'a> {
@@ -136,7 +142,13 @@ impl<'a> Sender<'a> {
         let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
             Failure::environment(Code::NODE_ANSWER, "the node sent an invalid subnet id")
         })?;
-        Ok(Self { global, args, client, status, subnet, is_silent: false })
+        let has_warned = AtomicBool::new(false);
+        Ok(Self { global, args, client, status, subnet, is_silent: false, yes: false, has_warned })
+    }
+
+    /// With `yes`, an operation that ends a lead only warns, and does not ask.
+    pub(crate) fn confirmed(self, yes: bool) -> Self {
+        Self { yes, ..self }
     }
 
     pub(crate) const fn clock(&self) -> EpochClock {
@@ -229,12 +241,14 @@ impl<'a> Sender<'a> {
             return self.report(tracker, &resolution, summarise);
         }
 
-        let (op, check) = self.check_draft(signer, draft)?;
+        let (op, forecast) = self.check_draft(signer, draft)?;
         if self.args.dry_run {
+            self.warn(&forecast)?;
             confirm()?;
-            return self.show(&op, signer, &check);
+            return self.show(&op, signer, &forecast.check);
         }
-        self.require(&op, &check)?;
+        self.require(&op, &forecast.check)?;
+        self.warn(&forecast)?;
         confirm()?;
         if !self.status.reserves_nonces {
             output::note(
@@ -291,21 +305,21 @@ impl<'a> Sender<'a> {
         &self,
         signer: &Signer,
         draft: Operation,
-    ) -> Result<(RegistryOp, OpCheck), Failure> {
+    ) -> Result<(RegistryOp, OpForecast), Failure> {
         let mut op = RegistryOp {
             signer: signer.public,
             nonce: self.args.nonce.unwrap_or_else(|| signer.nonces.likely()),
             valid_until: valid_until(&self.status, self.args.nonce.is_some()),
             operation: draft,
         };
-        let mut checked = check(&self.client, self.subnet, &op)?;
+        let mut checked = forecast(&self.client, self.subnet, &op)?;
         for _ in 0..SIGNINGS_MAX {
-            if self.args.nonce.is_some() || checked.rule.as_deref() != Some("nonce") {
+            if self.args.nonce.is_some() || checked.check.rule.as_deref() != Some("nonce") {
                 break;
             }
             // A cut has used the nonce since it was read.
             op.nonce = self.nonces(signer)?.likely();
-            checked = check(&self.client, self.subnet, &op)?;
+            checked = forecast(&self.client, self.subnet, &op)?;
         }
         Ok((op, checked))
     }
@@ -404,6 +418,15 @@ pub(crate) fn check(
     subnet: SubnetId,
     op: &RegistryOp,
 ) -> Result<OpCheck, Failure> {
+    Ok(forecast(client, subnet, op)?.check)
+}
+
+/// Like [`check`], with the operation's effects on leaders, which an older node leaves out.
+pub(super) fn forecast(
+    client: &Client,
+    subnet: SubnetId,
+    op: &RegistryOp,
+) -> Result<OpForecast, Failure> {
     let item = Item::unsigned(subnet, Body::RegistryOp(op.clone()));
     let request = SubmitOp { item: hex(&item.to_bytes()) };
     Ok(unless_busy(|| client.post("/v1/ops/check", &request, None))?)

@@ -5,6 +5,7 @@ use ganglion_api::internal::TracksReport;
 use ganglion_types::{ExtensionOp, Hotkey, Operation};
 
 use super::balances;
+use super::lead_warning::LeadArgs;
 use super::sending::{SendArgs, Sender, Signer};
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tracks;
@@ -27,11 +28,13 @@ pub(crate) struct SetTrackArgs {
     #[arg(long, value_name = "NAME")]
     hotkey: Option<String>,
     #[command(flatten)]
+    lead: LeadArgs,
+    #[command(flatten)]
     send: SendArgs,
 }
 
 pub(crate) fn run(global: &Global, args: &SetTrackArgs) -> Result<(), Failure> {
-    let sender = Sender::new(global, &args.send)?;
+    let sender = Sender::new(global, &args.send)?.confirmed(args.lead.yes);
     let (signer, _) = sender.hotkey(args.hotkey.as_ref().unwrap_or(&sender.status.hotkey))?;
     if ensure(&sender, &signer, &args.track)? {
         return Ok(());

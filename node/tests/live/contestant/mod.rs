@@ -1,17 +1,15 @@
 //! A contestant's way from `join` to a verdict, on terminals and in scripts.
 
-mod terminal;
-
 use std::fs;
 use std::process::{Command, Stdio};
 
 use ganglion::testnet::internal::{Launched, log_to};
 use serde_json::Value;
 
-use self::terminal::Terminal;
 use crate::support::polling::until;
 use crate::support::process::{Node, subnet_of_two_with};
 use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::terminal::Terminal;
 use crate::support::world::coldkey;
 
 const PACKAGE: &str = "validator = '/bin/sh contest.sh scorer'\n\
@@ -25,7 +23,7 @@ const PATIENT: &str = "--time-limit 10m";
 /// A running competition with one validator, and the home of a contestant who has not joined.
 struct Contest {
     _validator: Node,
-    _founder: Ganglion,
+    founder: Ganglion,
     line: String,
     home: Ganglion,
 }
@@ -55,7 +53,7 @@ impl Contest {
         for name in ["good", "broken", "poison"] {
             home.file(name, &format!("{name}\n"), 0o644);
         }
-        Self { _validator: validator, _founder: founder, line, home }
+        Self { _validator: validator, founder, line, home }
     }
 
     fn join(&self, flags: &str) -> Command {
@@ -215,4 +213,19 @@ fn a_terminal_follows_an_entry_that_is_submitted_after_a_plain_join() {
 
     let (_node, log) = contest.logged(contest.join("--submit broken --allow-code all"), "Joined.");
     assert!(log.contains("have had their trial") && !log.contains("Preparing"), "{log}");
+}
+
+#[test]
+fn propose_says_before_its_question_that_trials_would_restart() {
+    let contest = Contest::start(PATIENT);
+    let warning = "would restart trials";
+    let line = "propose code --param version=2 --coldkey c";
+
+    let mut asked = Terminal::start(contest.founder.command(&words(line)));
+    asked.until("Propose? [y/N]");
+    assert!(asked.screen().contains(warning), "{}", asked.screen());
+    drop(asked);
+
+    let script = contest.founder.run(&words(&format!("{line} --dry-run")));
+    assert_eq!((script.code, script.err.matches(warning).count()), (0, 1), "{script:?}");
 }

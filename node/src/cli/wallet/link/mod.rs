@@ -19,6 +19,7 @@ use ganglion_types::{Hotkey, Role};
 
 use self::report::Report;
 use self::steps::Linker;
+use super::lead_warning::LeadArgs;
 use super::role::{RoleFlag, SeedArgs};
 use super::sending::{SendArgs, Sender, after_success, unless_busy};
 use crate::api::Client;
@@ -86,6 +87,8 @@ pub(crate) struct LinkArgs {
     #[arg(long, requires = "wallet")]
     no_wait: bool,
     #[command(flatten)]
+    lead: LeadArgs,
+    #[command(flatten)]
     api: ApiArgs,
     #[command(flatten)]
     password: PasswordArgs,
@@ -125,7 +128,7 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
         }
     };
     let send_args = args.send_args();
-    let sender = Sender::new(global, &send_args)?;
+    let sender = Sender::new(global, &send_args)?.confirmed(args.lead.yes);
     let key_name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
     let (path, public) = local_key(global, KeyKind::Hotkey, key_name)?;
     let wallet = args.open_wallet(name)?;
@@ -149,6 +152,7 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     if args.dry_run {
         let check = if is_done { None } else { Some(linker.check()?) };
         let serves = role.filter(|role| !linker.has_role(*role));
+        serves.map_or(Ok(()), |role| linker.warn_of_role(role))?;
         return report.dry_run(global, check.as_ref(), serves, sender.clock());
     }
 

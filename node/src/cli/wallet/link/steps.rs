@@ -11,7 +11,7 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::wallet::hints::refusal;
 use crate::cli::wallet::journal::Journal;
-use crate::cli::wallet::role::SeedArgs;
+use crate::cli::wallet::role::{SeedArgs, draft_tail};
 use crate::cli::wallet::sending::{self, Sender, unless_busy};
 use crate::cli::wallet::signed::Signed;
 use crate::cli::wallet::tracker::{Resolution, Tracker};
@@ -83,8 +83,15 @@ impl<'a> Linker<'a> {
         self.finish(tracker, refused.map(Resolution::Refused))
     }
 
+    /// Warns if the role would end a lead. The link itself never does, because it keeps the uid.
+    pub(super) fn warn_of_role(&self, role: Role) -> Result<(), Failure> {
+        let draft = Operation::Serve { role, seed_tail: draft_tail(role) };
+        self.sender.warn_of(*self.key.as_bytes(), draft)
+    }
+
     /// Changes the role of the uid that the node's key holds.
     pub(super) fn serve(&mut self, role: Role, seed: SeedArgs) -> Result<Sent, Failure> {
+        self.warn_of_role(role)?;
         let pair = self.unlock()?;
         let (signer, _) = self.sender.hotkey_at(self.path.clone(), *self.key.as_bytes())?;
         let serve = Operation::Serve { role, seed_tail: seed.tail(role, &pair) };

@@ -11,7 +11,7 @@ use rustix::fs::{Mode, OFlags};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
 /// A command whose three streams are a terminal. Dropping it kills the command.
-pub(super) struct Terminal {
+pub(crate) struct Terminal {
     child: Child,
     keyboard: File,
     output: Receiver<Vec<u8>>,
@@ -19,7 +19,7 @@ pub(super) struct Terminal {
 }
 
 impl Terminal {
-    pub(super) fn start(mut command: Command) -> Self {
+    pub(crate) fn start(mut command: Command) -> Self {
         let master = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
         rustix::io::fcntl_setfd(&master, rustix::io::FdFlags::CLOEXEC).unwrap();
         grantpt(&master).and_then(|()| unlockpt(&master)).unwrap();
@@ -42,7 +42,7 @@ impl Terminal {
     }
 
     /// Returns what has been read so far.
-    pub(super) fn screen(&self) -> String {
+    pub(crate) fn screen(&self) -> String {
         String::from_utf8_lossy(&self.screen).into()
     }
 
@@ -56,20 +56,20 @@ impl Terminal {
         true
     }
 
-    pub(super) fn until(&mut self, text: &str) {
+    pub(crate) fn until(&mut self, text: &str) {
         let deadline = Instant::now() + WATCHDOG;
         while !self.screen().contains(text) {
             assert!(self.read(deadline), "it ended without {text:?}:\n{}", self.screen());
         }
     }
 
-    pub(super) fn answer(&mut self, question: &str, answer: &str) {
+    pub(crate) fn answer(&mut self, question: &str, answer: &str) {
         self.until(question);
         writeln!(self.keyboard, "{answer}").unwrap();
     }
 
     /// Waits for the command's end, and returns its exit code.
-    pub(super) fn finish(&mut self) -> Option<i32> {
+    pub(crate) fn finish(&mut self) -> Option<i32> {
         let deadline = Instant::now() + WATCHDOG;
         while self.read(deadline) {}
         self.child.wait().unwrap().code()

@@ -1,0 +1,45 @@
+//! What an operation or a revision would do to a leader, and so to a prize that is not settled yet.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::types::OpCheck;
+
+/// Response to `POST /v1/ops/check`, with the operation's effects on leaders.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OpForecast {
+    /// Whether the operation would succeed.
+    #[serde(flatten)]
+    pub check: OpCheck,
+    /// The leads that it would end, whatever its nonce and proof of work; omitted if none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ends_leads: Vec<LeadAtRisk>,
+    /// The tracks whose trials restart if the revision or return that it supports takes effect;
+    /// omitted if none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restarts_trials: Vec<LeadAtRisk>,
+}
+
+/// One track's leader, and the entries that could take its unsettled prize.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LeadAtRisk {
+    /// The track's name; `null` in a subnet without tracks.
+    pub track: Option<String>,
+    /// The leader; `null` while the lead is vacant.
+    pub leader_uid: Option<u16>,
+    /// The miners whose entries are queued or on trial, in the order of the queue.
+    pub waiting_uids: Vec<u16>,
+    /// The epoch in which the first of those entries was submitted; `null` if none waits.
+    pub unsettled_since: Option<u64>,
+    /// Whether a prize can count from submission under the rules in force.
+    pub from_submission: bool,
+}
+
+/// A revision that would restart trials, or an upgrade from which a return would.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TrialRestart {
+    /// The revision's number.
+    pub id: u64,
+    /// The tracks whose trials would restart.
+    pub tracks: Vec<LeadAtRisk>,
+}

@@ -1,0 +1,154 @@
+//! Warns before an operation ends a lead or restarts trials, because either can give a prize that
+//! is not settled yet to another miner.
+//!
+//! The node finds those effects with the ledger's own rules, so no command keeps a list of them.
+
+use std::sync::atomic::Ordering;
+
+use clap::Args;
+use ganglion_api::internal::{LeadAtRisk, OpForecast};
+use ganglion_base::text::line;
+use ganglion_types::{Operation, RegistryOp};
+
+use super::nonces::valid_until;
+use super::sending::{Sender, forecast};
+use crate::api::Client;
+use crate::cli::exit::Failure;
+use crate::cli::join::terminal;
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+
+/// The flag of a command that can end a lead.
+#[derive(Clone, Copy, Debug, Args)]
+pub(crate) struct LeadArgs {
+    /// Do not ask before ending a lead, which can cost a prize that is not settled yet
+    #[arg(long, short)]
+    pub(crate) yes: bool,
+}
+
+impl Sender<'_> {
+    /// Warns of a checked operation's effects, once per command, and asks before it ends a lead.
+    pub(super) fn warn(&self, forecast: &OpForecast) -> Result<(), Failure> {
+        let has_effects = !forecast.ends_leads.is_empty() || !forecast.restarts_trials.is_empty();
+        if !has_effects || self.has_warned.swap(true, Ordering::Relaxed) {
+            return Ok(());
+        }
+        let may_ask = !(self.yes || self.args.force || self.args.dry_run);
+        warn(self.global, &self.client, forecast, may_ask)
+    }
+
+    /// Like [`warn`](Self::warn), for an operation that does not go through [`send`](Self::send),
+    /// or only after a question or a long wait.
+    pub(crate) fn warn_of(&self, signer: [u8; 32], operation: Operation) -> Result<(), Failure> {
+        let valid_until = valid_until(&self.status, false);
+        let op = RegistryOp { signer, nonce: 0, valid_until, operation };
+        // A node that cannot check the draft will say so when it gets the operation itself.
+        forecast(&self.client, self.subnet, &op).map_or(Ok(()), |found| self.warn(&found))
+    }
+
+    /// Does not repeat a warning that an `earlier` sender of the same command has given.
+    pub(crate) fn inherit_warning(&self, earlier: &Sender<'_>) {
+        self.has_warned.store(earlier.has_warned.load(Ordering::Relaxed), Ordering::Relaxed);
+    }
+}
+
+/// Prints the warnings. Fails only if the operation ends a lead, and the user declines on a terminal.
+pub(super) fn warn(
+    global: &Global,
+    client: &Client,
+    forecast: &OpForecast,
+    may_ask: bool,
+) -> Result<(), Failure> {
+    if let Some(text) = restart_text(client, "this change", &forecast.restarts_trials) {
+        output::note(&format!("Warning: {text}"));
+    }
+    if forecast.ends_leads.is_empty() {
+        return Ok(());
+    }
+
+    let texts = forecast.ends_leads.iter().map(|lead| ending_text(lead, &prizes_of(client, lead)));
+    let text = texts.collect::<Vec<_>>().join("\n");
+    if !may_ask || !terminal::is_interactive(global) {
+        output::note(&text);
+    } else if !terminal::agrees(&text, "End the lead?") {
+        return Err(Failure::check(Code::NOT_CONFIRMED, "cancelled; the lead was not ended")
+            .with_hint("Answer y to end it, or add --yes."));
+    }
+    Ok(())
+}
+
+/// Names the escrows' prizes that a leader has not settled, with the amounts that the node knows.
+fn prizes_of(client: &Client, lead: &LeadAtRisk) -> Vec<String> {
+    if !lead.from_submission || lead.waiting_uids.is_empty() {
+        return Vec::new();
+    }
+    let all = super::payee::prizes(client).unwrap_or_default().prizes;
+    let funded = all.into_iter().filter(|prize| prize.funded);
+    funded
+        .map(|prize| format!("the unsettled part of the prize at {}", line(&prize.address)))
+        .collect()
+}
+
+fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
+    let whose = lead.leader_uid.map(|uid| format!(" of uid {uid}")).unwrap_or_default();
+    let track = lead.track.as_ref().map(|name| format!(" on track {}", line(name)));
+    let opening = format!("Warning: this ends the lead{whose}{}", track.unwrap_or_default());
+
+    let waiting = lead.waiting_uids.first().zip(lead.unsettled_since);
+    let Some((next, since)) = waiting.filter(|_| lead.from_submission) else {
+        return format!(
+            "{opening}, so it stops earning the leader's rewards and any sponsor's prize. It keeps \
+             what it has earned so far."
+        );
+    };
+
+    let at_risk = match prizes {
+        [] => "any prize that a sponsor counts from submission. This node knows of none in an \
+               escrow, but a sponsor may pay from statements"
+            .into(),
+        prizes => prizes.join(", and "),
+    };
+    let who = match lead.waiting_uids.len() {
+        1 => format!("The entry of uid {next} waits"),
+        count => format!("{count} entries wait, first that of uid {next}"),
+    };
+    format!(
+        "{opening}, and can cost it a prize that is not settled yet.\n  \
+         At risk: {at_risk}.\n  \
+         {who}. The next entry that works takes the lead without having to beat yours, and gets \
+         the prize for all epochs since it was submitted, back to epoch {since} for the first.\n  \
+         To keep that prize, wait until the waiting entries have lost. `ganglion leaderboard` \
+         shows them."
+    )
+}
+
+/// Says that `subject`, such as "this revision", would restart the trials of these tracks, and what
+/// that means for a prize. Returns `None` if there are no such tracks.
+pub(crate) fn restart_text(client: &Client, subject: &str, leads: &[LeadAtRisk]) -> Option<String> {
+    let first = leads.first()?;
+    let names: Vec<_> = leads.iter().filter_map(|lead| lead.track.as_deref()).map(line).collect();
+    let place = match &names[..] {
+        [] => String::new(),
+        [name] => format!(" on track {name}"),
+        names => format!(" on the tracks {}", names.join(", ")),
+    };
+    let mut text = format!("{subject} would restart trials{place}.");
+    if !first.from_submission {
+        return Some(text);
+    }
+
+    text += " Waiting entries keep their dates, so the new task's winner could take the old task's \
+             unsettled prize, for all epochs since it was submitted.";
+    for lead in leads {
+        let Some((uid, since)) = lead.leader_uid.zip(lead.unsettled_since) else { continue };
+        let prizes = prizes_of(client, lead);
+        let at_risk =
+            if prizes.is_empty() { "any sponsor's prize".into() } else { prizes.join(", and ") };
+        text += &format!(
+            "\n  At risk now for the leader, uid {uid}, from epoch {since} on: {at_risk}."
+        );
+    }
+    text += "\n  What counts is the queue when it takes effect: if no entry waits then, nothing is \
+             at risk.";
+    Some(text)
+}
