@@ -45,7 +45,7 @@ pub fn no_metrics() -> PrometheusHandle {
 /// Reads `bytes` as each text about prizes, and as an answer with pictures and sounds.
 #[doc(hidden)]
 pub fn prizes_and_media(bytes: &[u8]) {
-    use ganglion_api::internal::{PayeesReport, PrizesReport};
+    use ganglion_api::internal::{PayeesReport, PrizeList, PrizePayReport, PrizesReport};
     use ganglion_chain::internal::prize::{Account, Note, parse_tokens};
 
     let text = String::from_utf8_lossy(bytes);
@@ -54,6 +54,8 @@ pub fn prizes_and_media(bytes: &[u8]) {
     let _ = ganglion_services::internal::prizes::RefereeRecord::parse(bytes);
     let _ = serde_json::from_slice::<PayeesReport>(bytes);
     let _ = serde_json::from_slice::<PrizesReport>(bytes);
+    let _ = serde_json::from_slice::<PrizeList>(bytes);
+    let _ = serde_json::from_slice::<PrizePayReport>(bytes);
     if let Ok(mut answer) = serde_json::from_slice(bytes) {
         let _ = ganglion_base::internal::describe_media(&mut answer, None);
     }

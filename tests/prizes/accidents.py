@@ -62,11 +62,11 @@ def join(net: Subnet, miner: Neighbour, account: str) -> None:
     )
     joining = miner.start("join", net.invitation, "--mine", "--payee", account)
     joining.find("^Joined")
-    offer = r"prize +7200 of token \S+ on chain 31337 over 1h; committed for 30s"
+    offer = r"prize +[\d,.]+ of 7,200 tokens still to be won, .*; committed for 30s"
     says("`join` shows the prize", joining.text, offer, "4 of 4 validators.*not checked")
     eventually("a miner without gas is paid", lambda: net.prize.balance(account))
     text = miner.cli.call("prize", "show", "--rpc", net.chain.url)
-    says("it checks that", text, "^funded +yes", rf"^you +received [\d.]+ at {account}")
+    says("it checks that", text, "^funded +yes", rf"^you +received [\d,.]+ at {account}")
 
 
 def reorganise(net: Subnet, account: str) -> None:

@@ -20,7 +20,10 @@ pub use crate::payout_text::{describe_pay, show_progress};
 pub use crate::privacy::{
     Privacy, former_winners, leading_submission, private_epochs, reads_all, reigns,
 };
-pub use crate::prizes::{PayeesReport, PrizeFit, PrizeRow, PrizesReport, RefereeRow};
+pub use crate::prizes::{
+    PayLine, PayeesReport, PrizeEntry, PrizeFit, PrizeList, PrizePay, PrizePayReport, PrizeRow,
+    PrizesReport, RefereeRow,
+};
 pub use crate::proof_cut::ProofCut;
 pub use crate::ranking_text::{
     METRICS_WITHHELD, MetricColumns, RankingTable, show_marked_score, source_of_figures,

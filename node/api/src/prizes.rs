@@ -1,4 +1,4 @@
-//! Response types of `GET /v1/prizes` and `GET /v1/payees`.
+//! Response types of `GET /v1/prizes`, `GET /v1/prizes/pay` and `GET /v1/payees`.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -43,6 +43,123 @@ pub struct PrizeRow {
     pub offer: String,
     /// Who says so.
     pub source: String,
+}
+
+/// The prizes that validators referee, and what a new one needs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = PrizesReport)]
+pub struct PrizeList {
+    /// The subnet id.
+    pub subnet: String,
+    /// The id of the subnet that this one continues after a relaunch.
+    pub parent: Option<String>,
+    /// At most 8 prizes that validators report, by descending stake, after this node's own.
+    pub prizes: Vec<PrizeEntry>,
+    /// The committee members that offer to referee, by descending stake.
+    pub referees: Vec<RefereeRow>,
+    /// What the rules in force mean for a prize.
+    pub fit: PrizeFit,
+}
+
+/// A prize, and how to show it. Release 0.6.0 has only the fields of `PrizeRow`. Every text is plain
+/// text, even if it looks like markup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct PrizeEntry {
+    /// Its figures and their source.
+    #[serde(flatten)]
+    pub row: PrizeRow,
+    /// Whether this is the prize to show first. At most one is, and only a committed one.
+    pub headline: bool,
+    /// `committed`, `withdrawable`, `unconfirmed`, `unfunded` or `ended`. Others may be added.
+    pub state: String,
+    /// That state for people, as in `committed for 23m`.
+    pub state_text: String,
+    /// Whether this node has checked it, or over half of the stake reports the same figures.
+    pub confirmed: bool,
+    /// Whether the sponsor has brought its end forward.
+    pub stopped: bool,
+    /// What is still to be won: the whole tokens that time has yet to release, less `payout.burn`,
+    /// as a decimal. It is null unless the prize is confirmed and funded.
+    pub remaining: Option<String>,
+    /// That amount rounded, as in `5,520 USDC`, or `5,520 tokens` without a `token_name`.
+    pub remaining_text: Option<String>,
+    /// The whole amount, in the same form.
+    pub amount_text: String,
+    /// The name of a well-known chain.
+    pub chain_name: Option<String>,
+    /// The chain for people, as in `Base (chain 8453)`.
+    pub chain_text: String,
+    /// The name of a stablecoin whose issuer lists this address on this chain.
+    pub token_name: Option<String>,
+    /// What any other token calls itself, if this node has read that. Never show it as its name.
+    pub claimed_symbol: Option<String>,
+    /// The token's address, with its name or its claim.
+    pub token_text: String,
+    /// One line with the amounts, the end and the state.
+    pub summary: String,
+}
+
+/// A miner's pay from each prize.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PrizePayReport {
+    /// The miner's coldkey.
+    pub coldkey: String,
+    /// The last certified epoch.
+    pub epoch: u64,
+    /// The prizes, with the headline first. There are none for a coldkey that does not mine, unless
+    /// it has a payout address or is known to have earned something.
+    pub prizes: Vec<PrizePay>,
+}
+
+/// A miner's pay from one prize. Amounts are whole tokens as decimals, and their texts are rounded.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PrizePay {
+    /// The address of the prize's contract.
+    pub address: String,
+    /// The id of its EVM chain.
+    pub chain_id: u64,
+    /// Its amount and chain, as in `7,200 USDC on Base (chain 8453)`.
+    pub title: String,
+    /// The token's address, with its name or its claim.
+    pub token_text: String,
+    /// The prize's `state` in `GET /v1/prizes`.
+    pub state: String,
+    /// Whether this node read the prize from the chain.
+    pub checked: bool,
+    /// What the contract has paid the coldkey; null unless this node's referee has read it.
+    pub paid: Option<String>,
+    /// The text of `paid`.
+    pub paid_text: Option<String>,
+    /// What is settled and not paid yet; null like `paid`.
+    pub owed: Option<String>,
+    /// Whether the miner holds unsettled epochs, which are its own only if the waiting entries lose.
+    pub waits_for_trials: bool,
+    /// An estimate of their prize; null if there are none, or if this node cannot tell.
+    pub unsettled: Option<String>,
+    /// The text of `unsettled`.
+    pub unsettled_text: Option<String>,
+    /// Whether an entry of the miner waits, and would be paid from its submission if it won.
+    pub has_waiting_entry: bool,
+    /// An estimate of the prize for that wait so far; null like `unsettled`.
+    pub if_wins: Option<String>,
+    /// The text of `if_wins`.
+    pub if_wins_text: Option<String>,
+    /// The coldkey's payout address on this chain.
+    pub account: Option<String>,
+    /// Whether the prize is confirmed, and any pay waits for a payout address.
+    pub waits_for_address: bool,
+    /// All of this for people.
+    pub lines: Vec<PayLine>,
+}
+
+/// One statement about a miner's pay.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PayLine {
+    /// Its subject, such as `paid` or `unsettled`.
+    pub label: String,
+    /// Plain text, with commands between backticks.
+    pub text: String,
 }
 
 /// A validator's record `referee`.

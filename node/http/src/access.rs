@@ -48,6 +48,7 @@ const PUBLIC: &[&str] = &[
     "/v1/payees",
     "/v1/peers",
     "/v1/prizes",
+    "/v1/prizes/pay",
     "/v1/records",
     "/v1/registration",
     "/v1/registry",

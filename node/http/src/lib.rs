@@ -148,6 +148,7 @@ pub(crate) struct App {
     package_store: Option<Arc<dyn PackageStore>>,
     reports: Option<Arc<dyn ReportSource>>,
     replayed: v1::outcomes::Replayed,
+    unsettled: v1::earnings::unsettled::UnsettledCache,
     /// Allows one re-execution of epochs at a time, since each needs a core and memory for a ledger
     /// state.
     audit_permit: Arc<tokio::sync::Semaphore>,
@@ -176,6 +177,7 @@ impl App {
             package_store,
             reports,
             replayed: v1::outcomes::Replayed::default(),
+            unsettled: v1::earnings::unsettled::UnsettledCache::default(),
             audit_permit: Arc::new(tokio::sync::Semaphore::new(1)),
             public_permit: Arc::new(tokio::sync::Semaphore::new(1)),
             weights_lock: tokio::sync::Mutex::default(),

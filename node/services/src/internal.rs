@@ -28,7 +28,10 @@ pub use crate::telemetry::journal::logs_to_journal;
 /// Prizes in an escrow.
 pub mod prizes {
     pub use crate::metrics::prizes::prize_metrics;
+    pub use crate::prizes::headline::prize_list;
+    pub use crate::prizes::names::{Token, chain_text, round_tokens};
     pub use crate::prizes::notes::Notes;
+    pub use crate::prizes::pay::{Miner, Stretch, Unsettled, pay_report};
     pub use crate::prizes::record::{Offer, REFEREE_RECORD, RefereeRecord};
     pub use crate::prizes::report::{fit, offer_text, prizes_report, show_span};
     pub use crate::prizes::review::{

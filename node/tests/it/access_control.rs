@@ -49,7 +49,8 @@ const ROUTES: [(Class, &str, &str); 11] = [
          /v1/epochs/{epoch}/explain /v1/epochs/{epoch}/payouts /v1/epochs/{epoch}/proof/{hotkey} \
          /v1/epochs/{epoch}/signers /v1/events /v1/gateways /v1/history /v1/invitation \
          /v1/ledger /v1/links /v1/package/{digest}/readme /v1/package/{digest}/sample \
-         /v1/payees /v1/prizes /v1/downloads /v1/downloads/leader /v1/downloads/package \
+         /v1/payees /v1/prizes /v1/prizes/pay \
+         /v1/downloads /v1/downloads/leader /v1/downloads/package \
          /v1/metagraph /v1/node /v1/openapi.json /v1/ops/{id} /v1/package /v1/parameters \
          /v1/participants/{participant}/history /v1/peers /v1/records /v1/registration \
          /v1/registry /v1/revisions /v1/seats /v1/shares /v1/status /v1/submissions \

@@ -29,7 +29,7 @@ fn queued() -> Arc<World> {
     queued_under(Rules::V2)
 }
 
-fn queued_under(version: Rules) -> Arc<World> {
+pub(crate) fn queued_under(version: Rules) -> Arc<World> {
     queued_with(version, |_| ())
 }
 
@@ -79,7 +79,7 @@ fn play_until(world: &World, rival: &[u32], uid: u16, is_reached: fn(&Submission
 }
 
 /// Runs a command against the test subnet's API as the node of uid 2, with a mock submission store.
-fn as_miner(world: &Arc<World>, args: &[&str], on_upload: fn(&World)) -> CommandOutput {
+pub(crate) fn as_miner(world: &Arc<World>, args: &[&str], on_upload: fn(&World)) -> CommandOutput {
     MinerNode::new(world, on_upload).run(args)
 }
 

@@ -35,6 +35,7 @@ mod model_server;
 mod openapi;
 mod payout_manifest;
 mod periods;
+mod prize_pay;
 mod proof;
 mod ranking;
 mod reference;

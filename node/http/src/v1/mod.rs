@@ -116,6 +116,7 @@ fn read_routes() -> Routes {
         .routes(routes!(downloads::leader))
         .routes(routes!(parameters::get))
         .routes(routes!(prizes::get))
+        .routes(routes!(prizes::pay))
         .routes(routes!(prizes::payees))
         .routes(routes!(revisions::get))
         .routes(routes!(rounds::get))

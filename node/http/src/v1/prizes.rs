@@ -1,14 +1,15 @@
-//! `GET /v1/prizes` and `GET /v1/payees`.
+//! `GET /v1/prizes`, `GET /v1/prizes/pay` and `GET /v1/payees`.
 
+use std::cell::OnceCell;
 use std::ops::Bound;
 
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
-use ganglion_api::internal::{PayeesReport, PrizesReport};
+use ganglion_api::internal::{PayeesReport, PrizeList, PrizePayReport};
 use ganglion_base::units::now_ms;
-use ganglion_services::internal::prizes::{kept_notes, prizes_report, refereed};
-use ganglion_types::Coldkey;
+use ganglion_services::internal::prizes::{Miner, kept_notes, pay_report, prize_list, refereed};
+use ganglion_types::{Coldkey, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -19,13 +20,57 @@ const PAGE_COLDKEYS: usize = 512;
 /// The subnet's prizes in escrows on EVM chains, and their referees.
 #[utoipa::path(
     get, path = "/prizes", operation_id = "prizes", tag = "subnet",
-    responses((status = 200, description = "The lists are empty without a referee.", body = PrizesReport))
+    responses((status = 200, description = "The lists are empty without a referee.", body = PrizeList))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<PrizesReport>, ApiError> {
+pub(crate) async fn get(State(app): Shared) -> Result<Json<PrizeList>, ApiError> {
     app.read(|app| {
         let view = &app.context.view;
         let own = refereed(view).clone();
-        Ok(Json(prizes_report(&view.state(), own.as_ref(), now_ms() / 1_000)))
+        Ok(Json(prize_list(&view.state(), own.as_ref(), now_ms() / 1_000)))
+    })
+    .await
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct MinerSelection {
+    /// The miner's coldkey. Give this or `uid`.
+    coldkey: Option<String>,
+    /// A participant. Its coldkey's pay is shown, but only its own track and entry count as waiting.
+    uid: Option<u16>,
+}
+
+/// What each prize has paid a miner, and what waits for trials or for a payout address.
+#[utoipa::path(
+    get, path = "/prizes/pay", operation_id = "prize_pay", tag = "subnet",
+    params(MinerSelection),
+    responses((status = 200, description = "What this node knows already; it asks no chain.", body = PrizePayReport))
+)]
+pub(crate) async fn pay(
+    State(app): Shared,
+    selection: Result<Query<MinerSelection>, QueryRejection>,
+) -> Result<Json<PrizePayReport>, ApiError> {
+    let Query(MinerSelection { coldkey, uid }) = selection?;
+    app.read(move |app| {
+        let view = &app.context.view;
+        let state = view.state();
+        let uid = uid.map(Uid::new);
+        let coldkey = match (coldkey, uid) {
+            (Some(text), None) => {
+                text.parse().map_err(|_| ApiError::bad_request("coldkey must be an address"))?
+            }
+            (None, Some(uid)) => {
+                let absent = || app.absent(&format!("uid {uid} is free"));
+                state.participant(uid).ok_or_else(absent)?.coldkey
+            }
+            _ => return Err(ApiError::bad_request("give either coldkey or uid")),
+        };
+
+        let reader = app.reader()?;
+        let estimate = OnceCell::new();
+        let unsettled = || &**estimate.get_or_init(|| app.unsettled.get(&reader, &state));
+        Ok(Json(pay_report(view, &state, Miner { coldkey, uid }, unsettled, now_ms() / 1_000)))
     })
     .await
 }

@@ -1,7 +1,10 @@
 //! What a node knows of prizes (`docs/spec/prizes.md`): payout [`notes`], the validators' [`record`]s,
 //! and, if it has a referee's [`setup`], its own reading of the chain.
 
+pub(crate) mod headline;
+pub(crate) mod names;
 pub(crate) mod notes;
+pub(crate) mod pay;
 pub(crate) mod record;
 pub(crate) mod report;
 pub(crate) mod review;

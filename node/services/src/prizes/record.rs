@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use ganglion_chain::internal::prize::{Account, Summary};
+use ganglion_chain::internal::prize::{Account, Summary, Terms};
 
 /// The record's name.
 pub const REFEREE_RECORD: &str = "referee";
@@ -43,6 +43,16 @@ impl Offer {
             // A deposit that no quorum has accepted pays nothing either.
             is_funded: holdings.is_funded && holdings.accepted.count_ones() >= terms.quorum as u32,
         }
+    }
+
+    /// Returns what the contract would have released by `time`, if it were not stopped.
+    pub(super) fn released(&self, time: u64) -> u128 {
+        let Self { amount, start, length, .. } = *self;
+        Terms { amount, start, end: start + length, ..Terms::default() }.released(time)
+    }
+
+    pub(super) const fn is_stopped(&self) -> bool {
+        self.ends_at < self.start + self.length
     }
 
     fn parse(text: &str) -> Option<Self> {

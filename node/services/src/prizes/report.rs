@@ -6,17 +6,18 @@ use std::collections::BTreeMap;
 use ganglion_api::internal::private_epochs;
 use ganglion_api::internal::{PrizeFit, PrizeRow, PrizesReport, RefereeRow};
 use ganglion_base::units::{show_ms, show_time};
-use ganglion_chain::internal::prize::{Terms, show_tokens};
+use ganglion_chain::internal::prize::{Summary, show_tokens};
 use ganglion_consensus::internal::{TrackState, longest_sequential_trial};
 use ganglion_consensus::ledger::State;
 use ganglion_types::PayoutRules;
 use ganglion_types::internal::Rules;
 
 use super::Refereed;
+use super::names::Token;
 use super::record::{Offer, REFEREE_RECORD, RefereeRecord};
 
 const PRIZES_MAX: usize = 8;
-const DAY: u64 = 24 * 60 * 60;
+pub(super) const DAY: u64 = 24 * 60 * 60;
 
 /// Formats seconds, without their smaller units if they are many.
 #[must_use]
@@ -25,35 +26,82 @@ pub fn show_span(seconds: u64) -> String {
     show_ms((seconds / unit * unit).saturating_mul(1_000))
 }
 
+/// How far a miner can rely on a prize.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Phase {
+    Ended,
+    Unfunded,
+    Unconfirmed,
+    /// A stop would end it before it pays anything more.
+    Withdrawable,
+    /// It pays for this many more seconds, even if the sponsor stops it now.
+    Committed(u64),
+}
+
+impl Phase {
+    fn of(offer: &Offer, now: u64, is_confirmed: bool) -> Self {
+        let sure = offer.ends_at.min(now + offer.notice).saturating_sub(now.max(offer.start));
+        if now >= offer.ends_at {
+            Self::Ended
+        } else if !offer.is_funded {
+            Self::Unfunded
+        } else if !is_confirmed {
+            Self::Unconfirmed
+        } else if sure == 0 {
+            Self::Withdrawable
+        } else {
+            Self::Committed(sure)
+        }
+    }
+
+    /// Returns its name in the API.
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Ended => "ended",
+            Self::Unfunded => "unfunded",
+            Self::Unconfirmed => "unconfirmed",
+            Self::Withdrawable => "withdrawable",
+            Self::Committed(_) => "committed",
+        }
+    }
+
+    pub(super) fn text(self, offer: &Offer) -> String {
+        match self {
+            Self::Ended => format!("ended at {}", show_time(offer.ends_at * 1_000)),
+            Self::Unfunded => "NOT FUNDED, or not accepted, so it pays nothing yet".into(),
+            Self::Unconfirmed => "unconfirmed, until over half of the stake reports it".into(),
+            Self::Withdrawable => "funded, but the sponsor can still withdraw".into(),
+            Self::Committed(sure) => format!("committed for {}", show_span(sure)),
+        }
+    }
+}
+
 /// Says what a prize pays at the time `now`. Only one that `is_certain` is called committed.
 #[must_use]
 pub fn offer_text(offer: &Offer, chain_id: u64, now: u64, is_certain: bool) -> String {
-    let Offer { token, amount, decimals, start, length, ends_at, notice, .. } = *offer;
+    let Offer { token, amount, decimals, start, length, ends_at, .. } = *offer;
     let amount = show_tokens(amount, decimals);
     let what = format!("{amount} of token {token} on chain {chain_id} over {}", show_span(length));
 
-    let sure = ends_at.min(now + notice).saturating_sub(now.max(start));
-    let state = if now >= ends_at {
-        format!("ended at {}", show_time(ends_at * 1_000))
-    } else if !offer.is_funded {
-        "NOT FUNDED, or not accepted, so it pays nothing yet".into()
-    } else if !is_certain {
-        "unconfirmed, until over half of the stake reports it".into()
-    } else if sure == 0 {
-        "funded, but the sponsor can still withdraw".into()
-    } else {
-        format!("committed for {}", show_span(sure))
-    };
     let from =
         if now < start { format!(" from {}", show_time(start * 1_000)) } else { String::new() };
-    let most = Terms { amount: offer.amount, start, end: start + length, ..Terms::default() };
-    let most = show_tokens(most.released(ends_at), decimals);
-    let stop = if ends_at < start + length {
-        format!(", STOPPED at {most} in all")
+    let stop = if offer.is_stopped() {
+        format!(", STOPPED at {} in all", show_tokens(offer.released(ends_at), decimals))
     } else {
         String::new()
     };
-    format!("{what}{from}{stop}; {state}")
+    format!("{what}{from}{stop}; {}", Phase::of(offer, now, is_certain).text(offer))
+}
+
+fn pays_only_leader(state: &State) -> bool {
+    let leader = state.hyperparameters().extensions.leader_rule();
+    leader.is_some_and(|payout| payout.shares == PayoutRules::LEADER.shares)
+}
+
+/// Returns whether the rules in force let a prize count from submission.
+pub(super) fn counts_from_submission(state: &State) -> bool {
+    let rules = &state.hyperparameters().extensions;
+    rules.competition.is_some() && pays_only_leader(state) && rules.rules >= Rules::V5
 }
 
 /// Says what the rules in force mean for a prize.
@@ -70,13 +118,12 @@ pub fn fit(state: &State) -> PrizeFit {
         u64::from(table.fetch_epochs) + 1 + turns * trial
     });
 
-    let pays_leader = leader.is_some_and(|payout| payout.shares == PayoutRules::LEADER.shares);
+    let pays_leader = pays_only_leader(state);
     let payees =
         TrackState::active(state).map(|it| if pays_leader { 1 } else { it.miners().count() });
-    let is_competition = rules.extensions.competition.is_some();
     let leaderless = TrackState::active(state).filter(|track| track.leader().is_none());
     PrizeFit {
-        from_submission: is_competition && pays_leader && rules.extensions.rules >= Rules::V5,
+        from_submission: counts_from_submission(state),
         has_leader_rule: leader.is_some(),
         has_records: rules.extensions.records_per_uid > 0,
         epoch: epoch_ms.div_ceil(1_000),
@@ -107,84 +154,112 @@ fn records(state: &State) -> Vec<(RefereeRow, RefereeRecord)> {
     found
 }
 
-fn row(chain_id: u64, offer: &Offer, now: u64, is_certain: bool) -> PrizeRow {
-    PrizeRow {
-        address: offer.address.to_string(),
-        chain_id,
-        token: offer.token.to_string(),
-        amount: show_tokens(offer.amount, offer.decimals),
-        start: offer.start,
-        ends_at: offer.ends_at,
-        funded: offer.is_funded,
-        offer: offer_text(offer, chain_id, now, is_certain),
-        ..PrizeRow::default()
+/// A prize in the version that this node has read, or else that the most stake reports.
+pub(super) struct Listed<'a> {
+    pub(super) chain_id: u64,
+    pub(super) offer: Offer,
+    /// What this node's referee has read from the chain.
+    pub(super) reading: Option<&'a Summary>,
+    /// The share of the stake that reports exactly this version, in millionths.
+    stake: u32,
+    /// The number of validators that do.
+    reporters: usize,
+}
+
+impl Listed<'_> {
+    /// A validator can report anything, so figures count only if over half of the stake agrees on
+    /// all of them. That much stake could choose the winner anyway.
+    pub(super) const fn is_confirmed(&self) -> bool {
+        self.reading.is_some() || self.stake > 500_000
+    }
+
+    pub(super) fn phase(&self, now: u64) -> Phase {
+        Phase::of(&self.offer, now, self.is_confirmed())
+    }
+
+    pub(super) fn token(&self) -> Token {
+        let symbol = self.reading.and_then(|summary| summary.symbol.as_deref());
+        Token::new(self.chain_id, self.offer.token, self.offer.decimals, symbol)
+    }
+
+    fn row(&self, state: &State, now: u64) -> PrizeRow {
+        let Self { chain_id, offer, reading, stake, reporters } = *self;
+        let source = match reading {
+            Some(_) => "this node checked it on the chain".into(),
+            None => format!(
+                "reported by {reporters} of {} validators, with {} % of the stake; not checked on the chain",
+                state.committee().len(),
+                (stake + 100) / 10_000
+            ),
+        };
+        PrizeRow {
+            address: offer.address.to_string(),
+            chain_id,
+            token: offer.token.to_string(),
+            amount: show_tokens(offer.amount, offer.decimals),
+            start: offer.start,
+            ends_at: offer.ends_at,
+            funded: offer.is_funded,
+            checked: reading.is_some(),
+            reporting_stake_ppm: stake,
+            offer: offer_text(&offer, chain_id, now, self.is_confirmed()),
+            source,
+        }
     }
 }
 
-/// Builds the response of `GET /v1/prizes` at the time `now`, in seconds.
-#[must_use]
-pub fn prizes_report(state: &State, own: Option<&Refereed>, now: u64) -> PrizesReport {
-    let records = records(state);
+/// Returns this node's own prizes, and then those that validators report, by descending stake.
+pub(super) fn listed<'a>(state: &State, own: Option<&'a Refereed>) -> Vec<Listed<'a>> {
     let mut versions: BTreeMap<_, (u32, usize)> = BTreeMap::new();
-    for (referee, record) in &records {
-        for offer in &record.offers {
-            let (stake, count) = versions.entry((record.chain_id, *offer)).or_default();
+    for (referee, record) in records(state) {
+        for offer in record.offers {
+            let (stake, count) = versions.entry((record.chain_id, offer)).or_default();
             *stake += referee.stake_ppm;
             *count += 1;
         }
     }
 
-    let own = own.iter().flat_map(|own| &own.prizes).map(|(address, (summary, decimals))| {
-        let key = (summary.terms.chain_id, Offer::of(*address, summary, *decimals));
-        let stake = versions.get(&key).map_or(0, |(stake, _)| *stake);
-        let source = "this node checked it on the chain".into();
-        PrizeRow {
-            checked: true,
-            reporting_stake_ppm: stake,
-            source,
-            ..row(key.0, &key.1, now, true)
-        }
+    let own = own.into_iter().flat_map(|own| &own.prizes).map(|(address, (summary, decimals))| {
+        let (chain_id, offer) = (summary.terms.chain_id, Offer::of(*address, summary, *decimals));
+        let (stake, reporters) = versions.get(&(chain_id, offer)).copied().unwrap_or_default();
+        Listed { chain_id, offer, reading: Some(summary), stake, reporters }
     });
     let mut prizes: Vec<_> = own.collect();
     let most = prizes.len() + PRIZES_MAX;
 
     let mut versions = Vec::from_iter(versions);
     versions.sort_by_key(|(_, (stake, _))| Reverse(*stake));
-    for ((chain_id, offer), (stake, count)) in versions {
-        let source = format!(
-            "reported by {count} of {} validators, with {} % of the stake; not checked on the chain",
-            state.committee().len(),
-            (stake + 100) / 10_000
-        );
-        let found = PrizeRow {
-            reporting_stake_ppm: stake,
-            source,
-            ..row(chain_id, &offer, now, stake > 500_000)
-        };
-        let is_new = |old: &PrizeRow| (old.chain_id, &old.address) != (chain_id, &found.address);
+    for ((chain_id, offer), (stake, reporters)) in versions {
+        let is_new =
+            |old: &Listed<'_>| (old.chain_id, old.offer.address) != (chain_id, offer.address);
         if prizes.len() < most && prizes.iter().all(is_new) {
-            prizes.push(found);
+            prizes.push(Listed { chain_id, offer, reading: None, stake, reporters });
         }
     }
+    prizes
+}
 
+/// Describes the prizes and their referees at the time `now`, in seconds.
+#[must_use]
+pub fn prizes_report(state: &State, own: Option<&Refereed>, now: u64) -> PrizesReport {
     PrizesReport {
         subnet: state.subnet().to_hex(),
         parent: state.manifest().succession().map(|parent| parent.subnet.to_hex()),
-        prizes,
-        referees: records.into_iter().map(|(row, _)| row).collect(),
+        prizes: listed(state, own).iter().map(|prize| prize.row(state, now)).collect(),
+        referees: records(state).into_iter().map(|(row, _)| row).collect(),
         fit: fit(state),
     }
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use ganglion_chain::internal::prize::Account;
     use ganglion_types::{Body, ExtensionOp, Item, Manifest, Operation, RegistryOp};
 
     use super::*;
     use crate::fixture::{self, hotkey, key};
 
-    const OFFER: Offer = Offer {
+    pub(in crate::prizes) const OFFER: Offer = Offer {
         address: Account([1; 20]),
         token: Account([2; 20]),
         amount: 7_200_000_000,
@@ -196,13 +271,13 @@ mod tests {
         is_funded: true,
     };
 
-    /// Returns the prizes after nodes have published these offers. Nodes 1 and 2 have 56 and 44 %.
-    fn reported(offers: &[(u8, Offer)]) -> Vec<PrizeRow> {
+    /// Returns a state after nodes have published these offers. Nodes 1 and 2 have 56 and 44 %.
+    pub(in crate::prizes) fn state_with(records: &[(u8, &[Offer])]) -> State {
         let mut manifest = Manifest::clone(fixture::genesis(true).manifest());
         manifest.hyperparameters.extensions.records_per_uid = 4;
         let state = State::genesis(manifest.into()).unwrap();
-        let items = offers.iter().map(|&(number, offer)| {
-            let value = RefereeRecord::new(1, Account([number; 20]), vec![offer; 3]).to_string();
+        let items = records.iter().map(|&(number, offers)| {
+            let value = RefereeRecord::new(1, Account([number; 20]), offers.to_vec()).to_string();
             let record =
                 ExtensionOp::SetRecord { name: REFEREE_RECORD.into(), value: value.into() };
             let (signer, valid_until) = (*hotkey(number).as_bytes(), state.next_epoch());
@@ -214,7 +289,14 @@ mod tests {
             };
             Item::sign(*state.subnet(), Body::RegistryOp(op), &key(number))
         });
-        prizes_report(&fixture::close(&state, items.collect()).state, None, DAY).prizes
+        State::clone(&fixture::close(&state, items.collect()).state)
+    }
+
+    /// Each node repeats its offer, which must count once.
+    fn reported(offers: &[(u8, Offer)]) -> Vec<PrizeRow> {
+        let repeated: Vec<_> = offers.iter().map(|&(number, offer)| (number, [offer; 3])).collect();
+        let records: Vec<_> = repeated.iter().map(|(number, all)| (*number, &all[..])).collect();
+        prizes_report(&state_with(&records), None, DAY).prizes
     }
 
     #[test]
@@ -244,5 +326,7 @@ mod tests {
         let time = (1 << 40) - 1;
         let absurd = Offer { decimals: 255, start: time, ends_at: time, notice: time, ..OFFER };
         assert_eq!(reported(&[(1, absurd)]).len(), 1);
+        let list = crate::prizes::headline::prize_list(&state_with(&[(1, &[absurd])]), None, DAY);
+        assert!(!list.prizes[0].headline);
     }
 }

@@ -19,7 +19,7 @@ use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, short_units, uni
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
-use crate::cli::{Global, output};
+use crate::cli::{Global, output, prize};
 use crate::diagnostics::Code;
 use crate::units::show_bytes;
 
@@ -73,7 +73,7 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
 
     let clock = EpochClock::now(&client).ok();
     let page = Page { board: &board, description, clock, long: args.long };
-    let mut text = page.rules(&tracks) + &page.standings();
+    let mut text = prize::pay::headline(&client) + &page.rules(&tracks) + &page.standings();
     if args.track.is_none() {
         for name in board.tracks.iter().skip(1) {
             let board =

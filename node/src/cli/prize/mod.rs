@@ -3,6 +3,7 @@
 mod accept;
 mod create;
 mod deploy;
+pub(crate) mod pay;
 mod referee;
 pub(crate) mod show;
 mod sponsor_warnings;
@@ -18,7 +19,7 @@ use ganglion_chain::internal::prize::{
     Account, Head, Holdings, Sponsoring, Terms, fee_cap_text, show_tokens,
 };
 use ganglion_services::internal::prizes::{
-    Doubt, RefereeSettings, SetupError, show_span, validator_of,
+    Doubt, RefereeSettings, SetupError, Token, chain_text, round_tokens, show_span, validator_of,
 };
 
 use crate::cli::common::api::ApiArgs;
@@ -162,6 +163,11 @@ impl Prize {
         show_tokens(units, self.decimals)
     }
 
+    /// Like [`Self::tokens`], for people.
+    fn rounded(&self, units: u128) -> String {
+        round_tokens(units, self.decimals)
+    }
+
     /// Fails unless the prize is for the node's subnet or its parent.
     fn require_subnet(&self, report: &PrizesReport) -> Result<(), Failure> {
         let subnet = self.terms.subnet.to_hex();
@@ -210,7 +216,7 @@ fn describe(
     report: &PrizesReport,
     own: Account,
 ) -> Vec<(&'static str, String)> {
-    let tokens = |units| show_tokens(units, decimals);
+    let tokens = |units| round_tokens(units, decimals);
     let [start, end] = [terms.start, terms.end].map(|time| show_time(time * 1_000));
     let [slice, notice, grace] = [terms.slice, terms.notice, terms.grace].map(show_span);
     let part = tokens(terms.released(terms.start + terms.slice));
@@ -219,10 +225,10 @@ fn describe(
         (
             "amount",
             format!(
-                "{} of token {} on chain {}",
-                tokens(terms.amount),
-                terms.token,
-                terms.chain_id
+                "{} of {} on {}",
+                show_tokens(terms.amount, decimals),
+                Token::new(terms.chain_id, terms.token, decimals, None).text(),
+                chain_text(terms.chain_id)
             ),
         ),
         ("period", format!("{start} to {end}")),
@@ -280,13 +286,7 @@ fn columns(rows: &[(&str, String)]) -> String {
 
 /// Returns a line for each prize that a node knows of, for `join` and `status`.
 pub(crate) fn lines(client: &crate::api::Client) -> Vec<(&'static str, String)> {
-    // An older node has no such route.
-    let report: PrizesReport = client.get("/v1/prizes").unwrap_or_default();
-    let lines = report.prizes.into_iter().flat_map(|prize| {
-        let advice = if prize.checked { "" } else { ". `ganglion prize show --rpc URL` checks it" };
-        [("prize", prize.offer), ("", format!("at {}; {}{advice}", prize.address, prize.source))]
-    });
-    lines.collect()
+    pay::list(client).prizes.iter().flat_map(pay::rows).collect()
 }
 
 /// Returns a line for a miner's node that a prize cannot reach.

@@ -1,15 +1,15 @@
 //! `ganglion prize show` and `stop`, which only read.
 
 use clap::Args;
-use ganglion_api::internal::PrizesReport;
 use ganglion_base::text;
 use ganglion_chain::internal::prize::{Account, Call, Sponsoring};
 use ganglion_services::internal::prizes::{
-    Doubt, Offer, RefereeSettings, can_stop, doubts, offer_text, show_span,
+    Doubt, Offer, RefereeSettings, Token, can_stop, doubts, offer_text, show_span,
 };
 use ganglion_types::Coldkey;
 use serde_json::{Value, json};
 
+use super::pay::Pay;
 use super::{Prize, chain_failure, columns, data_dir, describe, setup_failure};
 use crate::api::Client;
 use crate::api::types::{Metagraph, Status};
@@ -139,7 +139,7 @@ fn own_pay(
     let standings = chain.standings(*address, head, 0, &[(coldkey, account.unwrap_or_default())]);
     let standing = standings.map_err(chain_failure)?.pop().unwrap_or_default();
 
-    let [paid, received] = [standing.paid, standing.received].map(|units| prize.tokens(units));
+    let [paid, received] = [standing.paid, standing.received].map(|units| prize.rounded(units));
     let can_receive =
         |to| chain.can_transfer(terms.token, (*address, to), 1).map_err(chain_failure);
     let text = match account {
@@ -157,6 +157,7 @@ fn own_pay(
         Some(to) if standing.paid == standing.received => format!("received {paid} at {to}"),
         Some(to) => format!("received {received} at {to}, and {paid} in all"),
     };
+    let [paid, received] = [standing.paid, standing.received].map(|units| prize.tokens(units));
     Ok((
         text,
         json!({"coldkey": coldkey.to_string(), "account": account, "received": received, "paid": paid}),
@@ -178,7 +179,7 @@ fn state_rows(prize: &Prize) -> Vec<(&'static str, String)> {
     );
 
     let [paid, held, balance] = [holdings.paid, holdings.held(terms, head.time), holdings.balance]
-        .map(|units| prize.tokens(units));
+        .map(|units| prize.rounded(units));
     let mut rows = vec![
         (
             "accepted",
@@ -200,35 +201,45 @@ fn state_rows(prize: &Prize) -> Vec<(&'static str, String)> {
     rows
 }
 
-fn print_reported(global: &Global, report: &PrizesReport, client: &Client) -> Result<(), Failure> {
+fn print_reported(global: &Global, client: &Client, pay: Option<&Pay>) -> Result<(), Failure> {
     if global.json {
-        return output::print_json(
-            &json!({"schema": "ganglion/prizes/1", "prizes": report.prizes}),
-        );
-    }
-    if report.prizes.is_empty() {
-        return output::print("No validator reports a prize.\n");
+        // An older node's rows stay as they are, without empty fields.
+        let mut prizes = client.get_value("/v1/prizes")?.get("prizes").cloned().unwrap_or_default();
+        for row in prizes.as_array_mut().into_iter().flatten() {
+            let address = row["address"].as_str().and_then(|text| text.parse().ok());
+            let own = || pay?.of(row["chain_id"].as_u64()?, address?);
+            if let Some(own) = own() {
+                row["pay"] = json!(own);
+            }
+        }
+        return output::print_json(&json!({"schema": "ganglion/prizes/1", "prizes": prizes}));
     }
 
-    let rows = super::lines(client).into_iter().chain(super::missing_payee(client));
-    let rows: Vec<_> = rows.map(|(name, value)| (name, text::line(&value).into_owned())).collect();
-    output::print(&format!("{}\n", columns(&rows)))
+    let mut rows = super::lines(client);
+    if rows.is_empty() {
+        return output::print("No validator reports a prize.\n");
+    }
+    if pay.is_none_or(|pay| pay.prizes.is_empty()) {
+        rows.extend(super::missing_payee(client));
+    }
+    output::print(&format!("{}\n{}", columns(&rows), pay.map(Pay::text).unwrap_or_default()))
 }
 
 pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let client = args.reader.api.client(global)?;
     let report = prizes(&client)?;
+    let given = args.coldkey.as_deref().map(|name| address::coldkey(global, name)).transpose()?;
+    let coldkey = given.or_else(|| own_coldkey(&client));
+    let pay = coldkey.map(|coldkey| Pay::of_coldkey(&client, coldkey));
     let chain = match (args.reader.open(global)?, args.prize) {
         (None, Some(_)) => return Err(no_chain()),
         (Some(chain), given) if given.is_some() || !report.prizes.is_empty() => chain,
-        _ => return print_reported(global, &report, &client),
+        _ => return print_reported(global, &client, pay.as_ref()),
     };
 
     let here = report.prizes.iter().filter(|prize| prize.chain_id == chain.chain_id());
     let listed = here.filter_map(|prize| prize.address.parse().ok()).collect();
     let addresses: Vec<Account> = args.prize.map_or(listed, |given| vec![given]);
-    let given = args.coldkey.as_deref().map(|name| address::coldkey(global, name)).transpose()?;
-    let coldkey = given.or_else(|| own_coldkey(&client));
 
     let message = format!("the subnet's prizes are on another chain than {}", chain.chain_id());
     let mut failure = addresses.is_empty().then(|| Failure::check(Code::PRIZE_REFUSED, message));
@@ -243,11 +254,26 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         let mut json = to_json(&prize, &doubts);
         let mut rows = vec![("prize", address.to_string())];
         rows.extend(describe(&prize.terms, prize.decimals, &report, Account::default()));
+        // A token need not have a symbol, so one that cannot be read is no reason to fail.
+        let symbol = chain.symbol(prize.terms.token).ok().flatten();
+        let token =
+            Token::new(prize.terms.chain_id, prize.terms.token, prize.decimals, symbol.as_deref());
+        rows.extend(symbol.map(|_| ("pays in", token.text())));
+        json["token_text"] = token.text().into();
+
         rows.extend(state_rows(&prize));
         if let Some(coldkey) = coldkey {
             let (text, figures) = own_pay(&*chain, &prize, &client, coldkey)?;
             rows.push(("you", text));
             json["you"] = figures;
+        }
+        if let Some(pay) = pay.as_ref().and_then(|pay| pay.of(chain.chain_id(), address)) {
+            // The chain knows the rest better than the node does.
+            for label in ["owed", "unsettled", "if it wins"] {
+                let line = pay.lines.iter().find(|line| line.label == label);
+                rows.extend(line.map(|line| (label, text::line(&line.text).into_owned())));
+            }
+            json["pay"] = json!(pay);
         }
 
         rows.extend(doubts.into_iter().map(|doubt| ("warning", doubt.text)));
@@ -269,7 +295,7 @@ pub(super) fn stop(global: &Global, args: &StopArgs) -> Result<(), Failure> {
     let Prize { address, terms, head, holdings, .. } = &prize;
 
     let (call, effect) = if holdings.is_closed(terms, head.time) {
-        let rest = prize.tokens(holdings.balance);
+        let rest = prize.rounded(holdings.balance);
         (
             Call::Refund(*address, terms.token),
             format!("returns {rest} to the sponsor; any account may send it"),

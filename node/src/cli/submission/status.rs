@@ -12,12 +12,14 @@ use ganglion_base::text::line;
 use serde_json::{Value, json};
 
 use super::{submission_error, terms};
+use crate::api::Client;
 use crate::api::types::Status;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::inspect::scoreboard::metrics_text;
+use crate::cli::prize::pay::Pay;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;
@@ -55,10 +57,22 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let route = format!("/v1/submissions/{miner}/reports");
     let reports: SubmissionReports =
         unless_busy(|| client.get(&route)).map_err(submission_error)?;
+    let pay = pay_of(&client, &reports.submission);
     if global.json {
-        return output::print_json(&to_json(&reports));
+        let mut record = to_json(&reports);
+        if let Some(pay) = pay {
+            pay.add_to(&mut record);
+        }
+        return output::print_json(&record);
     }
-    output::print(&render(&reports, EpochClock::of(&status)))
+    let pay = pay.map(|pay| pay.text()).unwrap_or_default();
+    output::print(&(render(&reports, EpochClock::of(&status)) + &pay))
+}
+
+/// Returns the prizes of a submission's author, unless its uid has passed to somebody else.
+fn pay_of(client: &Client, row: &SubmissionDetail) -> Option<Pay> {
+    let present: SubmissionDetail = client.get(&format!("/v1/submissions/{}", row.uid)).ok()?;
+    (present.hotkey == row.hotkey).then(|| Pay::of_uid(client, row.uid))
 }
 
 pub(crate) fn to_json(reports: &SubmissionReports) -> Value {

@@ -16,6 +16,7 @@ use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::registry::units_note;
+use crate::cli::prize::pay::Pay;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::units::show_ms;
@@ -23,9 +24,9 @@ use crate::units::show_ms;
 /// Show a coldkey's balance, stake and pending amounts.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Amounts are in units. Times are the earliest possible, because an epoch can last longer than its
-nominal length. Stake changes share one queue that moves at most a tenth of the committee's stake
-per epoch.
+Amounts are in units, except those of a sponsor's prize. Times are the earliest possible, because an
+epoch can last longer than its nominal length. Stake changes share one queue that moves at most a
+tenth of the committee's stake per epoch.
 
 Examples:
   ganglion wallet
@@ -68,7 +69,9 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
         with_hint(error, 404, hint)
     })?;
 
+    let pay = Pay::of_coldkey(&client, coldkey);
     if global.json {
+        pay.add_to(&mut value);
         if let Value::Object(fields) = &mut value {
             fields.insert("schema".into(), "ganglion/wallet/1".into());
         }
@@ -84,7 +87,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     if let Ok(earnings) = client.get(&format!("/v1/accounts/{coldkey}/earnings")) {
         section(&mut text, "Earnings, without rewards on delegated stake", earned(&earnings));
     }
-    freshness.at(account.epoch).print(&(text + units_note(&client)))
+    freshness.at(account.epoch).print(&(text + units_note(&client) + &pay.text()))
 }
 
 fn text(account: &Account, clock: EpochClock, long: bool) -> String {

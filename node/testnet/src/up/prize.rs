@@ -8,7 +8,8 @@ use std::time::Duration;
 use ganglion_api::Client;
 use ganglion_base::files::shell_word;
 use ganglion_base::units::show_ms;
-use ganglion_chain::internal::prize::{Account, parse_tokens, show_tokens};
+use ganglion_chain::internal::prize::{Account, parse_tokens};
+use ganglion_services::internal::prizes::round_tokens;
 use ganglion_types::sign::tagged_hash;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -243,7 +244,7 @@ impl Sponsor {
                 let now = u128::from_str_radix(reply.trim_start_matches("0x"), 16).unwrap_or(0);
                 if now > *before {
                     let [new, all] =
-                        [now - *before, now].map(|units| show_tokens(units, self.spec.decimals));
+                        [now - *before, now].map(|units| round_tokens(units, self.spec.decimals));
                     self.send(Event::Paid(format!(
                         "the prize paid {name} {new} tokens, {all} in all"
                     )));

@@ -3,6 +3,7 @@
 mod eras;
 mod period;
 pub(crate) mod slice;
+pub(crate) mod unsettled;
 
 use std::collections::BTreeMap;
 

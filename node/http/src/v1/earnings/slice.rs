@@ -22,7 +22,7 @@ pub struct SlicePart {
     pub share: u64,
 }
 
-enum Failure {
+pub(super) enum Failure {
     /// The rules of an epoch do not allow counting from submission.
     Rules,
     Store(ApiError),

@@ -1,0 +1,87 @@
+//! Estimates who holds the epochs that waiting entries may still claim.
+//!
+//! A full queue can keep a hundred thousand epochs unsettled, and visitors may ask. So this reads
+//! only some results, once an epoch. Little is lost, because the owner changes only when a lead ends
+//! or the leader fails.
+
+use std::ops::RangeInclusive;
+use std::sync::{Arc, Mutex};
+
+use ganglion_base::internal::lock;
+use ganglion_consensus::internal::{Recipient, Settlement, waiting};
+use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_services::internal::prizes::{Stretch, Unsettled};
+use ganglion_storage::Reader;
+use ganglion_types::extensions::MILLION;
+use ganglion_types::{CutId, Epoch};
+
+use super::period::certified_result;
+use super::slice::Failure;
+use crate::epochs::cut_time;
+
+/// The most runs of epochs. The last result of each stands for all of it.
+const RUNS_MAX: u64 = 64;
+
+/// The estimate for the newest state that was asked about.
+#[derive(Debug, Default)]
+pub(crate) struct UnsettledCache(Mutex<Option<(CutId, Arc<Unsettled>)>>);
+
+impl UnsettledCache {
+    /// Blocks. Callers wait for each other, so that only one of them reads.
+    pub(crate) fn get(&self, reader: &Reader, state: &State) -> Arc<Unsettled> {
+        let mut kept = lock(&self.0);
+        let current = kept.take().filter(|(head, _)| *head == state.head());
+        let current = current.unwrap_or_else(|| (state.head(), Arc::new(estimate(reader, state))));
+        Arc::clone(&kept.insert(current).1)
+    }
+}
+
+fn estimate(reader: &Reader, state: &State) -> Unsettled {
+    let Some(oldest) = waiting(state).map(|entry| entry.submitted_at.get()).min() else {
+        return Unsettled::default();
+    };
+    // An entry of epoch 0 came with a relaunch, and also claims epochs of the parent.
+    let mut all = Unsettled { stretches: Vec::new(), unknown_until: (oldest == 0).then_some(0) };
+    let mut settlement =
+        Settlement::new(state, |epoch| certified_result(reader, epoch).map_err(Failure::Store));
+
+    let last = state.epoch().get();
+    let mut first = oldest.max(1);
+    let length = (last + 1).saturating_sub(first).div_ceil(RUNS_MAX);
+    while first <= last {
+        let end = last.min(first + length - 1);
+        match read_run(reader, state, &mut settlement, first..=end) {
+            Ok(stretches) => all.stretches.extend(stretches),
+            // Such an epoch follows the ledger's pay, so nothing of it waits.
+            Err(Some(Failure::Rules)) => {}
+            Err(Some(Failure::Store(_)) | None) => all.unknown_until = Some(end),
+        }
+        first = end + 1;
+    }
+    all
+}
+
+/// Fails with `None` if a cut is not stored.
+fn read_run(
+    reader: &Reader,
+    state: &State,
+    settlement: &mut Settlement<'_, impl FnMut(Epoch) -> Result<EpochResult, Failure>>,
+    epochs: RangeInclusive<u64>,
+) -> Result<Vec<Stretch>, Option<Failure>> {
+    let time_of = |epoch| match epoch {
+        0 => Ok(state.manifest().genesis_time),
+        _ => cut_time(reader, Epoch::new(epoch)).map_err(Failure::Store)?.ok_or(None::<Failure>),
+    };
+    let time = time_of(epochs.start() - 1)?..time_of(*epochs.end())?;
+    let result = certified_result(reader, Epoch::new(*epochs.end())).map_err(Failure::Store)?;
+
+    let mut stretches = Vec::new();
+    for (recipient, share) in settlement.divide(&result, MILLION.into())? {
+        if let Recipient::Unsettled(track) = recipient {
+            let owner = settlement.owner(&result, track)?;
+            let (epochs, time) = (epochs.clone(), time.clone());
+            stretches.push(Stretch { track, epochs, time, share, owner });
+        }
+    }
+    Ok(stretches)
+}

@@ -1,0 +1,132 @@
+//! Shows prizes, and a miner's pay from them, in other commands' screens. Those screens must also
+//! work with an older node, so nothing here fails.
+
+use std::fmt;
+
+use ganglion_api::internal::{PrizeEntry, PrizeList, PrizePay, PrizePayReport};
+use ganglion_base::text::line;
+use ganglion_chain::internal::prize::Account;
+use ganglion_services::internal::prizes::chain_text;
+use serde_json::{Value, json};
+
+use crate::api::Client;
+
+/// Returns the node's prizes, with the headline first.
+pub(super) fn list(client: &Client) -> PrizeList {
+    let mut list: PrizeList = client.get("/v1/prizes").unwrap_or_default();
+    list.prizes.sort_by_key(|prize| !prize.headline);
+    list
+}
+
+/// Describes a prize in names and values.
+pub(super) fn rows(prize: &PrizeEntry) -> Vec<(&'static str, String)> {
+    let row = &prize.row;
+    let mut rows = if prize.summary.is_empty() {
+        // Release 0.6.0 has only this sentence.
+        vec![("prize", row.offer.clone())]
+    } else {
+        let token = format!("in {} on {}", prize.token_text, prize.chain_text);
+        vec![("prize", prize.summary.clone()), ("", token)]
+    };
+    let advice = if row.checked { "" } else { ". `ganglion prize show --rpc URL` checks it" };
+    rows.push(("", format!("at {}; {}{advice}", row.address, row.source)));
+    rows.into_iter().map(|(name, value)| (name, line(&value).into_owned())).collect()
+}
+
+/// Returns a paragraph on the headline, or nothing if no prize is committed.
+pub(crate) fn headline(client: &Client) -> String {
+    let prize = list(client).prizes.into_iter().find(|prize| prize.headline);
+    prize.map(|prize| super::columns(&rows(&prize)) + "\n\n").unwrap_or_default()
+}
+
+/// A miner's pay from each prize.
+pub(crate) struct Pay {
+    pub(super) prizes: Vec<PrizePay>,
+    /// The prizes of a node that is too old to know the pay.
+    untold: Vec<PrizeEntry>,
+}
+
+impl Pay {
+    pub(crate) fn of_coldkey(client: &Client, coldkey: impl fmt::Display) -> Self {
+        Self::ask(client, &format!("coldkey={coldkey}"))
+    }
+
+    pub(crate) fn of_uid(client: &Client, uid: u16) -> Self {
+        Self::ask(client, &format!("uid={uid}"))
+    }
+
+    fn ask(client: &Client, query: &str) -> Self {
+        match client.get::<PrizePayReport>(&format!("/v1/prizes/pay?{query}")) {
+            Ok(report) => Self { prizes: report.prizes, untold: Vec::new() },
+            Err(_) => Self { prizes: Vec::new(), untold: list(client).prizes },
+        }
+    }
+
+    pub(super) fn of(&self, chain_id: u64, prize: Account) -> Option<&PrizePay> {
+        self.prizes.iter().find(|pay| pay.chain_id == chain_id && pay.address.parse() == Ok(prize))
+    }
+
+    /// Adds the field `prizes` to a command's JSON, unless there are none.
+    pub(crate) fn add_to(&self, record: &mut Value) {
+        if !self.prizes.is_empty()
+            && let Value::Object(fields) = record
+        {
+            fields.insert("prizes".into(), json!(self.prizes));
+        }
+    }
+
+    /// Returns a paragraph for each prize, each after an empty line.
+    pub(crate) fn text(&self) -> String {
+        if !self.untold.is_empty() {
+            return "\nThis node does not tell a prize's pay. `ganglion prize show --rpc URL` does.\n"
+                .into();
+        }
+
+        let paragraph = |pay: &PrizePay| {
+            let source =
+                if pay.checked { "checked by this node" } else { "as validators report it" };
+            let head = format!("Prize of {}, {source}", pay.title);
+            let own = pay.lines.iter().map(|it| (it.label.as_str(), &it.text));
+            let rows = [("contract", &pay.address), ("pays in", &pay.token_text)].into_iter();
+            let rows = rows.chain(own).map(|(name, value)| format!("{name:11} {value}"));
+            let lines = [head].into_iter().chain(rows).map(|text| format!("{}\n", line(&text)));
+            format!("\n{}", lines.collect::<String>())
+        };
+        self.prizes.iter().map(paragraph).collect()
+    }
+}
+
+/// A prize whose unsettled part a leader would lose with its lead.
+pub(crate) struct AtRisk {
+    /// As in `the prize of 7,200 USDC on Base (chain 8453), at 0x…`.
+    pub(crate) prize: String,
+    /// As in `about 240.1 USDC`, if the node knows it.
+    pub(crate) amount: Option<String>,
+}
+
+impl fmt::Display for AtRisk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let amount = self.amount.as_deref().unwrap_or("the unsettled part");
+        write!(f, "{} of {}", line(amount), line(&self.prize))
+    }
+}
+
+/// Returns the prizes that the leader `uid` would put at risk by ending its lead. An older node does
+/// not know what is unsettled, so then this names each funded prize that counts from submission.
+pub(crate) fn at_risk(client: &Client, uid: u16) -> Vec<AtRisk> {
+    let Pay { prizes, mut untold } = Pay::of_uid(client, uid);
+    if !untold.is_empty() && !list(client).fit.from_submission {
+        untold.clear();
+    }
+
+    let told = prizes.into_iter().filter(|pay| pay.waits_for_trials).map(|pay| {
+        let kind = if pay.state == "unconfirmed" { "unconfirmed prize" } else { "prize" };
+        let prize = format!("the {kind} of {}, at {}", pay.title, pay.address);
+        AtRisk { prize, amount: pay.unsettled_text }
+    });
+    let untold = untold.into_iter().map(|it| it.row).filter(|row| row.funded).map(|row| {
+        let prize = format!("the prize on {}, at {}", chain_text(row.chain_id), row.address);
+        AtRisk { prize, amount: None }
+    });
+    told.chain(untold).collect()
+}
