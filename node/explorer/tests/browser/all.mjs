@@ -13,6 +13,7 @@ import "./live.test.mjs";
 import "./verify.test.mjs";
 import "./playground.test.mjs";
 import "./front.test.mjs";
+import "./prize.test.mjs";
 import "./markup.test.mjs";
 import "./publishing.test.mjs";
 import "./scale.test.mjs";

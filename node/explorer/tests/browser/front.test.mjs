@@ -16,23 +16,6 @@ import { freePort } from "./support/servers.mjs";
 
 const NAME = "A model with a rather long name";
 
-const PRIZE = {
-  address: `0x${"5c1d".repeat(10)}`,
-  chain_id: 8453,
-  funded: true,
-  checked: true,
-  offer: `7200 of token 0x${"83a9".repeat(10)} on chain 8453 over 30d; committed for 2d`,
-  source: "this node checked it on the chain",
-};
-const REPORTED_PRIZE = {
-  ...PRIZE,
-  address: `0x${"7be0".repeat(10)}`,
-  funded: false,
-  checked: false,
-  offer: PRIZE.offer.replace("committed for 2d", "NOT FUNDED, or not accepted, so it pays nothing yet"),
-  source: "reported by 1 of 2 validators, with 44 % of the stake; not checked on the chain",
-};
-
 /** Collects the requests that could reach a miner or a validator. */
 function watchCalls(context) {
   const calls = [];
@@ -158,51 +141,6 @@ describe("a subnet's front page", () => {
       assert.equal(await card(page, "Progress").count(), Number(state.has_scores));
       assert.doesNotMatch(await page.getByRole("main").innerText(), /NaN|undefined|null/);
     }
-  });
-
-  async function openWithPrizes(t, prizes, options) {
-    const { context, open } = await visit(t, observer, options);
-    await context.route(/v1\/prizes$/, (request) => request.fulfill({ json: { prizes } }));
-    return open("/");
-  }
-
-  test("a prize is marked as checked or reported, and miners are told to name a payee", async (t) => {
-    for (const [prize, mark] of [
-      [PRIZE, "Checked on the chain"],
-      [REPORTED_PRIZE, "Reported, not checked"],
-    ]) {
-      const page = await openWithPrizes(t, [prize]);
-      const shown = card(page, "Sponsored prize");
-      assert.equal(await shown.locator(".badge").textContent(), mark);
-      for (const text of [prize.offer, prize.address, "ganglion prize show --rpc URL", "unaudited"])
-        await shown.getByText(text).waitFor();
-      await shown.getByText(prize.source).waitFor();
-      assert.equal(/committed/i.test(await shown.textContent()), prize.funded);
-      await card(page, "Join as a miner").getByText("--payee ADDRESS").waitFor();
-      await audit(page);
-      await go(page, "/join");
-      await page.getByText(/--mine.* --payee ADDRESS$/).waitFor();
-    }
-  });
-
-  test("without prizes, or without their route, nothing mentions one", async (t) => {
-    for (const answer of [(request) => request.continue(), (request) => request.fulfill({ status: 404 })]) {
-      const { context, open } = await visit(t, observer, { expected: /status of 404.*v1\/prizes$/ });
-      await context.route(/v1\/prizes$/, answer);
-      const page = await open("/");
-      await untilRefreshed(page);
-      assert.doesNotMatch(await page.getByRole("main").innerText(), /Sponsored|--payee/);
-    }
-  });
-
-  test("hostile prizes stay text, and many fit a phone", async (t) => {
-    const hostile = { ...PRIZE, offer: MARKUP.name + "W".repeat(300), source: MARKUP.error };
-    const prizes = [1, 2, 3, 4, 5].map((at) => ({ ...hostile, address: MARKUP.output + at }));
-    const page = await openWithPrizes(t, prizes, { theme: "dark", width: 390 });
-    await page.getByText("The command lists 2 more prizes.").waitFor();
-    assert.equal(await card(page, "Sponsored prizes").getByText(MARKUP.name).count(), 3);
-    await assertInert(page);
-    await audit(page);
   });
 
   test("a hostile README is formatted, runs no script and contacts no host", async (t) => {

@@ -4,5 +4,6 @@
 import "./views.test.mjs";
 import "./verify.test.mjs";
 import "./front.test.mjs";
+import "./prize.test.mjs";
 import "./markup.test.mjs";
 import "./lifecycle.test.mjs";

@@ -17,7 +17,7 @@ const {
   paidOut,
   periods,
   placeOf,
-  prizePerDay,
+  rewardPerDay,
   replacementRisk,
   scaleLimit,
   scoreMargin,
@@ -207,8 +207,8 @@ test("standings have the true leads that are known for their epoch", () => {
   ]);
 });
 
-test("the prize is the leader's share after the owner, the validators and the burn", () => {
+test("the reward is the leader's share after the owner, the validators and the burn", () => {
   const state = board("submissions", { leader, payout: { burn_ppm: 250_000 } });
-  const prize = (owner) => prizePerDay(state, { owner, epoch_ms: 864_000 }, 65_535);
-  assert.deepEqual([prize(null), prize("key")], [30n * 65_535n, 30n * 53_739n]);
+  const reward = (owner) => rewardPerDay(state, { owner, epoch_ms: 864_000 }, 65_535);
+  assert.deepEqual([reward(null), reward("key")], [30n * 65_535n, 30n * 53_739n]);
 });

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { board, challenger, lead, scores } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
-const { assessMiner, buildMatrix, outlook, prizePerDay, replacementRisk } = await load(
+const { assessMiner, buildMatrix, outlook, rewardPerDay, replacementRisk } = await load(
   "views/epoch/matrix.ts",
   "views/leaderboard/contest.ts",
   "views/participant/miner-rules.ts",
@@ -61,9 +61,9 @@ test("an unpaid miner is told of the least score, or that its track is retired",
   assert.equal(assess(5, { ...track, share_ppm: 0 }).advice[0].title, "Switch to another track");
 });
 
-test("a track's prize is its share, and needs its least score", () => {
+test("a track's reward is its share, and needs its least score", () => {
   const small = board("submissions", { track });
-  assert.equal(prizePerDay(small, { owner: null, epoch_ms: 86_400_000 }, 200), 30n);
+  assert.equal(rewardPerDay(small, { owner: null, epoch_ms: 86_400_000 }, 200), 30n);
   assert.equal(outlook(challenger(3, 2, 0, { scores: scores(199_999) }), small).tone, "bad");
   assert.equal(outlook(challenger(3, 2, 0, { scores: scores(200_000) }), small).text, "qualifying");
 });

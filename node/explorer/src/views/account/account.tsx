@@ -17,6 +17,7 @@ import {
   sumRao,
   UidLink,
 } from "../../ui/index.ts";
+import { PrizePayCard } from "../prize/pay.tsx";
 import { EarningsCard } from "./earnings.tsx";
 import { HistoryCard } from "./history.tsx";
 import { RecordNotice } from "./record-notice.tsx";
@@ -54,6 +55,7 @@ function Found({ account, from }: { account: Holdings; from: number }) {
     <>
       <RecordNotice />
       <Headline account={account} />
+      <PrizePayCard whose={`coldkey=${account.coldkey}`} />
       <EarningsCard coldkey={account.coldkey} />
       <Parts account={account} from={from} />
       {idle && (

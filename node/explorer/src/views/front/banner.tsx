@@ -1,6 +1,6 @@
 // The top of the front page: what the subnet is for, and its headline figures.
 import { useBoard, useNode, useSubnet } from "../../api/hooks.ts";
-import type { PackageStatus } from "../../api/types.ts";
+import type { PackageStatus, PrizeEntry } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
 import { Amount, classes, formatCount, None, Stat, sumRao, Text } from "../../ui/index.ts";
 import {
@@ -13,19 +13,20 @@ import {
   perDay,
   targetNote,
 } from "../leaderboard/contest.ts";
-import { usePrize } from "../join/entering.tsx";
+import { useLeaderReward } from "../join/entering.tsx";
 import { PackageLink } from "../join/package.tsx";
 import { linksOf, type Link } from "../join/steps.ts";
 import { LeaderOffer } from "../leaderboard/leader-offer.tsx";
 import { topMiner } from "../leaderboard/ranking.ts";
 import { VerdictLine } from "../overview/verdict.tsx";
 import { aim } from "../overview/summary.ts";
+import { HeadlinePrize } from "../prize/headline.tsx";
 import { DownloadButton, useOffers, type Offers } from "./downloads.tsx";
 
 function Figures() {
   const board = useBoard();
   const { epoch_ms } = useSubnet();
-  const prize = usePrize();
+  const reward = useLeaderReward();
   const { ranking, track } = board;
   const { miners, has_scores, score_to_beat_ppm: target } = ranking;
   const top = topMiner(ranking);
@@ -69,11 +70,8 @@ function Figures() {
         <Stat label="Miners" hint={has_scores && `${miners.filter(({ rank }) => rank).length} with a rank`}>
           {formatCount(miners.length)}
         </Stat>
-        <Stat
-          label={isLed ? "Prize per day" : "Pay per day"}
-          hint={isLed ? "For the leader" : "At the last epoch’s rate"}
-        >
-          <Amount rao={isLed ? prize : paid} decimals={0} unit />
+        <Stat label="Rewards per day" hint={isLed ? "For the leader" : "At the last epoch’s rate"}>
+          <Amount rao={isLed ? reward : paid} decimals={0} unit />
         </Stat>
       </dl>
     </div>
@@ -112,7 +110,13 @@ function Resources({ offers, links }: { offers: Offers; links: Link[] }) {
   );
 }
 
-export function Banner({ current }: { current: PackageStatus | null | undefined }) {
+interface BannerProps {
+  current: PackageStatus | null | undefined;
+  /** The prize that the node has chosen as the headline. */
+  prize: PrizeEntry | undefined;
+}
+
+export function Banner({ current, prize }: BannerProps) {
   const subnet = useSubnet();
   const board = useBoard();
   const takesEntries = isCompetition(board);
@@ -128,6 +132,7 @@ export function Banner({ current }: { current: PackageStatus | null | undefined 
           <Text>{subnet.name}</Text>
         </h1>
         <p class="home-description">{description ? <Text>{description}</Text> : `${aim(subnet, tracks)}.`}</p>
+        {prize && <HeadlinePrize {...prize} />}
         <div class="row">
           <DownloadButton of={offers.archive} what="the package" primary />
           <a class={classes("button", !offers.archive?.url && "primary")} href={href("/join", { track })}>

@@ -6,7 +6,7 @@ import { href } from "../../app/router.ts";
 import { Card, Facts, useTitle } from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
 import { JoinCommand } from "../join/commands.tsx";
-import { EnterCard, FormatCard, usePayeeFlag } from "../join/entering.tsx";
+import { EnterCard, FormatCard, type EnteringProps } from "../join/entering.tsx";
 import { PackageFacts, Upgrade, usePackages } from "../join/package.tsx";
 import { renderReadme } from "../join/readme.tsx";
 import { explain, minerFlags } from "../join/roles.ts";
@@ -15,11 +15,13 @@ import { PendingCard } from "../leaderboard/pending.tsx";
 import { ProgressCard } from "../leaderboard/progress.tsx";
 import { ScoresCard } from "../leaderboard/scores.tsx";
 import { mechanism } from "../overview/summary.ts";
+import { PrizesCard } from "../prize/list.tsx";
+import { usePrizes } from "../prize/hooks.ts";
+import { headlineOf, payeeFlag } from "../prize/prizes.ts";
 import { TrackTiles } from "../tracks/tiles.tsx";
 import { trackFlag } from "../tracks/tracks.ts";
 import { Banner } from "./banner.tsx";
 import "./front.css";
-import { PrizeCard } from "./prize.tsx";
 import { SampleCard } from "./sample.tsx";
 
 const MINERS_SHOWN = 10;
@@ -52,10 +54,10 @@ function About({ current }: { current: PackageStatus | null | undefined }) {
   );
 }
 
-function MineCard({ current }: { current: PackageStatus | null | undefined }) {
+function MineCard({ current, prizes }: EnteringProps) {
   const { data } = useOptional<InvitationReport>("v1/invitation");
   const board = useBoard();
-  const flags = ` --mine${trackFlag(board)}${minerFlags(useSubnet(), current)}${usePayeeFlag()}`;
+  const flags = ` --mine${trackFlag(board)}${minerFlags(useSubnet(), current)}${payeeFlag(prizes)}`;
   return (
     <Card title="Join as a miner">
       <p>Install Ganglion and run this command{explain(flags)}:</p>
@@ -72,6 +74,7 @@ export function Home() {
   const track = board.track?.name;
   const packages = usePackages();
   const current = packages.data?.current;
+  const prizes = usePrizes();
   const results = (
     <div class="home-pair">
       <ProgressCard board={board} />
@@ -81,15 +84,18 @@ export function Home() {
   const about = (
     <div class="grid-wide home-about">
       <About current={current} />
-      {isCompetition(board) ? <FormatCard current={current} /> : <MineCard current={current} />}
+      {isCompetition(board) ? (
+        <FormatCard current={current} prizes={prizes} />
+      ) : (
+        <MineCard current={current} prizes={prizes} />
+      )}
     </div>
   );
   return (
     <>
-      <Banner current={current} />
+      <Banner current={current} prize={headlineOf(prizes)} />
       <RecordNotice />
       {packages.data?.upcoming && <Upgrade upcoming={packages.data.upcoming} />}
-      <PrizeCard />
       <TrackTiles />
       <ScoresCard
         board={board}
@@ -100,12 +106,14 @@ export function Home() {
       {isCompetition(board) ? (
         <>
           <PendingCard board={board} />
-          <EnterCard current={current} />
+          <PrizesCard prizes={prizes} />
+          <EnterCard current={current} prizes={prizes} />
           {about}
           {results}
         </>
       ) : (
         <>
+          <PrizesCard prizes={prizes} />
           {results}
           {about}
         </>

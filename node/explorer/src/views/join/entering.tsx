@@ -1,7 +1,7 @@
 // What a competition accepts and pays, and the commands that enter it.
 import type { ComponentChildren } from "preact";
 import { useBoard, useOptional, useStatus, useSubnet } from "../../api/hooks.ts";
-import type { InvitationReport, PackageStatus, PrizeRow, PrizesReport } from "../../api/types.ts";
+import type { InvitationReport, PackageStatus, PrizeEntry } from "../../api/types.ts";
 import {
   Amount,
   Card,
@@ -16,24 +16,27 @@ import {
   Text,
 } from "../../ui/index.ts";
 import { DownloadButton, useOffers, type Offers } from "../front/downloads.tsx";
-import { formatEpochs, goalOf, prizePerDay } from "../leaderboard/contest.ts";
+import { formatEpochs, goalOf, rewardPerDay } from "../leaderboard/contest.ts";
+import { hasOpenPrize, headlineOf, payeeFlag } from "../prize/prizes.ts";
 import { trackFlag } from "../tracks/tracks.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
 import { PackageLink } from "./package.tsx";
 import { explain } from "./roles.ts";
 import { baselineOf, linksOf, rivalOf, testCommand, unpack, type Link } from "./steps.ts";
 
-export const usePrize = (): bigint => prizePerDay(useBoard(), useSubnet(), useStatus().budget_rao);
+/** The leader's rewards in a day, in the subnet's own units. */
+export const useLeaderReward = (): bigint => rewardPerDay(useBoard(), useSubnet(), useStatus().budget_rao);
 
-/** The sponsored prizes. Empty while they load, and if the node does not tell. */
-export const usePrizes = (): PrizeRow[] => useOptional<PrizesReport>("v1/prizes").data?.prizes ?? [];
+export interface EnteringProps {
+  current: PackageStatus | null | undefined;
+  prizes: PrizeEntry[];
+}
 
-export const usePayeeFlag = (): string => (usePrizes().length > 0 ? " --payee ADDRESS" : "");
-
-export function FormatCard({ current }: { current: PackageStatus | null | undefined }) {
+export function FormatCard({ current, prizes }: EnteringProps) {
   const { competition: rule, rules } = useBoard();
   const { epoch_ms, genesis_time } = useSubnet();
-  const prize = usePrize();
+  const reward = useLeaderReward();
+  const prize = headlineOf(prizes);
   if (!rule) return null;
   const limits = [
     `${formatDuration(rule.time_limit_ms)} for all tasks of a round`,
@@ -47,7 +50,7 @@ export function FormatCard({ current }: { current: PackageStatus | null | undefi
     "no network",
   ];
   return (
-    <Card title="Entry format and prize">
+    <Card title="Entry format and rewards">
       <Facts>
         <Fact label="Entry">A file or a directory of at most {formatBytes(rule.max_bytes)}</Fact>
         {current?.runner && (
@@ -68,10 +71,20 @@ export function FormatCard({ current }: { current: PackageStatus | null | undefi
             ? `Private. A leader’s entry becomes public when ${rules >= 3 ? "its lead ends" : "it is replaced"}, or after ${formatEpochs(rule.private_epochs, epoch_ms)}`
             : "Public. Anyone can download an entry"}
         </Fact>
-        <Fact label="Prize" hint="For the leader, at the current emission.">
-          <Amount rao={prize} decimals={0} /> units per day
+        <Fact label="Rewards" hint="For the leader, at the current emission.">
+          <Amount rao={reward} decimals={0} /> units per day
         </Fact>
-        <Fact label="Dates">From {formatTime(genesis_time)}; the ledger sets no deadline</Fact>
+        {prize && (
+          <Fact label="Prize" hint={<Sentence>{prize.source}</Sentence>}>
+            <Text>{prize.remaining_text ?? ""}</Text> still to be won, in <Text>{prize.token_text}</Text> on{" "}
+            <Text>{prize.chain_text}</Text>
+          </Fact>
+        )}
+        <Fact label="Dates">
+          From {formatTime(genesis_time)}
+          {prize && `; the prize ends on ${formatTime(prize.ends_at * 1_000)}`}
+          {!hasOpenPrize(prizes) && "; the ledger sets no deadline"}
+        </Fact>
       </Facts>
     </Card>
   );
@@ -118,12 +131,12 @@ function DataStep({ archive, baseline }: Offers & { baseline?: Link }) {
 }
 
 /** The whole way from a visit to a verdict. No command may fail for a reason that the page knows. */
-export function EnterCard({ current }: { current: PackageStatus | null | undefined }) {
+export function EnterCard({ current, prizes }: EnteringProps) {
   const { data } = useOptional<InvitationReport>("v1/invitation");
   const { archive, loading } = useOffers();
   const board = useBoard();
   const track = trackFlag(board);
-  const payee = usePayeeFlag();
+  const payee = payeeFlag(prizes);
   const links = linksOf(current);
   const rival = rivalOf(board, links);
   // The order of the steps depends on the offer, so none is shown before it is known.

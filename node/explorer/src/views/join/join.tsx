@@ -1,6 +1,6 @@
 // How to take part in the subnet, and what a registration costs.
 import { useApi, useBoard, useNode, useOptional, useSubnet, type Resource } from "../../api/hooks.ts";
-import type { InvitationReport, PackageStatus, Registration } from "../../api/types.ts";
+import type { InvitationReport, PackageStatus, PrizeEntry, Registration } from "../../api/types.ts";
 import {
   Amount,
   Async,
@@ -15,10 +15,12 @@ import {
 } from "../../ui/index.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
 import { useSeats } from "../network/seats.tsx";
+import { usePrizes } from "../prize/hooks.ts";
+import { payeeFlag } from "../prize/prizes.ts";
 import { TrackSelector } from "../tracks/selector.tsx";
 import { trackFlag } from "../tracks/tracks.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
-import { EnterCard, FormatCard, usePayeeFlag } from "./entering.tsx";
+import { EnterCard, FormatCard } from "./entering.tsx";
 import { AboutCard, usePackages } from "./package.tsx";
 import { explain, minerFlags, validatorFlags } from "./roles.ts";
 import { shellWord } from "./text.ts";
@@ -26,15 +28,16 @@ import { shellWord } from "./text.ts";
 interface InvitationProps {
   invitation: InvitationReport;
   programs: PackageStatus | null | undefined;
+  prizes: PrizeEntry[];
 }
 
-function Invitation({ invitation, programs }: InvitationProps) {
+function Invitation({ invitation, programs, prizes }: InvitationProps) {
   const board = useBoard();
   const subnet = useSubnet();
   const { registry } = useNode();
   const needsAdmission = useSeats()?.approval;
   const join = `ganglion join ${shellWord(invitation.line)}`;
-  const mining = ` --mine${trackFlag(board)}${minerFlags(subnet, programs)}${usePayeeFlag()}`;
+  const mining = ` --mine${trackFlag(board)}${minerFlags(subnet, programs)}${payeeFlag(prizes)}`;
   // With a registry, stake is on the other chain.
   const validating = ` --validate${registry ? "" : " --stake UNITS"}${validatorFlags(subnet, programs)}`;
   return (
@@ -108,6 +111,7 @@ function RegistrationCard({ terms }: { terms: Resource<Registration> }) {
 export function Join() {
   const invitation = useOptional<InvitationReport>("v1/invitation");
   const packages = usePackages().data;
+  const prizes = usePrizes();
   const takesEntries = isCompetition(useBoard());
   const terms = useApi<Registration>(useNode().registry ? null : "v1/registration");
   return (
@@ -120,15 +124,15 @@ export function Join() {
       <TrackSelector />
       {takesEntries && (
         <>
-          <EnterCard current={packages?.current} />
-          <FormatCard current={packages?.current} />
+          <EnterCard current={packages?.current} prizes={prizes} />
+          <FormatCard current={packages?.current} prizes={prizes} />
         </>
       )}
       <Card title={takesEntries ? "Join without an entry" : "Invitation"}>
         <Async of={invitation} what="the invitation">
           {(data) =>
             data ? (
-              <Invitation invitation={data} programs={packages?.current} />
+              <Invitation invitation={data} programs={packages?.current} prizes={prizes} />
             ) : (
               <Empty title="This node offers no invitation">Ask the subnet’s founders for one.</Empty>
             )

@@ -155,7 +155,7 @@ const DAY_MS = 86_400_000;
 export const perDay = (rao: number, epochMs: number): bigint => BigInt(Math.round((rao * DAY_MS) / epochMs));
 
 /** The leader's pay in 24 hours. Miners get half of what the owner leaves (docs/spec/ledger.md). */
-export function prizePerDay(
+export function rewardPerDay(
   { payout, leader, track }: Leaderboard,
   { owner, epoch_ms }: Subnet,
   budget: Rao,

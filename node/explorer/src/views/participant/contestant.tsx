@@ -44,7 +44,7 @@ function Figures({ row, epoch }: Profile) {
       <Stat label="Rank" hint={rank === null ? "Given after a verdict" : `Of ${ranked}`}>
         {rank === null ? <None /> : formatCount(rank)}
       </Stat>
-      <Stat label="Paid" hint={`In epoch ${epoch}`}>
+      <Stat label="Paid" hint={`Rewards in epoch ${epoch}`}>
         <Amount rao={row.paid_rao} unit />
       </Stat>
       <PerDay coldkey={row.coldkey} uid={row.uid} />

@@ -30,6 +30,7 @@ import { RecordNotice } from "../account/record-notice.tsx";
 import { burnUid, isCompetition } from "../leaderboard/contest.ts";
 import { PlaceBadge } from "../leaderboard/parts.tsx";
 import { SeatBadge, useSeats } from "../network/seats.tsx";
+import { PrizePayCard } from "../prize/pay.tsx";
 import { Answers } from "./answers.tsx";
 import { Contestant } from "./contestant.tsx";
 import { HistoryCard } from "./history.tsx";
@@ -84,6 +85,7 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
   const risk = replacementRisk(profile, ...useBoards());
   // The burn uid and a miner on a retired track cannot win, and `Answers` tells them why.
   const isContestant = isEntrant && burnUid(board) !== row.uid && board.track?.share_ppm !== 0;
+  const prizePay = row.role === "miner" && <PrizePayCard whose={`uid=${row.uid}`} />;
   const ledger = (
     <>
       <Answers profile={profile} rounds={rounds.data} />
@@ -120,6 +122,7 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
       {isContestant ? (
         <>
           <Contestant profile={profile} />
+          {prizePay}
           <SubmissionCards uid={row.uid} />
           <PageDetails about="Incentive, consensus weight, commitment, history and keys">
             <YumaFigures {...profile} />
@@ -129,6 +132,7 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
       ) : (
         <>
           <Headline {...profile} />
+          {prizePay}
           {ledger}
         </>
       )}

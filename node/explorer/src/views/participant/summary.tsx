@@ -58,7 +58,7 @@ export function Headline({ row, ranked, epoch }: Profile) {
   const among = board.track ? ` on track ${clean(board.track.name)}` : ", by incentive";
   return (
     <Stats>
-      <Stat label="Paid" hint={`In epoch ${epoch}`}>
+      <Stat label="Paid" hint={`Rewards in epoch ${epoch}`}>
         <Amount rao={row.paid_rao} unit />
       </Stat>
       <PerDay coldkey={row.coldkey} uid={row.uid} />
