@@ -15,6 +15,7 @@ use super::sending::{Sender, forecast};
 use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
+use crate::cli::prize::pay;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
@@ -79,14 +80,9 @@ pub(super) fn warn(
 
 /// Names the escrows' prizes that a leader has not settled, with the amounts that the node knows.
 fn prizes_of(client: &Client, lead: &LeadAtRisk) -> Vec<String> {
-    if !lead.from_submission || lead.waiting_uids.is_empty() {
-        return Vec::new();
-    }
-    let all = super::payee::prizes(client).unwrap_or_default().prizes;
-    let funded = all.into_iter().filter(|prize| prize.funded);
-    funded
-        .map(|prize| format!("the unsettled part of the prize at {}", line(&prize.address)))
-        .collect()
+    let is_contested = lead.from_submission && !lead.waiting_uids.is_empty();
+    let Some(uid) = lead.leader_uid.filter(|_| is_contested) else { return Vec::new() };
+    pay::at_risk(client, uid).iter().map(ToString::to_string).collect()
 }
 
 fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
