@@ -11,8 +11,10 @@ use crate::units::show_bytes;
 
 /// Maximum number of files that are saved from one value.
 const FILES_MAX: usize = 64;
-/// The base64 characters that give the first 12 bytes of a file.
-const HEAD_CHARS: usize = 16;
+/// The first bytes of a file, which decide its type.
+const HEAD_BYTES: usize = 48;
+/// A shorter file holds nothing beside its signature.
+const FILE_BYTES_MIN: usize = 12;
 
 /// A file type that is safe to show. Those that can hold scripts, such as SVG, are not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,26 +28,60 @@ pub struct Media {
 }
 
 impl Media {
+    /// The names of all types, for messages.
+    pub const NAMES: &str = "PNG, JPEG, GIF, WebP, WAV, FLAC, Ogg, MP3, M4A, MP4 or WebM";
+
     /// Recognises a file by its first bytes.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Option<Self> {
-        let is_riff = |kind: &[u8]| bytes.starts_with(b"RIFF") && bytes.get(8..12) == Some(kind);
+        let has = |at: usize, tag: &[u8]| bytes.get(at..at + tag.len()) == Some(tag);
+        let has_brand = |brands: &[&str]| {
+            has(4, b"ftyp") && brands.iter().any(|brand| has(8, brand.as_bytes()))
+        };
         let (name, extension, mime) = match bytes {
             [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1a, b'\n', ..] => ("PNG", "png", "image/png"),
             [0xff, 0xd8, 0xff, ..] => ("JPEG", "jpg", "image/jpeg"),
             [b'f', b'L', b'a', b'C', ..] => ("FLAC", "flac", "audio/flac"),
             [b'O', b'g', b'g', b'S', ..] => ("Ogg", "ogg", "audio/ogg"),
-            _ if is_riff(b"WEBP") => ("WebP", "webp", "image/webp"),
-            _ if is_riff(b"WAVE") => ("WAV", "wav", "audio/wav"),
+            [b'G', b'I', b'F', b'8', b'7' | b'9', b'a', ..] => ("GIF", "gif", "image/gif"),
+            // An ID3 tag of a known version, or else the header of a frame of MPEG layer 3.
+            [b'I', b'D', b'3', 2..=4, ..]
+            | [0xff, 0xe2 | 0xe3 | 0xf2 | 0xf3 | 0xfa | 0xfb, 0x10..=0xef, ..] => {
+                ("MP3", "mp3", "audio/mpeg")
+            }
+            // Other Matroska files begin in the same way, but name another document type.
+            [0x1a, 0x45, 0xdf, 0xa3, ..] if (4..=HEAD_BYTES - 4).any(|at| has(at, b"webm")) => {
+                ("WebM", "webm", "audio/webm")
+            }
+            _ if has(0, b"RIFF") && has(8, b"WEBP") => ("WebP", "webp", "image/webp"),
+            _ if (has(0, b"RIFF") || has(0, b"RF64")) && has(8, b"WAVE") => {
+                ("WAV", "wav", "audio/wav")
+            }
+            _ if has_brand(&["M4A"]) => ("M4A", "m4a", "audio/mp4"),
+            // Browsers and some phones record sound under the general brands, which videos have too.
+            _ if has_brand(&["iso", "mp4"]) => ("MP4", "mp4", "audio/mp4"),
             _ => return None,
         };
         Some(Self { name, extension, mime })
     }
 
+    /// Decodes a file from base64, which may have line breaks and may be in a `data:` address. The
+    /// type that an address declares is ignored, because anyone can write it.
     fn decode(text: &str) -> Option<(Self, Vec<u8>)> {
-        let media = Self::of(&STANDARD.decode(text.get(..HEAD_CHARS)?).ok()?)?;
-        Some((media, STANDARD.decode(text).ok()?))
+        let base64 = split_address(text).map_or(text, |(_, base64)| base64);
+        let symbols = || base64.bytes().filter(|byte| !matches!(byte, b'\r' | b'\n'));
+
+        // Most texts are not files, so the rest is decoded only after a known beginning.
+        let head: Vec<u8> = symbols().take(HEAD_BYTES / 3 * 4).collect();
+        let head = STANDARD.decode(head).ok().filter(|head| head.len() >= FILE_BYTES_MIN)?;
+        let media = Self::of(&head)?;
+        Some((media, STANDARD.decode(symbols().collect::<Vec<u8>>()).ok()?))
     }
+}
+
+/// Splits `data:TYPE;base64,DATA` into its type and its data.
+fn split_address(text: &str) -> Option<(&str, &str)> {
+    text.strip_prefix("data:")?.split_once(";base64,")
 }
 
 /// Where files are saved: in `dir`, as `STEM-1.png` and so on. No part of a name comes from a task
@@ -94,6 +130,9 @@ pub fn describe_media(
 
 /// Sets a field of `value` to a file's content. Dots in `field` lead into objects, which are
 /// created if needed, and into arrays. Returns `None` if something else is in the way.
+///
+/// The content is written as base64. If the field holds a `data:` address, the task expects that
+/// form, so the field gets an address again.
 pub fn attach(mut value: &mut Value, field: &str, bytes: &[u8]) -> Option<()> {
     for name in field.split('.') {
         if value.is_null() {
@@ -105,7 +144,15 @@ pub fn attach(mut value: &mut Value, field: &str, bytes: &[u8]) -> Option<()> {
             _ => return None,
         };
     }
-    *value = STANDARD.encode(bytes).into();
+
+    let base64 = STANDARD.encode(bytes);
+    *value = match value.as_str().and_then(split_address) {
+        Some((declared, _)) => {
+            let mime = Media::of(bytes).map_or(declared, |media| media.mime);
+            format!("data:{mime};base64,{base64}").into()
+        }
+        None => base64.into(),
+    };
     Some(())
 }
 
@@ -138,10 +185,68 @@ mod tests {
     }
 
     #[test]
+    fn each_type_is_saved_from_plain_or_wrapped_base64_and_from_an_address() {
+        let beginnings: [(&[u8], &str); 9] = [
+            (b"GIF87a", "gif"),
+            (b"GIF89a", "gif"),
+            (b"ID3\x04\0", "mp3"),
+            (b"\xff\xfb\x90\x64", "mp3"),
+            (b"\xff\xf3\x48\xc4", "mp3"),
+            (b"\0\0\0\x1cftypM4A ", "m4a"),
+            (b"\0\0\0\x1cftypiso5", "mp4"),
+            (b"\x1a\x45\xdf\xa3\x9f\x42\x86\x81\x01\x42\x82\x84webm", "webm"),
+            (b"RF64\xff\xff\xff\xffWAVE", "wav"),
+        ];
+        for (beginning, extension) in beginnings {
+            let file = [beginning, &[7; 100]].concat();
+            let plain = STANDARD.encode(&file);
+            let wrapped = format!("{}\r\n{}\n", &plain[..10], &plain[10..]);
+            let address = format!("data:text/html;codecs=opus;base64,{plain}");
+
+            let dir = tempfile::tempdir().unwrap();
+            let save = MediaFiles { dir: dir.path(), stem: "5" };
+            let paths = describe_media(&mut json!([plain, wrapped, address]), Some(save)).unwrap();
+
+            assert_eq!(paths.len(), 3, "{extension}");
+            for path in paths {
+                assert_eq!(path.extension().unwrap(), extension);
+                assert_eq!(std::fs::read(path).unwrap(), file);
+            }
+            assert!(Media::NAMES.contains(Media::of(&file).unwrap().name));
+        }
+    }
+
+    #[test]
+    fn files_that_only_begin_like_a_known_type_are_not_recognised() {
+        let others: [&[u8]; 5] = [
+            b"ID3 is a tag",
+            b"\xff\xfea\0 text in UTF-16",
+            b"\xff\xf1\x50\x80 AAC",
+            b"\0\0\0\x18ftypheic",
+            b"\x1a\x45\xdf\xa3\xa3\x42\x82\x88matroska",
+        ];
+        for other in others {
+            assert_eq!(Media::of(other), None, "{other:?}");
+        }
+    }
+
+    #[test]
+    fn a_field_with_an_address_gets_an_address() {
+        let mut value = json!(["data:image/gif;base64,AAAA", "data:text/csv;base64,", "data: 5"]);
+        attach(&mut value, "0", PNG).unwrap();
+        attach(&mut value, "1", b"a,b").unwrap();
+        attach(&mut value, "2", b"a,b").unwrap();
+
+        let picture = format!("data:image/png;base64,{}", STANDARD.encode(PNG));
+        assert_eq!(value, json!([picture, "data:text/csv;base64,YSxi", "YSxi"]));
+    }
+
+    #[test]
     fn other_files_stay_text_and_the_number_of_files_is_bounded() {
         let svg = STANDARD.encode("<svg onload='alert(1)'></svg>");
+        let disguised = format!("data:image/png;base64,{svg}");
         let cut_off = format!("{}é", STANDARD.encode(PNG));
-        let mut others = json!([svg, cut_off, "aaaaaaaaaaaaaaaé"]);
+        let mut others = json!([svg, disguised, cut_off, "aaaaaaaaaaaaaaaé"]);
         let before = others.clone();
         describe_media(&mut others, None).unwrap();
         assert_eq!(others, before);
