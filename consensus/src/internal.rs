@@ -12,7 +12,7 @@ pub use crate::ledger::eras::{
     ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, all_eras, closed_eras, complete_era, epoch_row,
     first_era,
 };
-pub use crate::ledger::forecast::{ended_leads, restarted_trials};
+pub use crate::ledger::forecast::{RevisionEffects, ended_leads, revision_effects};
 pub use crate::ledger::growth::{ENTRIES_FREE, ENTRIES_MAX, entries, opening_fee};
 pub use crate::ledger::marking::owed::{Owed, Prefix};
 pub use crate::ledger::marking::relative::relative_weights;

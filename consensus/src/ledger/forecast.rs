@@ -38,58 +38,78 @@ pub fn ended_leads(state: &State, op: &RegistryOp) -> Vec<TrackId> {
     led.map(|track| track.id).filter(|id| after.track(*id).leader().is_none()).collect()
 }
 
-/// Returns the tracks whose trials would restart if the revision took effect that `operation`
-/// proposes or approves, or the return that it votes for. It compares with what is in force now.
+/// What a revision would do to the contests, once it takes effect.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RevisionEffects {
+    /// The tracks whose trials would restart.
+    pub restarts_trials: Vec<TrackId>,
+    /// The tracks whose lead would end.
+    pub ends_leads: Vec<TrackId>,
+}
+
+/// Returns the effects of the revision that `operation` proposes or approves, or of the rollback that
+/// it votes for. It compares with what is in force now.
 #[must_use]
-pub fn restarted_trials(state: &State, operation: &Operation) -> Vec<TrackId> {
+pub fn revision_effects(state: &State, operation: &Operation) -> RevisionEffects {
     match operation.inner() {
-        Operation::Revise { changes, .. } => restarted_by(state, changes, None, None),
-        Operation::ReviseTaskParams { params, .. } => restarted_by(state, &[], Some(params), None),
+        Operation::Revise { changes, .. } => effects_of(state, changes, None, None),
+        Operation::ReviseTaskParams { params, .. } => effects_of(state, &[], Some(params), None),
         Operation::Extension(ExtensionOp::ReviseTracks { tracks, .. }) => {
-            restarted_by(state, &[], None, Some(tracks))
+            effects_of(state, &[], None, Some(tracks))
         }
         Operation::Extension(ExtensionOp::ReviseTask { params, tracks, .. }) => {
-            restarted_by(state, &[], Some(params), Some(tracks))
+            effects_of(state, &[], Some(params), Some(tracks))
         }
         Operation::Approve { revision: number } => {
-            let Some(revision) = state.revisions().get(number) else { return Vec::new() };
+            let Some(revision) = state.revisions().get(number) else {
+                return RevisionEffects::default();
+            };
             let table = proposed_tracks(state, *number);
-            restarted_by(state, &revision.changes, revision.task_params.as_ref(), table)
+            effects_of(state, &revision.changes, revision.task_params.as_ref(), table)
         }
         Operation::Extension(ExtensionOp::Revoke { revision }) => {
             // Cancelling a revision that is not in force yet changes nothing.
             let upgrade = last_upgrade(state).filter(|upgrade| upgrade.revision == *revision);
-            let Some(upgrade) = upgrade else { return Vec::new() };
+            let Some(upgrade) = upgrade else { return RevisionEffects::default() };
             let table = tracks(state).with_params_of(&upgrade.former_tracks);
             let params = state.task_params().map(|_| &upgrade.former);
-            restarted_by(state, &[], params, Some(&table))
+            effects_of(state, &[], params, Some(&table))
         }
-        _ => Vec::new(),
+        _ => RevisionEffects::default(),
     }
 }
 
-fn restarted_by(
+fn effects_of(
     state: &State,
     changes: &[Change],
     task_params: Option<&TaskParams>,
     table: Option<&Tracks>,
-) -> Vec<TrackId> {
+) -> RevisionEffects {
     let table = table.unwrap_or(tracks(state));
-    let has_trials = state.hyperparameters().extensions.competition.is_some();
-    let Some(revised) = state.revised(changes) else { return Vec::new() };
-    if !has_trials || !table.follows(tracks(state)) {
-        return Vec::new();
-    }
-
-    let restarts = |track: &TrackState<'_>| {
-        let own = table.get(track.id);
-        let after = TrialConditions {
-            rules: &revised.hyperparameters,
-            params: params_of(own, task_params.or(state.task_params())),
-        };
-        // A track that is retired loses its queue instead.
-        let stays = own.is_none_or(|own| own.share > 0);
-        stays && after.restart_trials_of(&TrialConditions::of(*track))
+    let Some(revised) = state.revised(changes).filter(|_| table.follows(tracks(state))) else {
+        return RevisionEffects::default();
     };
-    TrackState::active(state).filter(restarts).map(|track| track.id).collect()
+    let rules = &revised.hyperparameters;
+    let is_retired = |track: &TrackState<'_>| table.get(track.id).is_some_and(|it| it.share == 0);
+
+    let has_trials = state.hyperparameters().extensions.competition.is_some();
+    let restarts = |track: &TrackState<'_>| {
+        let params = params_of(table.get(track.id), task_params.or(state.task_params()));
+        // A track that is retired loses its queue instead.
+        has_trials
+            && !is_retired(track)
+            && TrialConditions { rules, params }.restart_trials_of(&TrialConditions::of(*track))
+    };
+    let ends = |track: &TrackState<'_>| {
+        track.leader_uid().is_some_and(|leader| {
+            is_retired(track)
+                || rules.extensions.leader_rule().is_none()
+                || rules.extensions.burn_uid() == Some(leader)
+        })
+    };
+
+    RevisionEffects {
+        restarts_trials: TrackState::active(state).filter(restarts).map(|it| it.id).collect(),
+        ends_leads: TrackState::active(state).filter(ends).map(|it| it.id).collect(),
+    }
 }

@@ -5,7 +5,7 @@ pub use crate::downloads::{Download, Downloads, LeaderDownload, PackageDownload}
 pub use crate::entry_scores::{EntryId, Medians, Reported, TrackReports, entry_scores};
 #[cfg(feature = "consensus")]
 pub use crate::estimate::{projection::Duel, queue::entry_estimate, rules::TrialRules};
-pub use crate::lead_risks::{LeadAtRisk, OpForecast, TrialRestart};
+pub use crate::lead_risks::{LeadAtRisk, OpForecast, RevisionRisks, RiskyRevision};
 #[cfg(feature = "consensus")]
 pub use crate::leaderboard::track_result;
 pub use crate::ledger::LedgerReport;

@@ -14,10 +14,9 @@ pub struct OpForecast {
     /// The leads that it would end, whatever its nonce and proof of work; omitted if none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ends_leads: Vec<LeadAtRisk>,
-    /// The tracks whose trials restart if the revision or return that it supports takes effect;
-    /// omitted if none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub restarts_trials: Vec<LeadAtRisk>,
+    /// What the revision or rollback that it supports would do; omitted if it affects no contest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision_risks: Option<RevisionRisks>,
 }
 
 /// One track's leader, and the entries that could take its unsettled prize.
@@ -35,11 +34,20 @@ pub struct LeadAtRisk {
     pub from_submission: bool,
 }
 
-/// A revision that would restart trials, or an upgrade from which a return would.
+/// What a revision, or the rollback of one, would do to the contests once it takes effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct TrialRestart {
+pub struct RevisionRisks {
+    /// The tracks whose trials would restart.
+    pub restarts_trials: Vec<LeadAtRisk>,
+    /// The leads that would end.
+    pub ends_leads: Vec<LeadAtRisk>,
+}
+
+/// A pending revision that affects a contest, or an upgrade whose rollback would.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RiskyRevision {
     /// The revision's number.
     pub id: u64,
-    /// The tracks whose trials would restart.
-    pub tracks: Vec<LeadAtRisk>,
+    /// Its effects.
+    pub risks: RevisionRisks,
 }

@@ -127,6 +127,8 @@ pub struct PrizePay {
     pub state: String,
     /// Whether this node read the prize from the chain.
     pub checked: bool,
+    /// Whether it did, or over half of the stake reports it. Otherwise the prize may be invented.
+    pub confirmed: bool,
     /// What the contract has paid the coldkey; null unless this node's referee has read it.
     pub paid: Option<String>,
     /// The text of `paid`.

@@ -83,9 +83,10 @@ pub struct RevisionsReport {
     /// The last change of the task params, while a return from it is possible or decided.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_upgrade: Option<LastUpgrade>,
-    /// The revisions that would restart trials, or whose undoing would; omitted if there are none.
+    /// The revisions that would restart trials or end a lead, or whose rollback would; omitted if
+    /// there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub trial_restarts: Vec<crate::lead_risks::TrialRestart>,
+    pub lead_risks: Vec<crate::lead_risks::RiskyRevision>,
 }
 
 /// A revision that over two thirds of the stake can still undo.

@@ -7,7 +7,7 @@ use ganglion_api::internal::OpForecast;
 use ganglion_api::types::SubmitOp;
 use ganglion_types::ids::hex;
 use ganglion_types::internal::{Rules, Track, Tracks};
-use ganglion_types::{Canonical as _, ExtensionOp, Operation};
+use ganglion_types::{Canonical as _, Epoch, ExtensionOp, Operation};
 
 use crate::certified_scores::{MinerNode, decide, queued_with};
 use crate::leaderboard::{board, send};
@@ -113,14 +113,18 @@ fn an_operation_that_keeps_the_lead_gets_no_warning() {
 fn the_warning_names_an_escrow_and_says_when_nothing_is_unsettled() {
     let (world, node) = contested();
     let account = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8";
-    let prize = format!("1 {account} {account},{account},7200,0,1,9999999998,9999999999,600,1");
+    let prize =
+        format!("1 {account} {account},{account},72000000000,0,1,9999999998,9999999999,600,1");
     for number in 0..2 {
         let value = prize.clone().into();
         send(&world, number, ExtensionOp::SetRecord { name: "referee".into(), value });
     }
     world.close();
     let warning = || node.run(&words("deregister --hotkey m --dry-run")).err;
-    assert_shows(&warning(), &["At risk:", account]);
+    assert_shows(
+        &warning(),
+        &["At risk: about ", "of the prize of 72,000,000,000 tokens", account],
+    );
 
     decide(&world, 3, &[0]);
     assert_shows(&warning(), &[WARNING, "It keeps what it has earned"]);
@@ -149,7 +153,7 @@ fn proposer_and_voter_learn_that_a_revision_restarts_trials() {
     let listed = node.run(&["review", "--json"]);
     let listed: serde_json::Value = serde_json::from_str(&listed.out).unwrap();
     let revision = &listed["revisions"][0];
-    assert_shows(revision["restart_warning"].as_str().unwrap(), &[RESTART]);
+    assert_shows(revision["lead_warning"].as_str().unwrap(), &[RESTART]);
     assert_shows(&node.run(&["review"]).out, &[RESTART]);
 
     let approved = node.run(&words(&format!("review --approve {} --coldkey c1", revision["id"])));
@@ -166,7 +170,8 @@ fn a_revision_of_tracks_restarts_only_the_track_whose_params_change() {
         let revision = Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks });
         let request = SubmitOp { item: hex(&world.operation(0, 0, revision).to_bytes()) };
         let found: OpForecast = world.client().post("/v1/ops/check", &request, None).unwrap();
-        Vec::from_iter(found.restarts_trials.into_iter().filter_map(|lead| lead.track))
+        let leads = found.revision_risks.into_iter().flat_map(|risks| risks.restarts_trials);
+        Vec::from_iter(leads.filter_map(|lead| lead.track))
     };
 
     assert!(restarted(|tracks| tracks.0[0].least_score = 1_000).is_empty());
@@ -174,4 +179,22 @@ fn a_revision_of_tracks_restarts_only_the_track_whose_params_change() {
         tracks.0[1].params.0.insert("n".into(), ganglion_types::ParamValue::Boolean(true));
     });
     assert_eq!(with_param, ["b"]);
+}
+
+#[test]
+fn proposer_and_voter_learn_that_a_revision_ends_a_lead() {
+    const ENDS: &str = "would end the lead of uid 2 on track a when it takes effect";
+    let (world, node) = contested();
+    let mut tracks = tracks();
+    (tracks.0[0].share, tracks.0[1].share) = (0, 1_000_000);
+    let effective = Epoch::new(world.view.state().epoch().get() + 1_000);
+    let retirement = Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks });
+    let item = world.operation(1, 0, retirement);
+    let request = SubmitOp { item: hex(&item.to_bytes()) };
+    let found: OpForecast = world.client().post("/v1/ops/check", &request, None).unwrap();
+    assert_eq!(found.revision_risks.unwrap().ends_leads[0].leader_uid, Some(2));
+
+    world.submit(item);
+    world.close();
+    assert_shows(&node.run(&["review"]).out, &[ENDS, "At risk now for the leader, uid 2"]);
 }

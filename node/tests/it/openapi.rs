@@ -24,6 +24,7 @@ pub(crate) fn filled(path: &str, operation: &str) -> String {
         ("{coldkey}", coldkey(3).to_string()),
         ("{participant}", "3".to_owned()),
         ("{part}", "0".to_owned()),
+        ("/prizes/pay", "/prizes/pay?uid=3".to_owned()),
         ("{digest}", "0".repeat(64)),
         ("{stage}", "participants".to_owned()),
         ("{id}", operation.to_owned()),

@@ -136,7 +136,10 @@ fn a_referee_shows_what_is_paid_rounded_and_keeps_json_exact() {
     let note = Note::sign(&cold(2), 8_453, Account([3; 20]), 1);
     kept_notes(&world.view).add_earners(&[coldkey(2)], [note].into_iter());
     let address = format!("address {}", note.account);
-    assert_shows(&wallet(&world, 2), &["waits for the referees", &address]);
+    assert_shows(
+        &wallet(&world, 2),
+        &["waits for the referees to accept the payout address", &address],
+    );
 }
 
 #[test]
@@ -160,4 +163,21 @@ fn the_route_needs_exactly_one_miner() {
         let error = world.client().get_value(&format!("/v1/prizes/pay?{query}")).unwrap_err();
         assert_eq!(error.status(), Some(status), "{query}");
     }
+}
+
+#[test]
+fn a_prize_that_a_minority_reports_as_ended_is_still_called_unconfirmed() {
+    let world = during_a_trial();
+    let value = format!("8453 {TOKEN} {PRIZE},{TOKEN},1000000,0,0,60,60,60,1");
+    send(&world, 0, ExtensionOp::SetRecord { name: "referee".into(), value: value.into() });
+    world.close();
+    assert_shows(&wallet(&world, 2), &["UNCONFIRMED", "until over half of the stake reports it"]);
+}
+
+#[test]
+fn the_validators_reports_are_shown_even_for_a_coldkey_that_does_not_exist() {
+    let world = during_a_trial();
+    report(&world, 0);
+    let shown = as_miner(&world, &["prize", "show", "--coldkey", "absent"], |_| ());
+    assert!(shown.code == 0 && shown.out.contains(&PRIZE.to_string()), "{shown:?}");
 }

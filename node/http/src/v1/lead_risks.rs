@@ -1,7 +1,7 @@
 //! The parts of `POST /v1/ops/check` and `GET /v1/revisions` that say which leads are at risk.
 
-use ganglion_api::internal::{LeadAtRisk, TrialRestart};
-use ganglion_consensus::internal::{TrackState, last_upgrade, restarted_trials};
+use ganglion_api::internal::{LeadAtRisk, RevisionRisks, RiskyRevision};
+use ganglion_consensus::internal::{RevisionEffects, TrackState, last_upgrade, revision_effects};
 use ganglion_consensus::ledger::State;
 use ganglion_services::internal::prizes::fit;
 use ganglion_types::internal::TrackId;
@@ -24,18 +24,24 @@ pub(super) fn describe(state: &State, tracks: Vec<TrackId>) -> Vec<LeadAtRisk> {
     tracks.into_iter().map(describe_track).collect()
 }
 
-/// Lists the last upgrade if a return from it would restart trials, and the pending revisions that
+/// Describes what the revision or rollback that `operation` supports would do to the contests.
+pub(super) fn revision_risks(state: &State, operation: &Operation) -> Option<RevisionRisks> {
+    let effects = revision_effects(state, operation);
+    (effects != RevisionEffects::default()).then(|| RevisionRisks {
+        restarts_trials: describe(state, effects.restarts_trials),
+        ends_leads: describe(state, effects.ends_leads),
+    })
+}
+
+/// Lists the last upgrade if its rollback would affect a contest, and the pending revisions that
 /// would.
-pub(super) fn restarts(state: &State) -> Vec<TrialRestart> {
+pub(super) fn risky_revisions(state: &State) -> Vec<RiskyRevision> {
     let upgrade = last_upgrade(state).map(|upgrade| {
         let revision = upgrade.revision;
         (revision, Operation::Extension(ExtensionOp::Revoke { revision }))
     });
     let pending = state.revisions().keys().map(|id| (*id, Operation::Approve { revision: *id }));
 
-    let all = upgrade.into_iter().chain(pending).map(|(id, vote)| TrialRestart {
-        id,
-        tracks: describe(state, restarted_trials(state, &vote)),
-    });
-    all.filter(|restart| !restart.tracks.is_empty()).collect()
+    let risky = |(id, vote)| Some(RiskyRevision { id, risks: revision_risks(state, &vote)? });
+    upgrade.into_iter().chain(pending).filter_map(risky).collect()
 }

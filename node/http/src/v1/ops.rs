@@ -9,7 +9,7 @@ use ganglion_api::internal::OpForecast;
 use ganglion_api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpCheck, SubmitOp, SubmittedOp};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::address;
-use ganglion_consensus::internal::{ended_leads, restarted_trials, tracks, violations};
+use ganglion_consensus::internal::{ended_leads, tracks, violations};
 use ganglion_consensus::ledger::{
     self, Failure, Inadmissible, Outcome, Preflight, State as Ledger,
 };
@@ -165,7 +165,7 @@ pub(crate) async fn check(
         Ok(Json(OpForecast {
             check: dry_run(&state, op),
             ends_leads: lead_risks::describe(&state, ended_leads(&state, op)),
-            restarts_trials: lead_risks::describe(&state, restarted_trials(&state, &op.operation)),
+            revision_risks: lead_risks::revision_risks(&state, &op.operation),
         }))
     })
     .await

@@ -49,7 +49,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
         hotkey_voters,
         proposed_tracks,
         revocable: revocable(&state),
-        trial_restarts: super::lead_risks::restarts(&state),
+        lead_risks: super::lead_risks::risky_revisions(&state),
         last_upgrade: last_upgrade(&state).map(|upgrade| LastUpgrade {
             id: upgrade.revision,
             since: upgrade.since.get(),

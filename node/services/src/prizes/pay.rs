@@ -166,6 +166,11 @@ fn read_pay(prize: &Listed<'_>, coldkey: &Coldkey) -> Option<Payee> {
     summary.payees.get(coldkey).copied().or_else(|| is_complete.then(Payee::default))
 }
 
+/// Only a referee knows when a prize closes, but validators stop reporting one that has.
+fn can_still_pay(prize: &Listed<'_>, now: u64) -> bool {
+    prize.is_confirmed() && !prize.reading.is_some_and(|it| it.holdings.is_closed(&it.terms, now))
+}
+
 fn about(token: &Token, units: u128) -> String {
     format!("about {}", token.amount(units))
 }
@@ -175,7 +180,10 @@ fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> V
     let mut lines = Vec::new();
     let mut add = |label: &str, text: String| lines.push(PayLine { label: label.into(), text });
 
-    if !matches!(phase, Phase::Committed(_)) {
+    if !prize.is_confirmed() {
+        // One validator can also invent a prize that has ended, or that is not funded.
+        add("state", Phase::Unconfirmed.text(&prize.offer));
+    } else if !matches!(phase, Phase::Committed(_)) {
         add("state", phase.text(&prize.offer));
     }
     if let Some(payee) = figures.payee {
@@ -184,8 +192,12 @@ fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> V
         let command = format!("ganglion prize show --rpc URL --coldkey {coldkey}");
         add("paid", format!("unknown to this node; `{command}` reads it from the chain"));
     }
-    if let Some(Payee { owed: owed @ 1.., .. }) = figures.payee {
-        let what = if figures.account.is_some() { "the referees" } else { "a payout address" };
+    if let Some(Payee { owed: owed @ 1.., has_account, .. }) = figures.payee {
+        let what = match (has_account, figures.account) {
+            (true, _) => "the referees",
+            (false, None) => "a payout address",
+            (false, Some(_)) => "the referees to accept the payout address",
+        };
         add("owed", format!("{}, which is settled and waits for {what}", token.amount(owed)));
     }
 
@@ -205,7 +217,7 @@ fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> V
 
     match figures.account {
         Some(account) => add("address", account.to_string()),
-        None if prize.is_confirmed() => {
+        None if can_still_pay(prize, now) => {
             add("address", "none, so any pay waits. Set one with `ganglion payee ADDRESS`".into());
         }
         None => {}
@@ -224,6 +236,7 @@ fn describe(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -
         token_text: token.text(),
         state: prize.phase(now).name().into(),
         checked: prize.reading.is_some(),
+        confirmed: prize.is_confirmed(),
         paid: paid.map(exact),
         paid_text: paid.map(|units| token.amount(units)),
         owed: figures.payee.map(|payee| exact(payee.owed)),
@@ -234,7 +247,7 @@ fn describe(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -
         if_wins: figures.claimed.units().map(exact),
         if_wins_text: figures.claimed.units().map(|units| about(&token, units)),
         account: figures.account.map(|account| account.to_string()),
-        waits_for_address: figures.account.is_none() && prize.is_confirmed(),
+        waits_for_address: figures.account.is_none() && can_still_pay(prize, now),
         lines: lines(prize, figures, coldkey, now),
     }
 }

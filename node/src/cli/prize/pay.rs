@@ -6,7 +6,6 @@ use std::fmt;
 use ganglion_api::internal::{PrizeEntry, PrizeList, PrizePay, PrizePayReport};
 use ganglion_base::text::line;
 use ganglion_chain::internal::prize::Account;
-use ganglion_services::internal::prizes::chain_text;
 use serde_json::{Value, json};
 
 use crate::api::Client;
@@ -83,8 +82,11 @@ impl Pay {
         }
 
         let paragraph = |pay: &PrizePay| {
-            let source =
-                if pay.checked { "checked by this node" } else { "as validators report it" };
+            let source = match (pay.checked, pay.confirmed) {
+                (true, _) => "checked by this node",
+                (false, true) => "as validators report it",
+                (false, false) => "UNCONFIRMED, as a minority of the stake reports it",
+            };
             let head = format!("Prize of {}, {source}", pay.title);
             let own = pay.lines.iter().map(|it| (it.label.as_str(), &it.text));
             let rows = [("contract", &pay.address), ("pays in", &pay.token_text)].into_iter();
@@ -111,22 +113,13 @@ impl fmt::Display for AtRisk {
     }
 }
 
-/// Returns the prizes that the leader `uid` would put at risk by ending its lead. An older node does
-/// not know what is unsettled, so then this names each funded prize that counts from submission.
+/// Returns the prizes that the leader `uid` would put at risk by ending its lead.
 pub(crate) fn at_risk(client: &Client, uid: u16) -> Vec<AtRisk> {
-    let Pay { prizes, mut untold } = Pay::of_uid(client, uid);
-    if !untold.is_empty() && !list(client).fit.from_submission {
-        untold.clear();
-    }
-
+    let prizes = Pay::of_uid(client, uid).prizes;
     let told = prizes.into_iter().filter(|pay| pay.waits_for_trials).map(|pay| {
-        let kind = if pay.state == "unconfirmed" { "unconfirmed prize" } else { "prize" };
+        let kind = if pay.confirmed { "prize" } else { "unconfirmed prize" };
         let prize = format!("the {kind} of {}, at {}", pay.title, pay.address);
         AtRisk { prize, amount: pay.unsettled_text }
     });
-    let untold = untold.into_iter().map(|it| it.row).filter(|row| row.funded).map(|row| {
-        let prize = format!("the prize on {}, at {}", chain_text(row.chain_id), row.address);
-        AtRisk { prize, amount: None }
-    });
-    told.chain(untold).collect()
+    told.collect()
 }

@@ -228,14 +228,19 @@ fn print_reported(global: &Global, client: &Client, pay: Option<&Pay>) -> Result
 pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let client = args.reader.api.client(global)?;
     let report = prizes(&client)?;
-    let given = args.coldkey.as_deref().map(|name| address::coldkey(global, name)).transpose()?;
-    let coldkey = given.or_else(|| own_coldkey(&client));
-    let pay = coldkey.map(|coldkey| Pay::of_coldkey(&client, coldkey));
+    let coldkey = match &args.coldkey {
+        Some(name) => address::coldkey(global, name).map(Some),
+        None => Ok(own_coldkey(&client)),
+    };
+    let pay = coldkey.iter().flatten().next().map(|coldkey| Pay::of_coldkey(&client, coldkey));
     let chain = match (args.reader.open(global)?, args.prize) {
         (None, Some(_)) => return Err(no_chain()),
         (Some(chain), given) if given.is_some() || !report.prizes.is_empty() => chain,
         _ => return print_reported(global, &client, pay.as_ref()),
     };
+
+    // The validators' reports above need no coldkey, so only now is a wrong one an error.
+    let coldkey = coldkey?;
 
     let here = report.prizes.iter().filter(|prize| prize.chain_id == chain.chain_id());
     let listed = here.filter_map(|prize| prize.address.parse().ok()).collect();

@@ -27,7 +27,7 @@ use crate::cli::propose;
 use crate::cli::subnet::revisions::support;
 use crate::cli::subnet::task_params::from_json;
 use crate::cli::subnet::{revisions, tracks};
-use crate::cli::wallet::lead_warning::restart_text;
+use crate::cli::wallet::lead_warning::revision_text;
 use crate::diagnostics::Code;
 
 const UNCONFINED: &str = "unconfined";
@@ -70,8 +70,8 @@ pub(super) struct Matter {
     change: Change,
     /// The tracks that it sets, and their difference as text.
     tracks: Option<(Tracks, String)>,
-    /// The warning that it, or undoing it, would restart trials.
-    restart: Option<String>,
+    /// The warning that it, or undoing it, would restart trials or end a lead.
+    warning: Option<String>,
 }
 
 pub(super) struct Matters {
@@ -129,7 +129,7 @@ impl Matters {
         for matter in &mut all {
             matter.add_votes(&report, coldkey);
             matter.add_package(&packages);
-            matter.add_restart(client, &report);
+            matter.add_warning(client, &report);
         }
         Ok(Self { revisions: all, is_member: coldkey.is_some(), seats: client.get("/v1/seats")? })
     }
@@ -208,7 +208,7 @@ impl Matter {
             heading,
             change,
             tracks: None,
-            restart: None,
+            warning: None,
         }
     }
 
@@ -225,10 +225,10 @@ impl Matter {
         };
     }
 
-    fn add_restart(&mut self, client: &Client, report: &RevisionsReport) {
+    fn add_warning(&mut self, client: &Client, report: &RevisionsReport) {
         let subject = if self.stage == Stage::InForce { "undoing it" } else { "this revision" };
-        let found = report.trial_restarts.iter().find(|restart| restart.id == self.id);
-        self.restart = found.and_then(|restart| restart_text(client, subject, &restart.tracks));
+        let found = report.lead_risks.iter().find(|risky| risky.id == self.id);
+        self.warning = found.map(|risky| revision_text(client, subject, &risky.risks));
     }
 
     /// Notes who has voted. `coldkey` is that of this node's validator, if it has a seat.
@@ -289,8 +289,8 @@ impl Matter {
     /// Prints the revision, with at most `limit` lines of its diff.
     pub(super) fn print(&self, client: &Client, limit: usize) -> Result<(), Failure> {
         let mut text = format!("{}\n", line(&self.heading));
-        if let Some(restart) = &self.restart {
-            let _ = writeln!(text, "  warning  {}", restart.replace("\n  ", "\n           "));
+        if let Some(warning) = &self.warning {
+            let _ = writeln!(text, "  warning  {}", warning.replace("\n  ", "\n           "));
         }
         if self.tracks.is_some() {
             let _ = write!(text, "  changes  {}", self.tracks_text());
@@ -361,7 +361,7 @@ impl Matter {
             "allowed": self.is_allowed,
             "confinement": self.confinement,
             "changes": changes.trim_end(),
-            "restart_warning": self.restart,
+            "lead_warning": self.warning,
             "diff": lines,
             "unread": diff.map(|diff| diff.unread()),
         })

@@ -6,7 +6,7 @@
 use std::sync::atomic::Ordering;
 
 use clap::Args;
-use ganglion_api::internal::{LeadAtRisk, OpForecast};
+use ganglion_api::internal::{LeadAtRisk, OpForecast, RevisionRisks};
 use ganglion_base::text::line;
 use ganglion_types::{Operation, RegistryOp};
 
@@ -30,7 +30,7 @@ pub(crate) struct LeadArgs {
 impl Sender<'_> {
     /// Warns of a checked operation's effects, once per command, and asks before it ends a lead.
     pub(super) fn warn(&self, forecast: &OpForecast) -> Result<(), Failure> {
-        let has_effects = !forecast.ends_leads.is_empty() || !forecast.restarts_trials.is_empty();
+        let has_effects = !forecast.ends_leads.is_empty() || forecast.revision_risks.is_some();
         if !has_effects || self.has_warned.swap(true, Ordering::Relaxed) {
             return Ok(());
         }
@@ -47,9 +47,14 @@ impl Sender<'_> {
         forecast(&self.client, self.subnet, &op).map_or(Ok(()), |found| self.warn(&found))
     }
 
+    /// Returns whether this command has warned of a lead or a revision.
+    pub(crate) fn has_warned(&self) -> bool {
+        self.has_warned.load(Ordering::Relaxed)
+    }
+
     /// Does not repeat a warning that an `earlier` sender of the same command has given.
     pub(crate) fn inherit_warning(&self, earlier: &Sender<'_>) {
-        self.has_warned.store(earlier.has_warned.load(Ordering::Relaxed), Ordering::Relaxed);
+        self.has_warned.store(earlier.has_warned(), Ordering::Relaxed);
     }
 }
 
@@ -60,8 +65,8 @@ pub(super) fn warn(
     forecast: &OpForecast,
     may_ask: bool,
 ) -> Result<(), Failure> {
-    if let Some(text) = restart_text(client, "this change", &forecast.restarts_trials) {
-        output::note(&format!("Warning: {text}"));
+    if let Some(risks) = &forecast.revision_risks {
+        output::note(&format!("Warning: {}", revision_text(client, "this change", risks)));
     }
     if forecast.ends_leads.is_empty() {
         return Ok(());
@@ -80,18 +85,23 @@ pub(super) fn warn(
 
 /// Names the escrows' prizes that a leader has not settled, with the amounts that the node knows.
 fn prizes_of(client: &Client, lead: &LeadAtRisk) -> Vec<String> {
-    let is_contested = lead.from_submission && !lead.waiting_uids.is_empty();
+    let is_contested = !lead.waiting_uids.is_empty();
     let Some(uid) = lead.leader_uid.filter(|_| is_contested) else { return Vec::new() };
     pay::at_risk(client, uid).iter().map(ToString::to_string).collect()
 }
 
-fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
+/// Names a lead, as in "the lead of uid 2 on track a".
+fn lead_name(lead: &LeadAtRisk) -> String {
     let whose = lead.leader_uid.map(|uid| format!(" of uid {uid}")).unwrap_or_default();
     let track = lead.track.as_ref().map(|name| format!(" on track {}", line(name)));
-    let opening = format!("Warning: this ends the lead{whose}{}", track.unwrap_or_default());
+    format!("the lead{whose}{}", track.unwrap_or_default())
+}
 
-    let waiting = lead.waiting_uids.first().zip(lead.unsettled_since);
-    let Some((next, since)) = waiting.filter(|_| lead.from_submission) else {
+fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
+    let opening = format!("Warning: this ends {}", lead_name(lead));
+
+    // Earlier rules may have left epochs unsettled, so only an empty queue makes all pay safe.
+    let Some((next, since)) = lead.waiting_uids.first().zip(lead.unsettled_since) else {
         return format!(
             "{opening}, so it stops earning the leader's rewards and any sponsor's prize. It keeps \
              what it has earned so far."
@@ -99,8 +109,8 @@ fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
     };
 
     let at_risk = match prizes {
-        [] => "any prize that a sponsor counts from submission. This node knows of none in an \
-               escrow, but a sponsor may pay from statements"
+        [] => "any prize that a sponsor counts from submission. This node sees nothing \
+               unsettled in an escrow, but a sponsor may pay from statements"
             .into(),
         prizes => prizes.join(", and "),
     };
@@ -118,9 +128,36 @@ fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
     )
 }
 
-/// Says that `subject`, such as "this revision", would restart the trials of these tracks, and what
-/// that means for a prize. Returns `None` if there are no such tracks.
-pub(crate) fn restart_text(client: &Client, subject: &str, leads: &[LeadAtRisk]) -> Option<String> {
+/// Says what `subject`, such as "this revision", would do to trials and leads, and so to a prize.
+pub(crate) fn revision_text(client: &Client, subject: &str, risks: &RevisionRisks) -> String {
+    let ending = |lead: &LeadAtRisk| {
+        let text = format!("{subject} would end {} when it takes effect.", lead_name(lead));
+        if lead.waiting_uids.is_empty() {
+            return text;
+        }
+        format!(
+            "{text} Entries still wait, so the unsettled prize would not be decided by their trials \
+             against the leader.{}",
+            at_risk_now(client, lead)
+        )
+    };
+    let restart = restart_text(client, subject, &risks.restarts_trials);
+    Vec::from_iter(risks.ends_leads.iter().map(ending).chain(restart)).join("\n  Also, ")
+}
+
+/// Returns a further line that names what the leader has not settled, or nothing if no entry waits.
+fn at_risk_now(client: &Client, lead: &LeadAtRisk) -> String {
+    let Some((uid, since)) = lead.leader_uid.zip(lead.unsettled_since) else {
+        return String::new();
+    };
+    let prizes = prizes_of(client, lead);
+    let at_risk =
+        if prizes.is_empty() { "any sponsor's prize".into() } else { prizes.join(", and ") };
+    format!("\n  At risk now for the leader, uid {uid}, from epoch {since} on: {at_risk}.")
+}
+
+/// Returns `None` if no track's trials would restart.
+fn restart_text(client: &Client, subject: &str, leads: &[LeadAtRisk]) -> Option<String> {
     let first = leads.first()?;
     let names: Vec<_> = leads.iter().filter_map(|lead| lead.track.as_deref()).map(line).collect();
     let place = match &names[..] {
@@ -135,15 +172,7 @@ pub(crate) fn restart_text(client: &Client, subject: &str, leads: &[LeadAtRisk])
 
     text += " Waiting entries keep their dates, so the new task's winner could take the old task's \
              unsettled prize, for all epochs since it was submitted.";
-    for lead in leads {
-        let Some((uid, since)) = lead.leader_uid.zip(lead.unsettled_since) else { continue };
-        let prizes = prizes_of(client, lead);
-        let at_risk =
-            if prizes.is_empty() { "any sponsor's prize".into() } else { prizes.join(", and ") };
-        text += &format!(
-            "\n  At risk now for the leader, uid {uid}, from epoch {since} on: {at_risk}."
-        );
-    }
+    text.extend(leads.iter().map(|lead| at_risk_now(client, lead)));
     text += "\n  What counts is the queue when it takes effect: if no entry waits then, nothing is \
              at risk.";
     Some(text)

@@ -83,7 +83,7 @@ export function FormatCard({ current, prizes }: EnteringProps) {
         <Fact label="Dates">
           From {formatTime(genesis_time)}
           {prize && `; the prize ends on ${formatTime(prize.ends_at * 1_000)}`}
-          {!hasOpenPrize(prizes) && "; the ledger sets no deadline"}
+          {!hasOpenPrize(prizes.filter(({ confirmed }) => confirmed)) && "; the ledger sets no deadline"}
         </Fact>
       </Facts>
     </Card>
