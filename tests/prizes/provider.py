@@ -11,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from tests.harness.api import Json
 from tests.prizes.chain import Chain
 
+BALANCE_OF = "0x70a08231"
 # The position of the block among the parameters of each method that names one.
 BLOCK_PARAMETER = {
     "eth_call": 1,
@@ -39,6 +40,10 @@ class Provider:
         self.tip: int | None = None
         # How many more transactions it refuses, as a rollup does that charges for their data.
         self.unaffordable = 0
+        # Whether it reads, but takes no transaction.
+        self.is_read_only = False
+        # Whether every token reverts when it is asked for a balance.
+        self.hides_balances = False
         self.random = random.Random(1)
 
     def answer(self, request: Json) -> Json:
@@ -55,6 +60,10 @@ class Provider:
             return refuse("no backend is available")
         if method == "eth_maxPriorityFeePerGas" and self.tip is not None:
             return reply(result=hex(self.tip))
+        if method == "eth_sendRawTransaction" and self.is_read_only:
+            return refuse("sending is switched off")
+        if method == "eth_call" and self.hides_balances and BALANCE_OF in json.dumps(params):
+            return refuse("execution reverted")
         if method == "eth_sendRawTransaction" and self.unaffordable:
             self.unaffordable -= 1
             return refuse("insufficient funds for gas * price + value")

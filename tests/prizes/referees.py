@@ -12,6 +12,7 @@ from decimal import Decimal
 from pathlib import Path
 
 from tests.authoring.people import eventually, figure
+from tests.harness.api import Api
 from tests.harness.checks import expect, expect_equal, require, until
 from tests.prizes.accidents import refuses
 from tests.prizes.chain import CHAIN_ID, COIN, Prize, pool_shares
@@ -96,17 +97,45 @@ def check_outage(one: Neighbour, provider: Provider) -> None:
     until("which ends with the outage", lambda: "prize_stalled" not in one.notices(), 60)
 
 
+def has_balance_metric(one: Neighbour) -> bool:
+    page = Api((one.data / "api.addr").read_text().strip()).text("/metrics")
+    return "\nganglion_prize_gas_balance" in page
+
+
+def check_closing(net: Subnet, one: Neighbour, provider: Provider, miner: str) -> None:
+    chain, prize = net.chain, net.prize
+    withdraw = ("prize", "withdraw", chain.account("wallet"), "-y")
+    refuses("gas stays while the prize is open", one, "is still open", *withdraw)
+    expect("and its balance is a metric", has_balance_metric(one))
+
+    # The miner may have got everything, so it returns one unit for the refund.
+    chain.set_coins(miner, COIN)
+    chain.send(miner, prize.token, chain.encode("transfer(address,uint256)", prize.address, 1))
+
+    provider.hides_balances = True
+    chain.call("evm_setTime", prize.number("closesAt"))
+    time.sleep(SLICE)
+    refuses("gas stays for the refund", one, "waits for its refund", *withdraw)
+    expect("a balance that cannot be read finishes nothing", count_requests(provider, 12) > 0)
+
+    provider.is_read_only, provider.hides_balances = True, False
+    reason = "sending is switched off"
+    until("failed sends raise an alert", lambda: reason in str(one.notices()), 90)
+    expect("and hold up the refund", prize.balance(prize.address) > 0)
+    provider.is_read_only = False
+
+    eventually("the rest is refunded", lambda: prize.balance(prize.address) == 0)
+    eventually("then the referee asks nothing", lambda: count_requests(provider, 12) == 0)
+    expect("and has no alert", "prize_stalled" not in one.notices())
+    expect("nor a metric of its balance", not has_balance_metric(one))
+
+
 def check_withdrawal(net: Subnet, one: Neighbour, provider: Provider) -> None:
     chain, own, wallet = net.chain, net.accounts[one], net.chain.account("wallet")
     withdraw = ("prize", "withdraw", wallet)
 
     def coins(account: str) -> int:
         return int(chain.call("eth_getBalance", account, "latest"), 16)
-
-    refuses("gas stays while the prize is open", one, "is still open", *withdraw, "-y")
-    chain.call("evm_setTime", net.prize.number("closesAt"))
-    eventually("the rest is refunded", lambda: net.prize.balance(net.prize.address) == 0)
-    eventually("then the referee asks nothing", lambda: count_requests(provider, 12) == 0)
 
     refuses("a withdrawal needs a yes", one, "not confirmed", *withdraw)
     refuses("and a checksum", one, "no checksum", "prize", "withdraw", wallet.lower(), "-y")
@@ -152,6 +181,8 @@ def releases(root: Path, binary: Path) -> None:
         time.sleep(2)
         text = author.cli.call("prize", "show", prize.address)
         says("`show` sees it", text, "^funded +in full; this provider cannot show finality")
+        shown = author.cli.json("prize", "show", prize.address)["prizes"][0]
+        expect("so does its JSON", shown["finality_hidden"] and not shown["funded"], shown)
         time.sleep(SLICE)
         expect_equal("but nothing is paid until it is final", prize.number("paidInAll"), 0)
         provider.final_depth = 6
@@ -169,6 +200,10 @@ def releases(root: Path, binary: Path) -> None:
         provider.late_share = 0
         check_fee_cap(net, author, provider)
         check_outage(author, provider)
+        # The refund is left to the referee behind the provider.
+        for one in (sponsor, second):
+            one.cli.call("prize", "accept", prize.address, "--budget=0", "-y")
+        check_closing(net, author, provider, account)
         check_withdrawal(net, author, provider)
         amounts = [prize.balance(one) for one in (account, net.treasury)]
         expect_equal("deposit = payments + refund", sum(amounts), DEPOSIT)

@@ -112,6 +112,22 @@ fn unless_reverted<T>(answer: Result<T, TransportError>) -> Result<Option<T>, Tr
     }
 }
 
+/// Classifies the error of a request for an old block's state. Providers share no code for state
+/// that they have dropped, so any refusal counts, but neither a rate limit nor a missing answer.
+fn old_state_error(error: TransportError) -> AnchorError {
+    let is_refusal = match &error {
+        TransportError::ErrorResp(_) => true,
+        TransportError::Transport(kind) => {
+            kind.as_http_error().is_some_and(|http| matches!(http.status, 400 | 403))
+        }
+        _ => false,
+    };
+    match AnchorError::from(error) {
+        AnchorError::Unreachable(reason) if is_refusal => AnchorError::Refused(reason),
+        error => error,
+    }
+}
+
 /// Decodes what `symbol()` returned: a string, or in some old tokens 32 bytes padded with zeros.
 fn decode_symbol(output: &[u8]) -> Option<String> {
     let text = match output.len() {
@@ -193,7 +209,7 @@ impl EvmEscrows {
         match at {
             At::Latest => Ok(ask(BlockId::latest())?),
             At::Head(height) => self.ask_new(|| ask(height.into())),
-            At::Final(height) => Ok(ask(height.into())?),
+            At::Final(height) => ask(height.into()).map_err(old_state_error),
         }
     }
 
@@ -249,11 +265,12 @@ impl EvmEscrows {
             return Ok(None);
         };
         let asked = source::balanceOfCall { owner: prize.0.into() };
-        let balance = self.view(terms.token, &asked, at)?.unwrap_or_default();
+        let balance = self.view(terms.token, &asked, at)?;
         Ok(Some(Holdings {
             ends_at: progress.endTime.to(),
             paid: progress.paidTotal.to(),
-            balance: balance.saturating_to(),
+            balance: balance.unwrap_or_default().saturating_to(),
+            is_balance_unknown: balance.is_none(),
             accepted: progress.acceptedSeats,
             ..Holdings::default()
         }))
@@ -365,7 +382,8 @@ impl Escrows for EvmEscrows {
             final_deposits.insert(prize);
         }
         let is_funded = is_full(&now) && was_full;
-        Ok(Holdings { is_final, is_funded, hides_finality: then.is_err(), ..now })
+        let hides_finality = matches!(then, Err(AnchorError::Refused(_)));
+        Ok(Holdings { is_final, is_funded, hides_finality, ..now })
     }
 
     fn standings(
@@ -522,7 +540,24 @@ impl Sponsoring for EvmEscrows {
 
 #[cfg(test)]
 mod tests {
+    use alloy::transports::TransportErrorKind;
+    use serde_json::json;
+
     use super::*;
+
+    #[test]
+    fn only_a_refusal_shows_that_a_provider_lacks_old_state() {
+        let answer = |code: i64| {
+            let error = json!({"code": code, "message": "no"}).to_string();
+            TransportError::ErrorResp(serde_json::from_str(&error).unwrap())
+        };
+        let http = |status| TransportErrorKind::http_error(status, String::new());
+        let is_refusal = |error| matches!(old_state_error(error), AnchorError::Refused(_));
+
+        assert!([answer(-32_000), answer(-32_602), http(403)].into_iter().all(is_refusal));
+        let timeout = TransportErrorKind::custom_str("timed out");
+        assert!(![answer(-32_005), http(429), http(503), timeout].into_iter().any(is_refusal));
+    }
 
     #[test]
     fn a_symbol_is_a_short_printable_string_or_32_bytes() {

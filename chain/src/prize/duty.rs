@@ -4,6 +4,7 @@
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 use ganglion_types::Coldkey;
 
@@ -26,6 +27,8 @@ const READS_MAX: usize = 256;
 const LAST_DAYS: u64 = 7 * 24 * 60 * 60;
 /// Anyone can send dust to a closed prize, so refunds are few.
 const REFUNDS_MAX: u8 = 3;
+/// For this long after a prize has closed, a late provider may still simulate it as open.
+const CLOSING_SECONDS: u64 = 60;
 /// Gas is low once it covers fewer reports than this, and than the prize has slices left.
 const RESERVE_REPORTS: u64 = 24;
 
@@ -82,7 +85,13 @@ impl Prize {
     pub(super) fn pause(&mut self, head: &Head) -> u64 {
         let Summary { terms, holdings, .. } = &self.summary;
         let slice = if terms.slice == 0 { USUAL_SLICE } else { terms.slice };
-        self.pace.pause(self.wait, slice, holdings.ends_at, head)
+        self.pace.pause(self.wait, slice, (holdings.ends_at, holdings.closes_at(terms)), head)
+    }
+
+    /// Adds the `earlier` alerts of the kinds that a step has not raised before it failed.
+    pub(super) fn keep_alerts(&mut self, mut earlier: Vec<Alert>) {
+        earlier.retain(|old| self.alerts.iter().all(|new| discriminant(new) != discriminant(old)));
+        self.alerts.append(&mut earlier);
     }
 
     /// Sends what a simulation leaves of `call`. Returns whether anything was left.
@@ -151,7 +160,7 @@ impl Prize {
 
             let is_wanted = holdings.balance > 0 && budget > 0 && self.refunds < REFUNDS_MAX;
             // Until it is final, a reorganisation can undo the refund.
-            self.done_since = (holdings.balance == 0).then(|| self.done_since.unwrap_or(head.time));
+            self.done_since = holdings.is_empty().then(|| self.done_since.unwrap_or(head.time));
             self.is_finished = self.done_since.is_some_and(|since| since <= head.final_time);
             return Ok(is_wanted.then_some(Call::Refund(address, terms.token)));
         }
@@ -385,9 +394,13 @@ impl Prize {
             Ok::<_, Setback>(used.map(|used| least.max(used + used / 4)))
         };
         let Call::Report(prize, seat, mut rows) = call else {
-            // A provider that is a block late may not have seen the prize close.
-            let gas = gas(&call)?.ok_or_else(|| Setback::outage("the token refuses the refund"))?;
-            return Ok(Some((call, gas)));
+            let closes_at = self.summary.holdings.closes_at(&self.summary.terms);
+            return match gas(&call)? {
+                Some(gas) => Ok(Some((call, gas))),
+                None if world.head.time < closes_at + CLOSING_SECONDS => Ok(None),
+                // The provider has answered, so this is no outage, and slows no other prize.
+                None => Err(Setback::stalled("the token refuses the refund")),
+            };
         };
 
         // A report's own simulation tries no transfer unless its vote completes a quorum, and a

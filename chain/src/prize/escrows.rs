@@ -5,6 +5,10 @@ use ganglion_types::Coldkey;
 use super::{Account, Terms};
 use crate::{AnchorError, Prepared};
 
+/// How long after a prize has closed its referees keep their gas for the refund, in seconds. The
+/// limit lets them have it back although a token refuses the refund for good.
+const REFUND_PATIENCE: u64 = 60 * 60;
+
 /// The newest block, and this key's account in it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Head {
@@ -29,8 +33,10 @@ pub struct Holdings {
     pub ends_at: u64,
     /// The sum of all payments.
     pub paid: u128,
-    /// The tokens that it holds.
+    /// The tokens that it holds, or 0 if the token does not say.
     pub balance: u128,
+    /// Whether the token failed to state the balance, as a paused or broken one may.
+    pub is_balance_unknown: bool,
     /// One bit for each seat that has accepted.
     pub accepted: u8,
     /// Whether the contract is known to be in a final block.
@@ -54,10 +60,29 @@ impl Holdings {
         terms.released(time.min(self.ends_at)).saturating_sub(self.paid).min(self.balance)
     }
 
+    /// Returns whether the token has confirmed that nothing is left.
+    #[must_use]
+    pub const fn is_empty(&self) -> bool {
+        self.balance == 0 && !self.is_balance_unknown
+    }
+
+    /// Returns the time at which payments end, and the refund becomes possible.
+    #[must_use]
+    pub const fn closes_at(&self, terms: &Terms) -> u64 {
+        self.ends_at + terms.grace
+    }
+
+    /// Returns until when a referee with this `budget` must keep its gas for the prize.
+    #[must_use]
+    pub const fn needs_gas_until(&self, terms: &Terms, budget: u128) -> u64 {
+        let awaits_refund = budget > 0 && !self.is_empty();
+        self.closes_at(terms) + if awaits_refund { REFUND_PATIENCE } else { 0 }
+    }
+
     /// Returns whether payments have ended at `time`, so that the rest can be refunded.
     #[must_use]
     pub const fn is_closed(&self, terms: &Terms, time: u64) -> bool {
-        time >= self.ends_at + terms.grace
+        time >= self.closes_at(terms)
     }
 
     /// Returns whether it is safe to ask for the deposit.

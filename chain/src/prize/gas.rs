@@ -25,14 +25,15 @@ pub fn expected_gas(terms: &Terms, payees: u64) -> u128 {
     u128::from(terms.slices()).saturating_mul(reports + PAYMENT_GAS * payees)
 }
 
-/// Explains that gas costs `need` wei, above a referee's `cap`, and how to raise that.
+/// Explains that a transaction must bid `need` wei for gas, which is above a referee's `cap`, and
+/// how to raise the cap.
 #[must_use]
 pub fn fee_cap_text(need: u128, cap: u128) -> String {
     let gwei = 10_u128.pow(GWEI_DECIMALS.into());
     let need = need.div_ceil(gwei);
     format!(
-        "gas costs {need} gwei now, which is above this referee's cap of {} gwei. Wait for lower \
-         fees, or raise the cap with `ganglion prize referee --fee-cap {}`",
+        "a transaction must bid {need} gwei for gas, which is above this referee's cap of {} gwei. \
+         Wait for lower fees, or raise the cap with `ganglion prize referee --fee-cap {}`",
         show_tokens(cap, GWEI_DECIMALS),
         need.saturating_mul(2)
     )

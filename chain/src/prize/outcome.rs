@@ -90,7 +90,8 @@ pub struct Summary {
 /// The result of a step.
 #[derive(Clone, Debug, Default)]
 pub struct Outcome {
-    /// The newest block that was read, or `None` without a prize and after a lasting outage.
+    /// The newest block that was read, or `None` without a prize, after a lasting outage, and
+    /// while the provider is on another chain or refuses to show its newest block.
     pub head: Option<Head>,
     /// The prizes that have been read.
     pub prizes: BTreeMap<Account, Summary>,

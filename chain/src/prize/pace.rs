@@ -31,11 +31,6 @@ pub(super) fn inclusion_timeout(slice: u64) -> u64 {
     3 * usual_pause(slice).min(60)
 }
 
-/// Returns how long a provider may show the same newest block before that is an alert.
-pub(super) fn same_head_max(slice: u64) -> u64 {
-    slice.clamp(60, 300)
-}
-
 /// What a prize waits for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Wait {
@@ -61,10 +56,18 @@ impl Pace {
         self.tries = 0;
     }
 
-    /// Returns the pause after a step at `head`. The prize's period ends at `ends_at`.
-    pub(super) fn pause(&mut self, wait: Wait, slice: u64, ends_at: u64, head: &Head) -> u64 {
+    /// Returns the pause after a step at `head`, for a prize that ends and closes at these times.
+    pub(super) fn pause(
+        &mut self,
+        wait: Wait,
+        slice: u64,
+        (ends_at, closes_at): (u64, u64),
+        head: &Head,
+    ) -> u64 {
         let since_end = head.time.saturating_sub(ends_at);
         let in_grace = (since_end / 60).min(slice / 4).min(GRACE_PAUSE_MAX);
+        // Pay that becomes due just before closing is lost unless it is reported in time.
+        let in_grace = in_grace.min(closes_at.abs_diff(head.time) / 4);
         let longest = usual_pause(slice).max(in_grace);
 
         let earliest = match wait {

@@ -3,14 +3,13 @@
 //! Each step starts from the contract's present state, so a crash, a lost transaction or a
 //! reorganisation needs no handling of its own.
 
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use ganglion_types::Coldkey;
 
 use super::duty::{Prize, World};
 use super::outcome::Setback;
-use super::pace::{Outage, USUAL_SLICE, inclusion_timeout, same_head_max};
+use super::pace::{Outage, USUAL_SLICE, inclusion_timeout};
 use super::{Account, Alert, Book, Cursor, Escrows, Head, Outcome, Reading, Slice, Terms};
 
 /// What a referee wants from the ledger.
@@ -52,8 +51,9 @@ pub struct Referee {
     prizes: BTreeMap<Account, Prize>,
     /// The highest block that the provider has shown.
     head: Option<Head>,
-    /// The seconds for which it has shown no higher one.
-    same_head_for: u64,
+    /// Why the provider has not taken the pending transaction, with the prize that it is for. Reads
+    /// can succeed meanwhile, so without this a provider that refuses to send would look well.
+    unsent: Option<(Account, Setback)>,
     outage: Outage,
     pause: Option<u64>,
 }
@@ -87,10 +87,15 @@ impl Referee {
         let mut active = accepted.clone();
         active.retain(|address, _| !self.prizes.entry(*address).or_default().is_finished);
         let mut setbacks = Vec::new();
-        if !active.is_empty()
-            && let Err(setback) = self.serve(chain, host, &active, &mut setbacks)
-        {
-            setbacks.extend(active.keys().map(|address| (*address, setback.clone())));
+        let mut unreadable = None;
+        if !active.is_empty() {
+            let head = self.read_head(chain).inspect_err(|cause| unreadable = Some(cause.clone()));
+            let served = head.and_then(|head| {
+                self.serve(&mut World { chain, host, head }, &active, &mut setbacks)
+            });
+            if let Err(setback) = served {
+                setbacks.extend(active.keys().map(|address| (*address, setback.clone())));
+            }
         }
 
         let mut outcome = Outcome::default();
@@ -114,10 +119,10 @@ impl Referee {
             }
         }
 
-        let is_old = is_down && self.same_head_for > 0;
+        // The last reading stays on show only while the provider may just be late.
+        let is_old = unreadable.is_some_and(|cause| is_down || matches!(cause, Setback::Alert(_)));
         outcome.head = self.head.filter(|_| !accepted.is_empty() && !is_old);
         self.pause = self.choose_pause(has_failed);
-        self.same_head_for += self.pause.unwrap_or(0);
         outcome
     }
 
@@ -139,29 +144,34 @@ impl Referee {
         active.map(|prize| prize.pause(&head)).min()
     }
 
+    /// Returns the newest block, unless it is below one that the provider has shown.
+    fn read_head(&mut self, chain: &dyn Escrows) -> Result<Head, Setback> {
+        let head = chain.head()?;
+        // A lagging endpoint would show a used nonce, and pay that has been made as due.
+        if self.head.is_some_and(|highest| head.height < highest.height) {
+            return Err(Setback::outage(
+                "the chain's node has fallen behind blocks that it has shown",
+            ));
+        }
+        self.head = Some(head);
+        Ok(head)
+    }
+
     /// Serves the `active` prizes, and adds what fails for one of them to `setbacks`.
     fn serve(
         &mut self,
-        chain: &dyn Escrows,
-        host: &mut dyn Host,
+        world: &mut World<'_>,
         active: &BTreeMap<Account, u128>,
         setbacks: &mut Vec<(Account, Setback)>,
     ) -> Result<(), Setback> {
-        let head = chain.head()?;
-        match self.head.map(|highest| head.height.cmp(&highest.height)) {
-            // A lagging endpoint would show a used nonce, and pay that has been made as due.
-            Some(Ordering::Less) => {
-                return Err(Setback::outage(
-                    "the chain's node has fallen behind blocks that it has shown",
-                ));
-            }
-            Some(Ordering::Equal) => {}
-            Some(Ordering::Greater) | None => self.same_head_for = 0,
-        }
-        self.head = Some(head);
+        let World { chain, head, .. } = *world;
         self.book.settle_pending(chain, &head)?;
 
-        let world = &mut World { chain, host, head };
+        // With a budget of 0, the operator has asked that nothing more be sent.
+        let is_wanted = |address: &Account| active.get(address).is_some_and(|budget| *budget > 0);
+        self.unsent.take_if(|(address, _)| !is_wanted(address));
+        let mut has_attempted = false;
+
         let slice = self.shortest_slice();
         let mut is_free = !self.book.is_waiting(&head, inclusion_timeout(slice));
         let mut order: Vec<_> = active.iter().collect();
@@ -173,14 +183,19 @@ impl Referee {
 
             let served = match prize.plan(world, address, sums, budget) {
                 Ok(Some(call)) if is_free => {
+                    let earlier = self.book.pending.clone();
                     let sent = prize.send(world, &mut self.book, (address, budget), call);
+                    if self.book.pending != earlier {
+                        has_attempted = true;
+                        self.unsent = sent.clone().err().map(|setback| (address, setback));
+                    }
                     sent.map(|has_sent| is_free = !has_sent)
                 }
                 Ok(_) => Ok(()),
                 Err(setback) => {
                     // An alert that a failed request cleared would never last long enough to page.
                     if matches!(setback, Setback::Outage(_)) {
-                        prize.alerts = earlier_alerts;
+                        prize.keep_alerts(earlier_alerts);
                     }
                     Err(setback)
                 }
@@ -192,8 +207,11 @@ impl Referee {
             world.host.save(&self.book).map_err(Setback::stalled)?;
             self.saved.clone_from(&self.book);
         }
-        if self.same_head_for > same_head_max(slice) {
-            return Err(Setback::stalled("the chain's node shows no new blocks"));
+
+        // This follows the save, because no attempt may leave the node before it is stored.
+        if let Some((address, setback)) = self.unsent.clone().filter(|_| !has_attempted) {
+            self.unsent = self.book.resubmit(chain, setback).err().map(|cause| (address, cause));
+            setbacks.extend(self.unsent.clone());
         }
         Ok(())
     }

@@ -9,7 +9,7 @@
 //! State | Meaning | What follows
 //! ---|---|---
 //! Idle | No transaction is pending | [`Book::send`] makes the first attempt
-//! Waiting | The last attempt is recent ([`Book::is_waiting`]) | Nothing is sent
+//! Waiting | The last attempt is recent ([`Book::is_waiting`]) | Nothing new is sent. If the endpoint failed to take it, [`Book::resubmit`] repeats it
 //! Overdue | The last attempt was not included in time | [`Book::send`] makes a replacement
 //!
 //! Once the account's nonce has changed, [`Book::settle_pending`] charges the fee and returns to
@@ -108,7 +108,13 @@ impl Book {
             Err(AnchorError::Funds { .. }) => Err(Setback::Alert(Alert::GasLow)),
             Err(error) => Err(error.into()),
         };
-        let attempt = attempt.inspect_err(|_| self.rebroadcast(chain))?;
+        let attempt = attempt.inspect_err(|_| {
+            // The endpoint may have lost the last attempt. A failure to submit it again is ignored,
+            // because the caller already reports why there is no replacement.
+            if let Some(pending) = &self.pending {
+                let _ = chain.submit(&pending.to_prepared());
+            }
+        })?;
 
         // The attempt is stored before it is submitted, so that the budget accounts for every
         // transaction that has left this node, even after a crash.
@@ -149,23 +155,33 @@ impl Book {
         });
     }
 
-    /// Submits the last attempt again when no replacement can be made, in case the endpoint has
-    /// lost it.
-    fn rebroadcast(&self, chain: &dyn Escrows) {
-        let Some(pending) = &self.pending else { return };
-        let attempt = Prepared {
-            id: [0; 32],
-            nonce: pending.nonce,
-            expires: None,
-            fee_max: pending.fee_max,
-            bytes: pending.last_attempt_bytes(),
-        };
-        // A failure is ignored, because the caller already reports why there is no replacement.
-        let _ = chain.submit(&attempt);
+    /// Submits the pending transaction again, after the endpoint failed to take it with `earlier`.
+    /// It succeeds if the endpoint now has the transaction, or if none is pending any more.
+    pub(super) fn resubmit(&self, chain: &dyn Escrows, earlier: Setback) -> Result<(), Setback> {
+        let Some(pending) = &self.pending else { return Ok(()) };
+        if pending.last_attempt.is_empty() {
+            // The endpoint refused every attempt as invalid, so only a new one can succeed.
+            return Err(earlier);
+        }
+        match chain.submit(&pending.to_prepared()) {
+            Ok(()) | Err(AnchorError::Underpriced(_)) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
     }
 }
 
 impl PendingTransaction {
+    /// Returns the last attempt, as far as it is needed to submit it again.
+    fn to_prepared(&self) -> Prepared {
+        Prepared {
+            id: [0; 32],
+            nonce: self.nonce,
+            expires: None,
+            fee_max: self.fee_max,
+            bytes: self.last_attempt_bytes(),
+        }
+    }
+
     fn last_attempt_bytes(&self) -> Vec<u8> {
         hex::decode(&self.last_attempt).unwrap_or_default()
     }

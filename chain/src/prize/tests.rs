@@ -311,3 +311,30 @@ fn the_summary_has_each_coldkeys_money() {
     assert_eq!(summary.payees, [(miner(1), first), (miner(2), second)].into());
     assert_eq!(summary.symbol.as_deref(), Some("TEST"));
 }
+
+#[test]
+fn a_failed_request_keeps_the_earlier_alerts_and_hides_no_new_one() {
+    let mut run = Run::new(1_000, 10);
+    run.world().coins = 1_000_000;
+    assert_eq!(run.until(BLOCK), [Alert::GasLow]);
+
+    // The fee is read after the contract has been compared with the book.
+    run.world().fee_error = Some(crate::AnchorError::Unreachable);
+    run.until(10);
+    let row = (miner(9), Vote { to: THIEF, serial: 1, total: 50 });
+    run.block(&[2, 3, 4].map(|seat| Call::Report(PRIZE, seat, vec![row])));
+    run.until(10 + SLICE);
+    assert!(run.alerts.contains(&Alert::Mismatch(50)), "{:?}", run.alerts);
+    assert_eq!(run.alerts.iter().filter(|it| **it == Alert::GasLow).count(), 1);
+}
+
+#[test]
+fn gas_is_kept_for_an_hour_after_closing_unless_no_refund_will_be_sent() {
+    let terms = Terms { grace: 50, ..Terms::default() };
+    let empty = Holdings { ends_at: 100, ..Holdings::default() };
+    let full = Holdings { balance: 1, ..empty };
+    let unknown = Holdings { is_balance_unknown: true, ..empty };
+
+    assert_eq!([full, unknown].map(|it| it.needs_gas_until(&terms, 1)), [3_750; 2]);
+    assert_eq!([empty.needs_gas_until(&terms, 1), full.needs_gas_until(&terms, 0)], [150; 2]);
+}

@@ -1,6 +1,7 @@
 //! Referees that sleep as they choose, with hourly slices and finality after 20 minutes.
 
 use super::*;
+use crate::AnchorError;
 
 const HOUR: u64 = 60 * 60;
 const DAY: u64 = 24 * HOUR;
@@ -121,8 +122,8 @@ fn a_provider_that_is_often_a_block_late_raises_no_alert() {
 }
 
 #[test]
-fn a_provider_that_is_down_far_behind_or_stuck_raises_an_alert_within_minutes() {
-    let lags: [fn(usize) -> Option<usize>; 3] = [|_| None, |blocks| Some(50 + blocks), Some];
+fn a_provider_that_is_down_or_far_behind_raises_an_alert_within_minutes() {
+    let lags: [fn(usize) -> Option<usize>; 2] = [|_| None, |blocks| Some(50 + blocks)];
     for (number, lag) in lags.into_iter().enumerate() {
         let mut day = Day::new();
         day.until(2 * HOUR);
@@ -158,4 +159,110 @@ fn the_alert_for_high_fees_names_the_flag() {
     day.block();
     let [Alert::Stalled(reason)] = &day.alerts()[..] else { panic!("{:?}", day.alerts()) };
     assert!(reason.contains("250 gwei") && reason.contains("--fee-cap 500"), "{reason}");
+}
+
+#[test]
+fn a_chain_that_makes_blocks_only_on_demand_raises_no_alert() {
+    let mut day = Day::new();
+    day.until(HOUR / 2);
+    let seat = Seat(Arc::clone(&day.run.world), 0);
+    for _ in 0..100 {
+        let accepted = [(PRIZE, u128::MAX)].into();
+        let outcome = day.run.referees[0].step(&seat, &mut seat.clone(), &accepted);
+        assert!(outcome.alerts.is_empty() && outcome.head.is_some(), "{outcome:?}");
+    }
+}
+
+#[test]
+fn a_provider_that_reads_but_does_not_send_raises_an_alert_until_it_sends() {
+    for error in [AnchorError::Unreachable, AnchorError::Refused] {
+        let mut day = Day::new();
+        day.until(HOUR);
+        day.run.world().submit_error = Some(error);
+        day.until(HOUR + FINALITY + 120);
+        while day.run.time < 2 * HOUR {
+            day.block();
+            assert!(day.alerts().iter().any(|it| matches!(it, Alert::Stalled(_))));
+            assert!(day.outcome.head.is_some(), "the reading is still fresh");
+        }
+
+        day.run.world().submit_error = None;
+        day.until(2 * HOUR + 600);
+        assert_eq!((day.alerts(), day.paid()), (vec![], 999_999));
+    }
+}
+
+#[test]
+fn one_failed_submission_raises_no_alert_although_others_complete_the_quorum() {
+    let mut day = Day::new();
+    day.until(HOUR);
+    day.run.world().submit_error = Some(AnchorError::Unreachable);
+    while day.run.world().pool.is_empty() {
+        day.block();
+    }
+    day.run.world().submit_error = None;
+
+    let vote = Vote { to: account(1, 1), serial: 1, total: 999_999 };
+    day.run.world().mine(day.run.time, &[Call::Report(PRIZE, 3, vec![(miner(1), vote)])]);
+    assert_eq!(day.paid(), 999_999);
+    while day.run.time < 2 * HOUR {
+        day.block();
+        assert_eq!(day.alerts(), []);
+    }
+}
+
+#[test]
+fn a_provider_that_refuses_for_good_ends_the_reading_at_once() {
+    let mut day = Day::new();
+    day.until(HOUR / 2);
+    day.run.world().head_error = Some(AnchorError::Refused);
+    day.until(day.due[0]);
+    assert!(matches!(day.alerts()[..], [Alert::Stalled(_)]), "{:?}", day.alerts());
+    assert!(day.outcome.head.is_none());
+}
+
+#[test]
+fn a_balance_that_cannot_be_read_does_not_finish_a_prize() {
+    let mut day = Day::new();
+    day.until(2 * DAY - HOUR);
+    let set_balance = |day: &Day, balance: Option<u128>| {
+        let mut world = day.run.world();
+        let holdings = &mut world.blocks.last_mut().unwrap().holdings;
+        holdings.balance = balance.unwrap_or(0);
+        holdings.is_balance_unknown = balance.is_none();
+    };
+    set_balance(&day, None);
+    day.until(2 * DAY + 2 * HOUR);
+
+    set_balance(&day, Some(5));
+    day.until(2 * DAY + 3 * HOUR);
+    assert!(day.run.world().now().holdings.is_empty(), "the rest was not refunded");
+}
+
+#[test]
+fn a_refused_refund_is_an_alert_but_no_outage() {
+    let mut day = Day::new();
+    let sponsor = day.run.world().terms.sponsor;
+    day.run.world().blocked.insert(sponsor);
+    day.until(2 * DAY + 2 * HOUR);
+    assert_eq!(day.alerts(), [Alert::Stalled("the token refuses the refund".into())]);
+    assert_eq!(day.run.referees[0].pause(), Some(600));
+
+    day.run.world().blocked.clear();
+    day.until(2 * DAY + 3 * HOUR);
+    assert_eq!((day.alerts(), day.run.world().now().holdings.balance), (vec![], 0));
+}
+
+#[test]
+fn a_note_that_comes_minutes_before_closing_is_still_paid() {
+    // The referees' pauses fall differently for each closing time.
+    for extra in (0..600).step_by(120) {
+        let mut day = Day::new();
+        day.run.world().terms.grace += extra;
+        day.run.world().notes.clear();
+        day.until(2 * DAY + extra - 180);
+        day.run.sign(1, 1);
+        day.until(2 * DAY + extra);
+        assert_eq!(day.paid(), 23_999_999, "{extra}");
+    }
 }

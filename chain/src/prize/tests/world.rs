@@ -70,6 +70,10 @@ pub(super) struct World {
     pub(super) requests: u64,
     /// Whether the fee is above every referee's cap.
     pub(super) is_expensive: bool,
+    /// The errors of seat 0's endpoint, each for one kind of request.
+    pub(super) head_error: Option<fn(Reason) -> AnchorError>,
+    pub(super) fee_error: Option<fn(Reason) -> AnchorError>,
+    pub(super) submit_error: Option<fn(Reason) -> AnchorError>,
     pub(super) books: [Option<String>; 5],
     signed: Vec<Transaction>,
     pub(super) pool: BTreeMap<u8, usize>,
@@ -124,7 +128,7 @@ impl World {
         let is_closed = block.holdings.is_closed(&self.terms, block.time);
         let Call::Report(_, seat, rows) = call else {
             next.holdings.balance = 0;
-            return is_closed.then_some(next);
+            return (is_closed && !self.blocked.contains(&self.terms.sponsor)).then_some(next);
         };
 
         next.holdings.accepted |= 1 << seat;
@@ -197,6 +201,11 @@ impl Seat {
         world.requests += if self.1 == 0 { requests } else { 0 };
         world
     }
+
+    /// Fails with the injected `error`, if this is seat 0.
+    fn inject(&self, error: Option<fn(Reason) -> AnchorError>) -> Result<(), AnchorError> {
+        error.filter(|_| self.1 == 0).map_or(Ok(()), |error| Err(error(Reason::new("injected"))))
+    }
 }
 
 impl Escrows for Seat {
@@ -206,6 +215,7 @@ impl Escrows for Seat {
 
     fn head(&self) -> Result<Head, AnchorError> {
         let world = self.ask(5);
+        self.inject(world.head_error)?;
         let lag =
             world.lag[usize::from(self.1)].ok_or(AnchorError::Unreachable(Reason::new("down")))?;
         let height = (world.blocks.len() - 1).saturating_sub(lag);
@@ -271,6 +281,7 @@ impl Escrows for Seat {
 
     fn fee(&self) -> Result<u128, AnchorError> {
         let world = self.ask(2);
+        self.inject(world.fee_error)?;
         if world.is_expensive {
             return Err(AnchorError::FeeCap { need: 250_000_000_000, cap: 100_000_000_000 });
         }
@@ -300,6 +311,7 @@ impl Escrows for Seat {
 
     fn submit(&self, prepared: &Prepared) -> Result<(), AnchorError> {
         let mut world = self.ask(1);
+        self.inject(world.submit_error)?;
         let id = usize::from_be_bytes(prepared.bytes[..].try_into().unwrap());
         let Transaction { seat, nonce, fee, .. } = world.signed[id];
         if nonce < world.now().nonces[usize::from(seat)] {

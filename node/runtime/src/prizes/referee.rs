@@ -168,10 +168,11 @@ impl Task {
         });
         let prizes =
             prizes.into_iter().map(|(prize, it)| (prize, (it, settings.accepted[&prize].decimals)));
+        let is_reading = self.next_step.is_some();
         let own = head.map(|head| Refereed {
             prizes: prizes.collect(),
             time: head.time,
-            coins: head.coins,
+            coins: is_reading.then_some(head.coins),
         });
         refereed(&self.node.view).clone_from(&own);
 

@@ -13,7 +13,9 @@ fn whole(units: u128, decimals: u8) -> f64 {
 #[must_use]
 pub fn prize_metrics(own: &Refereed) -> String {
     let mut text = Text::new(String::new());
-    text.sample("ganglion_prize_gas_balance", "", whole(own.coins, COIN_DECIMALS));
+    if let Some(coins) = own.coins {
+        text.sample("ganglion_prize_gas_balance", "", whole(coins, COIN_DECIMALS));
+    }
     for (address, (summary, _)) in &own.prizes {
         let spent = whole(summary.spent, COIN_DECIMALS);
         text.sample("ganglion_prize_gas_spent", &format!("prize=\"{address}\""), spent);
@@ -32,4 +34,16 @@ pub fn prize_metrics(own: &Refereed) -> String {
         }
     }
     text.into_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_balance_that_is_no_longer_read_is_absent() {
+        let page = |coins| prize_metrics(&Refereed { coins, ..Refereed::default() });
+        assert!(page(Some(10_u128.pow(18))).contains("\nganglion_prize_gas_balance 1"));
+        assert_eq!(page(None), "");
+    }
 }

@@ -26,8 +26,8 @@ pub struct Refereed {
     pub prizes: BTreeMap<Account, (Summary, u8)>,
     /// The chain's time.
     pub time: u64,
-    /// The referee's balance, in wei.
-    pub coins: u128,
+    /// The referee's balance, in wei. It is not read once every prize is finished.
+    pub coins: Option<u128>,
 }
 
 #[derive(Clone, Debug, Default)]

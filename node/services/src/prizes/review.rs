@@ -62,8 +62,8 @@ pub fn doubts(terms: &Terms, report: &PrizesReport) -> Vec<Doubt> {
             false,
             format!(
                 "its quorum of {all} of {all} has no spare referee, and a referee cannot be \
-                 replaced, so one lost key freezes all pay until the refund. A quorum of 2 of 3 \
-                 survives that"
+                 replaced, so one lost key stops all pay for good, and what is unpaid returns to \
+                 the sponsor. A quorum of 2 of 3 survives that"
             ),
         );
     }

@@ -61,7 +61,7 @@ impl Own {
         let is_over = |address: &&Account| {
             Prize::read(&*self.chain, **address).is_ok_and(
                 |Prize { terms, holdings, head, .. }| {
-                    holdings.is_closed(&terms, head.final_time) && holdings.balance == 0
+                    holdings.is_closed(&terms, head.final_time) && holdings.is_empty()
                 },
             )
         };
@@ -99,7 +99,7 @@ pub(super) fn run(global: &Global, args: &AcceptArgs) -> Result<(), Failure> {
     let usual = gas_budget(terms, &report.fit, own.chain.fee().map_err(chain_failure)?);
     let budget = args.budget.or(before.map(|it| it.budget)).unwrap_or(usual);
     let [shown, coins] = [budget, head.coins].map(|wei| show_tokens(wei, COIN_DECIMALS));
-    let mut rows = describe(terms, *decimals, &report, account);
+    let mut rows = describe(terms, prize.holdings.ends_at, *decimals, &report, account);
     rows.push(("funded", prize.funding()));
     rows.push(("gas", format!("at most {shown} coins in all; the account has {coins}")));
 

@@ -237,7 +237,7 @@ pub(super) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
     let budget = gas_budget(&terms, &report.fit, chain.fee().map_err(chain_failure)?);
     let deployment = Deployment::plan(chain, &terms, budget, report.fit.payees)?;
     let coins = show_tokens(deployment.cost, COIN_DECIMALS);
-    let mut rows = describe(&terms, decimals, &report, chain.account());
+    let mut rows = describe(&terms, terms.end, decimals, &report, chain.account());
     rows.push((
         "gas",
         format!(

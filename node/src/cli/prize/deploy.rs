@@ -109,8 +109,8 @@ impl Deployment {
     /// Says what the prize is likely to use, which is far less than its budget.
     pub(super) fn expected_text(&self) -> String {
         format!(
-            "about {} are expected at today's fees, without a rollup's data fees; each referee can \
-             take out its rest with `ganglion prize withdraw`",
+            "about {} coins are expected at today's fees, without a rollup's data fees; each referee \
+             can take out its rest with `ganglion prize withdraw`",
             show_tokens(self.expected_cost, COIN_DECIMALS)
         )
     }

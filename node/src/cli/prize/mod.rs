@@ -209,9 +209,11 @@ impl Prize {
     }
 }
 
-/// Describes terms in names and values. `own` is this node's account, or zero.
+/// Describes terms in names and values. `ends_at` is the period's end, which a stop brings forward,
+/// and `own` is this node's account, or zero.
 fn describe(
     terms: &Terms,
+    ends_at: u64,
     decimals: u8,
     report: &PrizesReport,
     own: Account,
@@ -267,9 +269,9 @@ fn describe(
         "grace",
         format!("{grace} after the end, for trials to finish and miners to name an address"),
     ));
-    let refund = show_time((terms.end + terms.grace) * 1_000);
-    let sooner =
-        if terms.notice < terms.end - terms.start { ", or sooner after a stop" } else { "" };
+    let refund = show_time((ends_at + terms.grace) * 1_000);
+    let is_stoppable = ends_at == terms.end && terms.notice < terms.end - terms.start;
+    let sooner = if is_stoppable { ", or sooner after a stop" } else { "" };
     rows.push((
         "the rest",
         format!(
@@ -292,4 +294,25 @@ pub(crate) fn lines(client: &crate::api::Client) -> Vec<(&'static str, String)> 
 /// Returns a line for a miner's node that a prize cannot reach.
 pub(crate) fn missing_payee(client: &crate::api::Client) -> Option<(&'static str, String)> {
     Some(("warning", reminder_of_node(client)?.into()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY: u64 = 24 * 60 * 60;
+
+    #[test]
+    fn a_stop_brings_the_shown_refund_forward() {
+        let terms =
+            Terms { end: 20 * DAY, slice: DAY, notice: DAY, grace: 7 * DAY, ..Terms::default() };
+        let rest = |ends_at| {
+            let rows = describe(&terms, ends_at, 0, &PrizesReport::default(), Account::default());
+            rows.into_iter().find(|(name, _)| *name == "the rest").unwrap().1
+        };
+
+        let [running, stopped] = [terms.end, 2 * DAY].map(rest);
+        assert!(running.contains("1970-01-28") && running.contains("sooner"), "{running}");
+        assert!(stopped.contains("1970-01-10") && !stopped.contains("sooner"), "{stopped}");
+    }
 }

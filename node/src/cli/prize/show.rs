@@ -114,6 +114,7 @@ pub(super) fn to_json(prize: &Prize, doubts: &[Doubt]) -> Value {
         "referees": seats.collect::<Vec<_>>(),
         "ready": holdings.is_ready(terms),
         "funded": holdings.is_funded,
+        "finality_hidden": holdings.hides_finality,
         "balance": prize.tokens(holdings.balance),
         "paid": prize.tokens(holdings.paid),
         "held": prize.tokens(holdings.held(terms, head.time)),
@@ -258,7 +259,8 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         let doubts = doubts(&prize.terms, &report);
         let mut json = to_json(&prize, &doubts);
         let mut rows = vec![("prize", address.to_string())];
-        rows.extend(describe(&prize.terms, prize.decimals, &report, Account::default()));
+        let ends_at = prize.holdings.ends_at;
+        rows.extend(describe(&prize.terms, ends_at, prize.decimals, &report, Account::default()));
         // A token need not have a symbol, so one that cannot be read is no reason to fail.
         let symbol = chain.symbol(prize.terms.token).ok().flatten();
         let token =

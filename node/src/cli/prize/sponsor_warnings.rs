@@ -48,9 +48,9 @@ fn without_stop(terms: &Terms, decimals: u8) -> String {
     );
     if terms.end - terms.start <= WEEK {
         return format!(
-            "{risk} `--notice 7d` would allow a stop in a period of over 7d, and this one needs a \
-             shorter --notice. You would then lose only what is released until the stop takes \
-             effect, but miners could count on no more pay than that"
+            "{risk} A --notice that is shorter than the period would allow a stop. You would then \
+             lose only what is released until the stop takes effect, but miners could count on no \
+             more pay than that"
         );
     }
     let weekly = show_tokens(terms.released(terms.start + WEEK), decimals);
@@ -65,9 +65,22 @@ fn with_stop(terms: &Terms, decimals: u8, now: u64) -> String {
     let notice = show_span(terms.notice);
     let most = show_tokens(terms.released(terms.start + terms.notice), decimals);
     let refund = show_time((now + terms.notice + terms.grace) * 1_000);
+
+    // The notice runs from the stop, even if the period has not begun.
+    let start = show_time(terms.start * 1_000);
+    let early = if now + terms.notice <= terms.start {
+        let deadline = show_time((terms.start - terms.notice) * 1_000);
+        format!(
+            " A stop before the start, {start}, leaves them less, and one by {deadline} nothing."
+        )
+    } else if now < terms.start {
+        format!(" A stop before the start, {start}, leaves them less.")
+    } else {
+        String::new()
+    };
     format!(
         "you can stop this prize with a notice of {notice}, so miners can count on only that much \
-         pay, however long their entries took to build. If referees lie or validators score \
+         pay, however long their entries took to build.{early} If referees lie or validators score \
          falsely, you lose at most {most} beyond what is released when you stop. The earliest \
          refund, after a stop now, is at {refund}. Without --notice, miners could count on the \
          whole period, and you could lose everything"
@@ -92,7 +105,7 @@ mod tests {
     fn the_sponsor_of_a_competition_learns_what_each_side_risks() {
         for (terms, words) in [
             (terms(30, 30 * DAY), ["cannot be stopped", "--notice 7d", "at most 1680"]),
-            (terms(7, WEEK), ["cannot be stopped", "all 7200", "needs a shorter --notice"]),
+            (terms(7, WEEK), ["cannot be stopped", "all 7200", "A --notice that is shorter"]),
             (terms(30, WEEK), ["can stop this prize", "at most 1680", "1970-01-15"]),
         ] {
             let mut doubts = Vec::new();
@@ -100,6 +113,14 @@ mod tests {
             let [only] = &doubts[..] else { panic!("{doubts:?}") };
             assert!(!only.is_grave && words.iter().all(|it| only.text.contains(it)), "{only:?}");
         }
+    }
+
+    #[test]
+    fn a_stop_before_a_future_start_leaves_miners_less_than_the_notice() {
+        let text = |start| with_stop(&Terms { start, ..terms(30, WEEK) }, 0, 0);
+        assert!(!text(0).contains("before the start"));
+        assert!(text(DAY).contains("1970-01-02T00:00:00Z, leaves them less."), "{}", text(DAY));
+        assert!(text(10 * DAY).contains("one by 1970-01-04T00:00:00Z nothing"));
     }
 
     #[test]

@@ -26,8 +26,9 @@ const RESERVE_TRIES: u32 = 10;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Sends the referee's unused gas to your wallet, less the fee of that transfer. It is refused until
-every accepted prize has closed, because pay can still be due in the grace after a prize's end.
-The node may keep running, and stays a referee.
+every accepted prize has closed, because pay can still be due in the grace after a prize's end,
+and for an hour more if a prize still waits for its refund. The node may keep running, and stays a
+referee.
 
 Example:
   ganglion prize withdraw 0xAb12...")]
@@ -53,13 +54,22 @@ fn coins(wei: u128) -> String {
 /// Fails while the referee may still need its gas, or has a transaction under way.
 fn require_idle(own: &Own) -> Result<(), Failure> {
     let settings = RefereeSettings::read(&own.dir).map_err(setup_failure)?;
-    for address in settings.as_ref().unwrap_or(&own.settings).accepted.keys() {
+    for (address, accepted) in &settings.as_ref().unwrap_or(&own.settings).accepted {
         let Prize { terms, holdings, head, .. } = Prize::read(&*own.chain, *address)?;
         if !holdings.is_closed(&terms, head.time) {
-            let closes = show_time((holdings.ends_at + terms.grace) * 1_000);
+            let closes = show_time(holdings.closes_at(&terms) * 1_000);
             return Err(refused(
                 format!("the prize {address} is still open, so its referee may need the gas"),
                 &format!("Repeat this once the prize has closed, at {closes}."),
+            ));
+        }
+
+        let needed_until = holdings.needs_gas_until(&terms, accepted.budget);
+        if head.time < needed_until {
+            let latest = show_time(needed_until * 1_000);
+            return Err(refused(
+                format!("the prize {address} waits for its refund, which needs the gas"),
+                &format!("Repeat this once a referee has sent the refund, or after {latest}."),
             ));
         }
     }
@@ -121,15 +131,19 @@ fn wait_for_success(chain: &dyn Sponsoring, id: &[u8; 32], name: &str) -> Result
         Ok(is_waiting.then(|| format!("Waiting for the transaction {name}...")))
     });
 
-    let hint =
-        "`ganglion prize referee` shows the account's balance. Repeat this if coins are left.";
     match has_succeeded {
         Some(true) => Ok(()),
-        Some(false) => Err(refused(format!("the transaction {name} was reverted"), hint)),
+        Some(false) => Err(refused(
+            format!("the transaction {name} was reverted"),
+            "Only its fee was spent. Repeat this with the address of another wallet.",
+        )),
         None => {
             let cause = waited.err().map(|error| format!(": {error}")).unwrap_or_default();
             let message = format!("the transaction {name} is not known to be in a block{cause}");
-            Err(Failure::environment(Code::CHAIN_UNREACHABLE, message).with_hint(hint))
+            Err(Failure::environment(Code::CHAIN_UNREACHABLE, message).with_hint(
+                "The transfer can still arrive, for example when fees fall, and no other withdrawal \
+                 is possible while it waits. `ganglion prize referee` shows the account's balance.",
+            ))
         }
     }
 }
