@@ -216,7 +216,7 @@ enum Command {
     Recover(operate::recover::RecoverArgs),
     /// Diagnose node problems and suggest fixes
     Doctor(Box<operate::doctor::DoctorArgs>),
-    /// Explain an error, a notice or an alert, and how to fix it
+    /// Explain an error, an alert or a term, or print a page of the manual
     Explain(help::explain::ExplainArgs),
     /// List a node's peers
     Peers(inspect::peers::PeersArgs),
@@ -302,6 +302,12 @@ fn report_failure(failure: &Failure, json: bool) -> Exit {
         text.lines().for_each(|line| output::note(&format!("<3>{line}")));
     } else {
         output::note(text.trim_end());
+    }
+
+    // A person may not have the `docs` folder. Scripts keep getting only the error.
+    let is_for_a_person = !json && io::stderr().is_terminal();
+    if is_for_a_person && let Some(page) = help::manual::page_named_in(&text) {
+        output::note(&format!("  To read that page, run `ganglion explain {page}`."));
     }
     failure.exit()
 }

@@ -1,5 +1,5 @@
-//! `ganglion explain`: prints the meaning and the hint of error codes and notices, and the runbooks
-//! of alerts.
+//! `ganglion explain`: looks up error codes, notices, alerts, causes of lost score, terms and pages
+//! of the manual.
 
 use std::ffi::OsStr;
 use std::fmt::Write as _;
@@ -11,69 +11,86 @@ use ganglion_base::internal::most_similar;
 use serde_json::{Value, json};
 
 use super::alerts::{self, Alert};
+use super::entries::{self, Condition, Term};
+use super::manual::Page;
 use crate::cli::exit::Failure;
+use crate::cli::inspect::epoch::wrapped;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
-/// The manual's table of notices, which is their only description.
-const NOTICES: &str = include_str!("../../../../docs/operating/notices.md");
-
-/// Explain an error code, a notice or an alert, and suggest a fix.
+/// Explain an error, an alert or a term, or print a page of the manual.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Every error prints its code in brackets, and docs/ERRORS.md lists them all. Without a code, this
-command prints every code and its meaning. For a Prometheus alert, it prints the runbook.
+Every error prints its code in brackets. This command explains that code, and suggests a fix. It
+does the same for a notice of `status`, a cause of `rounds` and a Prometheus alert. It also knows
+the glossary, and has the whole manual, whose contents are in docs/SUMMARY.md. Without a name, it
+lists every error code.
 
 Examples:
   ganglion explain data-locked
-  ganglion explain awaiting_history
+  ganglion explain scorer_failed
   ganglion explain GanglionDown
+  ganglion explain 'leader rule'
+  ganglion explain docs/guides/mine.md | less
   ganglion explain --json | jq -r '.codes[].code'")]
 pub(crate) struct ExplainArgs {
-    /// The code of an error or a notice, as printed by a command or returned by the API, or the
-    /// name of an alert
+    /// The code of an error, a notice or a problem in a round, the name of an alert, a term, or the
+    /// path of a page
     #[arg(value_parser = CodeParser, hide_possible_values = true)]
     code: Option<Named>,
 }
 
-/// What a code names. A few name both.
+/// Everything that a word names. For example, `not_registered` is both an error and a cause.
 #[derive(Clone, Debug)]
 struct Named {
     error: Option<Code>,
-    notice: Option<Notice>,
-    alert: Option<Alert>,
+    notices: Vec<Condition>,
+    causes: Vec<Condition>,
+    alerts: Vec<Alert>,
+    terms: Vec<Term>,
+    page: Option<Page>,
 }
 
-#[derive(Clone, Debug, serde::Serialize)]
-struct Notice {
-    code: String,
-    meaning: String,
-    cure: String,
-}
+impl Named {
+    fn find(word: &str) -> Option<Self> {
+        let code = word.replace('-', "_");
+        let with_code =
+            |all: Vec<Condition>| all.into_iter().filter(|it| it.code == code).collect();
+        let mut named = Self {
+            error: Code::named(word).or_else(|| Code::named(&format!("rule-{word}"))),
+            notices: with_code(entries::notices()),
+            causes: with_code(entries::causes()),
+            alerts: Vec::from_iter(Alert::named(word)),
+            terms: entries::terms().into_iter().filter(|term| term.is_named(word)).collect(),
+            page: None,
+        };
 
-fn notices() -> impl Iterator<Item = Notice> {
-    NOTICES.lines().filter_map(|row| {
-        let (code, rest) = row.strip_prefix('`')?.split_once("` | ")?;
-        let (meaning, cure) = rest.split_once(" | ")?;
-        Some(Notice { code: code.into(), meaning: plain(meaning), cure: plain(cure) })
-    })
-}
-
-/// Turns each Markdown link into its text, followed by the page's path.
-fn plain(mut cell: &str) -> String {
-    let mut text = String::new();
-    while let Some((before, rest)) = cell.split_once('[')
-        && let Some((label, rest)) = rest.split_once("](")
-        && let Some((target, after)) = rest.split_once(')')
-    {
-        let page = target.strip_prefix("../").map_or(format!("operating/{target}"), Into::into);
-        let _ = write!(text, "{before}{label} (docs/{page})");
-        cell = after;
+        // A page is long, so `anchors` gives only the term, and `docs/ANCHORS.md` the page.
+        if named.describe().is_empty() {
+            named.page = Some(Page::named(word)?);
+        }
+        Some(named)
     }
-    text + cell
+
+    fn describe(&self) -> String {
+        let condition = |kind: &str, Condition { code, meaning, cure }: &Condition| {
+            format!("{kind}[{code}]\n{meaning}\n  help: {cure}\n")
+        };
+
+        // Conditions come first, because an alert names them, and an error of the same name may be
+        // unrelated.
+        let mut parts = Vec::from_iter(self.notices.iter().map(|it| condition("notice", it)));
+        parts.extend(self.causes.iter().map(|it| condition("cause", it)));
+        parts.extend(self.error.map(describe));
+        parts.extend(self.alerts.iter().map(Alert::describe));
+        parts.extend(self.terms.iter().map(|term| wrapped(&term.meaning)));
+        parts.extend(self.page.map(|page| page.text()));
+        parts.join("\n")
+    }
 }
 
-/// Parses an error code. Also accepts the API's spelling, with underscores and without `rule-`.
+/// Looks a word up. It also accepts the API's spelling of an error code, with underscores and
+/// without `rule-`.
 #[derive(Clone, Copy, Debug)]
 struct CodeParser;
 
@@ -87,13 +104,7 @@ impl TypedValueParser for CodeParser {
         value: &OsStr,
     ) -> Result<Named, clap::Error> {
         let text = value.to_string_lossy();
-        let error = Code::named(&text).or_else(|| Code::named(&format!("rule-{text}")));
-        let notice = notices().find(|notice| notice.code == text.replace('-', "_"));
-        let alert = Alert::named(&text);
-        if error.is_none() && notice.is_none() && alert.is_none() {
-            return Err(unknown_code(command, arg, &text));
-        }
-        Ok(Named { error, notice, alert })
+        Named::find(&text).ok_or_else(|| unknown_code(command, arg, &text))
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
@@ -103,14 +114,17 @@ impl TypedValueParser for CodeParser {
 
 /// Builds an error that suggests the nearest codes. clap's own error would list all of them.
 fn unknown_code(command: &Command, arg: Option<&Arg>, text: &str) -> clap::Error {
-    let tips = if let Some(nearest) = alerts::suggestions(text) {
+    let tips = if text.contains(['/', '.']) {
+        let nearest = most_similar(text, Page::paths(), 3).join(", ");
+        vec![format!("the nearest pages are {nearest}").into()]
+    } else if let Some(nearest) = alerts::suggestions(text) {
         vec![format!("the nearest alerts are {}", nearest.join(", ")).into()]
     } else {
         let spelling = text.to_lowercase().replace('_', "-");
         let nearest = most_similar(&spelling, Code::all().map(Code::name), 3).join(", ");
         vec![
             format!("the nearest codes are {nearest}").into(),
-            "`ganglion explain` lists all codes".into(),
+            "`ganglion explain` lists all codes, and `ganglion explain glossary` all terms".into(),
         ]
     };
     let arg = arg.map(ToString::to_string).unwrap_or_default();
@@ -130,24 +144,19 @@ pub(crate) fn run(global: &Global, args: &ExplainArgs) -> Result<(), Failure> {
             .filter(|(_, listed)| named.is_none_or(|named| named.error == Some(*listed)))
             .map(|(area, listed)| value(area, listed))
             .collect();
-        let notices = named.map_or(notices().collect(), |it| Vec::from_iter(it.notice.clone()));
-        let alerts = named.map_or(Alert::all().collect(), |it| Vec::from_iter(it.alert.clone()));
-        let schema = "ganglion/explain/1";
-        return output::print_json(
-            &json!({"schema": schema, "codes": codes, "notices": notices, "alerts": alerts}),
-        );
+        let page = named.and_then(|named| named.page);
+        return output::print_json(&json!({
+            "schema": "ganglion/explain/1",
+            "codes": codes,
+            "notices": named.map_or_else(entries::notices, |named| named.notices.clone()),
+            "causes": named.map_or_else(entries::causes, |named| named.causes.clone()),
+            "alerts": named.map_or_else(|| Alert::all().collect(), |named| named.alerts.clone()),
+            "terms": named.map_or_else(entries::terms, |named| named.terms.clone()),
+            "page": page.map(|page| json!({"path": page.path, "text": page.text()})),
+        }));
     }
 
-    let Some(Named { error, notice, alert }) = named else { return output::print(&list()) };
-    if let Some(alert) = alert {
-        return output::print(&alert.describe());
-    }
-
-    let notice = notice.iter().map(|Notice { code, meaning, cure }| {
-        format!("notice[{code}]\n{meaning}\n  help: {cure}\n")
-    });
-    // The notice comes first, because a page names it, and an error of that name may be unrelated.
-    output::print(&Vec::from_iter(notice.chain(error.map(describe))).join("\n"))
+    output::print(&named.map_or_else(list, Named::describe))
 }
 
 fn value(area: &str, code: Code) -> Value {
@@ -182,15 +191,15 @@ mod tests {
     use crate::cli::Cli;
 
     #[test]
-    fn every_notice_is_explained_without_markup() {
-        let mut explained = Vec::from_iter(notices().map(|notice| notice.code));
-        let mut all = ganglion_services::notices::CODES.to_vec();
-        explained.sort_unstable();
-        all.sort_unstable();
-        assert_eq!(explained, all);
+    fn causes_terms_and_pages_are_explained() {
+        let explained = |word: &str| Named::find(word).unwrap().describe();
 
-        let cell = "See [one](../API.md#b), or [two](disk.md).";
-        assert_eq!(plain(cell), "See one (docs/API.md#b), or two (docs/operating/disk.md).");
+        assert!(explained("scorer-failed").starts_with("cause[scorer_failed]\n"));
+        assert!(explained("not_registered").contains("error[rule-not-registered]"));
+        assert!(explained("coldkey").starts_with("Coldkey"));
+        assert!(explained("docs/guides/mine.md").starts_with("# "));
+        assert!(explained("docs/API.md#access").starts_with("## Access\n"));
+        assert_eq!(Named::find("anchors").unwrap().page, None);
     }
 
     /// Describes the first unknown subcommand or flag in a command line. Values are not checked.
@@ -311,6 +320,7 @@ mod tests {
             ("nope", "the nearest codes are "),
             ("PORT_TAKN", "are port-taken, "),
             ("locked", "data-locked"),
+            ("docs/guides/mien.md", "the nearest pages are docs/guides/mine.md, "),
             ("GanglionDwon", "the nearest alerts are GanglionDown, "),
         ] {
             let error = Cli::try_parse_from(["ganglion", "explain", word]).unwrap_err().to_string();
