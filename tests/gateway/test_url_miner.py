@@ -11,6 +11,7 @@ from upstream import answer
 from wire import CHAT, TIMEOUT, Exchange
 
 from tests.harness import REPOSITORY
+from tests.harness.checks import CommandError
 
 
 def begin_task(net, value, **fields):
@@ -68,9 +69,16 @@ FAULTS = {
 def test_a_bad_reply_fails_one_call(net, server, name):
     exchange = begin_task(net, server.script(FAULTS[name]).prompt)
     error = json.loads(exchange.read())
-    assert exchange.response.status == 504, error
+    assert exchange.response.status == 502, error
     assert "private-server-detail" not in error["message"]
     assert outputs(begin_task(net, 1)) == [{"echo": 1}]
+
+
+def test_task_submit_does_not_call_a_models_error_a_timeout(net, server):
+    task = json.dumps(server.script(FAULTS["500"]).prompt)
+    with pytest.raises(CommandError, match=r"error\[nobody-answered\]") as raised:
+        net.gateway.cli("task", "submit", "--input", task, "--timeout", f"{TIMEOUT}s")
+    assert "more time does not help" in str(raised.value)
 
 
 def test_a_timeout_or_a_disconnect_closes_the_request(net, server):

@@ -70,6 +70,8 @@ def handle(method: str, params: dict[str, Any], word: str, hello: dict[str, Any]
                 raise ValueError("the task generator is broken")
             return {"tasks": [{"input": task, "secret": 0}] * params["n"]}
         case "forward":
+            if params["input"] == "invalid":
+                raise TypeError("the input is invalid")
             misbehave(word, "crashes", "times-out")
             if word == "quotes-itself":
                 sys.exit(word)
@@ -106,6 +108,8 @@ def main() -> None:
                 reply = {"result": environment.handle(method, params.get("action", ""))}
             else:
                 reply = {"result": handle(method, params, word, hello)}
+        except TypeError as error:
+            reply = {"error": {"code": -32602, "message": str(error)}}
         except ValueError as error:
             reply = {"error": {"code": -32603, "message": str(error)}}
         print(json.dumps({"jsonrpc": "2.0", "id": call["id"], **reply}), flush=True)

@@ -89,6 +89,18 @@ def check_texts(net: Workload, lost: Json) -> None:
             require(LOSER not in node.request(route)[1], f"{route} of {node.name} has the text")
 
 
+def check_hosted(net: Workload) -> None:
+    """Requires that the host names the leader, and blames a bad input on its sender."""
+    host, author = net.nodes["observer"], net.nodes["author"]
+    (answer,) = json.loads(host.text("/v1/tasks", {"input": 0}))["answers"]
+    keys = (answer["hotkey"], answer["leader_hotkey"])
+    require(keys == (host.hotkey, author.hotkey), f"the host answered {answer}")
+    shown = host.cli("task", "submit", "--input", "0")
+    require(f"{author.hotkey[:6]}..{author.hotkey[-4:]}" in shown, f"another miner: {shown}")
+    status, text = host.request("/v1/tasks", {"input": "invalid"})
+    require(status == 400, f"a bad input got {status}: {text}")
+
+
 def private_entries(context: Context) -> Figures:
     with running(context, spec()) as net:
         judge, outsiders = net.nodes["v"], [net.nodes[name] for name in OUTSIDERS]
@@ -107,7 +119,8 @@ def private_entries(context: Context) -> Figures:
             output = fetch(node, entry)
             require("submission-private" in output and until in output, f"{node.name}: {output}")
             require(not any(node.directory.glob("submissions/*/index")), f"{node.name} stores it")
-        require(until in ask_host()[1], f"the host answered {ask_host()}")
+        refusal = ask_host()[1]
+        require(until in refusal and "is public" in refusal, f"the host answered {refusal}")
         require(fetch(judge, entry) == WINNER, "the validator's operator cannot download it")
         # The validator alone must supply the released entry.
         author = net.processes[-1]
@@ -120,6 +133,7 @@ def private_entries(context: Context) -> Figures:
             require(fetch(node, entry) == WINNER, f"{node.name} lacks the released entry")
             require("submission-private" in fetch(node, lost), f"{node.name} got the lost entry")
         wait_for("the hosted leader", lambda: WINNER in ask_host()[1], 60, "observer")
+        check_hosted(net)
         return {"refused": refused, "released_at": release, "downloads": len(outsiders)}
 
 

@@ -9,6 +9,7 @@ pub use crate::lead_risks::{LeadAtRisk, OpForecast, RevisionRisks, RiskyRevision
 #[cfg(feature = "consensus")]
 pub use crate::leaderboard::track_result;
 pub use crate::ledger::LedgerReport;
+pub use crate::no_answer::{NoAnswer, NoAnswerCause};
 pub use crate::outcome_kind::OutcomeKind;
 pub use crate::outcomes::{IntendedRole, OwnOutcomes};
 pub use crate::package_readme::{PackageReadme, ReadmeElement};
@@ -29,7 +30,7 @@ pub use crate::ranking_text::{
     METRICS_WITHHELD, MetricColumns, RankingTable, show_marked_score, source_of_figures,
 };
 #[cfg(feature = "consensus")]
-pub use crate::ranks::{present_best, ranking};
+pub use crate::ranks::{TrackPay, present_best, ranking};
 pub use crate::revisions::{HotkeyVoter, LastUpgrade, RevisionsReport, Revocable};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use crate::statement::{

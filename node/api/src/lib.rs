@@ -32,6 +32,7 @@ mod marking;
 #[cfg(feature = "consensus")]
 mod marking_reason;
 mod miners;
+mod no_answer;
 mod outcome_kind;
 mod outcomes;
 pub mod own_weights;

@@ -1,10 +1,11 @@
 //! The interface through which an API server sends external tasks to miners.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use ganglion_types::proto;
 
+use crate::no_answer::{NoAnswer, NoAnswerCause};
 use crate::types::{TaskAnswer, TaskAnswers};
 
 /// The answer of a competition's leader, which the answering node ran itself.
@@ -53,17 +54,27 @@ pub trait AskMiners: Send + Sync {
         None
     }
 
-    /// Like [`Self::ask_leader`], but may leave `output` null.
+    /// Like [`Self::ask_leader`], but gives the cause of a failure, and may leave `output` null.
     #[doc(hidden)]
     fn ask_leader_for_text(
         &self,
         input: Vec<u8>,
         timeout: Duration,
-    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
-        self.ask_leader(input, timeout)
+    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, NoAnswer>>> {
+        let began = Instant::now();
+        let asked = self.ask_leader(input, timeout)?;
+        Some(Box::pin(async move {
+            // A program's own implementation gives only a text, so the time tells the cause.
+            asked.await.map_err(|message| {
+                let is_late = began.elapsed() >= timeout;
+                let cause = if is_late { NoAnswerCause::Timeout } else { NoAnswerCause::Busy };
+                NoAnswer::new(cause, message)
+            })
+        }))
     }
 
-    /// Like [`Self::ask`], for the miners of `track` if one is named. It may leave `output` null.
+    /// Like [`Self::ask`], for the miners of `track` if one is named. It gives the cause of a
+    /// failure, and may leave `output` null.
     #[doc(hidden)]
     fn ask_in_track(
         &self,
@@ -71,11 +82,15 @@ pub trait AskMiners: Send + Sync {
         input: Vec<u8>,
         miners: u16,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
-        match track {
-            Some(_) => Box::pin(std::future::ready(Err("this node cannot ask a track".into()))),
-            None => self.ask(input, miners, timeout),
-        }
+    ) -> BoxFuture<'_, Result<TaskAnswers, NoAnswer>> {
+        Box::pin(async move {
+            if track.is_some() {
+                let message = "this node cannot ask a track";
+                return Err(NoAnswer::new(NoAnswerCause::Unavailable, message));
+            }
+            let asked = self.ask(input, miners, timeout).await;
+            asked.map_err(|message| NoAnswer::new(NoAnswerCause::Timeout, message))
+        })
     }
 
     /// Fetches one of a validator's latest tasks. The number is taken modulo the task count.

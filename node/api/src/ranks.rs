@@ -198,17 +198,41 @@ fn record(
     history(state, points).into_iter().max_by_key(|point| point.score_ppm)
 }
 
-fn add_pay(rows: &mut [RankedMiner], state: &State, result: &EpochResult) {
-    for row in &mut *rows {
-        // The uid may have been reassigned after the epoch was paid.
-        let uid = Uid::new(row.uid);
-        let paid = result.row(uid).filter(|paid| state.uid_of(&paid.hotkey) == Some(uid));
-        row.pay_rao = Amount(paid.map_or(0, |paid| paid.paid.get()));
+/// What a track's miners were paid in one epoch.
+#[derive(Clone, Copy, Debug)]
+pub struct TrackPay<'a> {
+    state: &'a State,
+    result: &'a EpochResult,
+    total: u128,
+}
+
+impl<'a> TrackPay<'a> {
+    /// Adds up the pay of the track's miners in `result`.
+    #[must_use]
+    pub fn of(state: &'a State, track: TrackState<'_>, result: &'a EpochResult) -> Self {
+        let pay = Self { state, result, total: 0 };
+        Self { total: track.miners().map(|uid| u128::from(pay.rao(uid))).sum(), ..pay }
     }
 
-    let total: u128 = rows.iter().map(|row| u128::from(row.pay_rao.0)).sum();
+    fn rao(&self, uid: Uid) -> u64 {
+        // The uid may have been reassigned after the epoch was paid.
+        let paid = self.result.row(uid).filter(|paid| self.state.uid_of(&paid.hotkey) == Some(uid));
+        paid.map_or(0, |paid| paid.paid.get())
+    }
+
+    /// Returns a miner's share of that pay, in millionths.
+    #[must_use]
+    pub fn share_ppm(&self, uid: Uid) -> u32 {
+        // A miner that has just left the track is not part of the total.
+        (u128::from(self.rao(uid)) * 1_000_000 / self.total.max(1)).min(1_000_000) as u32
+    }
+}
+
+fn add_pay(rows: &mut [RankedMiner], pay: TrackPay<'_>) {
     for row in rows {
-        row.pay_share_ppm = (u128::from(row.pay_rao.0) * 1_000_000 / total.max(1)) as u32;
+        let uid = Uid::new(row.uid);
+        row.pay_rao = Amount(pay.rao(uid));
+        row.pay_share_ppm = pay.share_ppm(uid);
     }
 }
 
@@ -252,7 +276,7 @@ pub fn ranking(
     let points = now.into_iter().chain(wins).chain(reports.history);
     let history = history(state, points.collect());
 
-    add_pay(&mut miners, state, result);
+    add_pay(&mut miners, TrackPay::of(state, track, result));
     let unscored = miners.iter().rposition(|row| row.score_ppm.is_some()).map_or(0, |at| at + 1);
     miners[unscored..].sort_by_key(|row| Reverse(row.pay_rao.0));
 

@@ -19,6 +19,7 @@ pub mod internal;
 pub mod keys;
 pub mod metrics;
 mod node;
+mod pace;
 pub mod receipt;
 mod render;
 mod routing;

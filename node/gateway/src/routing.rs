@@ -16,6 +16,7 @@ use tokio::time::Instant;
 
 use crate::audit::{Outcome, SampledCall};
 use crate::features::Features;
+use crate::pace::Pace;
 use crate::wire::Failure;
 use crate::{Miner, Subnet, lock};
 
@@ -77,6 +78,7 @@ struct Stats {
     /// The time until which the miner gets no sampled calls.
     paused_until: Option<Instant>,
     features: Features,
+    pace: Pace,
 }
 
 /// A miner's concurrency limit, learned from a `Busy` reply.
@@ -234,6 +236,11 @@ impl Router {
     /// Runs `visit` on the record of a miner's optional features.
     pub(crate) fn features<T>(&self, miner: &Hotkey, visit: impl FnOnce(&mut Features) -> T) -> T {
         visit(&mut lock(&self.state).stats.entry(*miner).or_default().features)
+    }
+
+    /// Runs `visit` on the record of a miner's pace on tasks.
+    pub(crate) fn pace<T>(&self, miner: &Hotkey, visit: impl FnOnce(&mut Pace) -> T) -> T {
+        visit(&mut lock(&self.state).stats.entry(*miner).or_default().pace)
     }
 
     /// Makes a miner skip [`PENALTY`] turns.

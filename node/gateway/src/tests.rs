@@ -2,6 +2,7 @@
 
 mod audit;
 mod messages;
+mod tasks;
 mod tracks;
 
 mod clients;

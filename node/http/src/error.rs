@@ -133,6 +133,7 @@ const fn code_of(status: StatusCode) -> Code {
         StatusCode::MISDIRECTED_REQUEST => Code::WRONG_HOST,
         StatusCode::UNPROCESSABLE_ENTITY => Code::REFUSED,
         StatusCode::TOO_MANY_REQUESTS => Code::RATE_LIMITED,
+        StatusCode::BAD_GATEWAY => Code::NOBODY_ANSWERED,
         StatusCode::SERVICE_UNAVAILABLE => Code::UNAVAILABLE,
         StatusCode::REQUEST_TIMEOUT | StatusCode::GATEWAY_TIMEOUT => Code::TIMEOUT,
         StatusCode::INSUFFICIENT_STORAGE => Code::SUBMISSION_STORAGE,

@@ -3,16 +3,18 @@
 //! One task owns the runner and handles calls sequentially. It loads a new leader as soon as the
 //! ledger records it, or once it is released if submissions are private.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_api::LeaderAnswer;
+use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::TaskAnswer;
 use ganglion_base::internal::is_json;
 use ganglion_base::units::now_ms;
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
+use ganglion_sandbox::internal::error_code;
 use ganglion_sandbox::{Instance, Limits, Sandbox};
 use ganglion_services::view::View;
 use ganglion_subnet::internal::TrackTask;
@@ -22,7 +24,9 @@ use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, Uid, hex, sign
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 
+use crate::calls::tasks::cause_of;
 use crate::submissions::{Submissions, Unavailable, Unpacked};
+use crate::task_server::failure_of_code;
 use crate::workers::{Runners, conditions};
 
 /// Log target, which operators name in `log_level`.
@@ -45,7 +49,9 @@ pub(crate) struct HostedLeader {
 struct Call {
     input: Vec<u8>,
     deadline: Instant,
-    reply: oneshot::Sender<Result<LeaderAnswer, String>>,
+    /// When the leader got the task.
+    began: Arc<OnceLock<Instant>>,
+    reply: oneshot::Sender<Result<LeaderAnswer, NoAnswer>>,
 }
 
 impl HostedLeader {
@@ -65,14 +71,22 @@ impl HostedLeader {
         &self,
         input: Vec<u8>,
         limit: Duration,
-    ) -> Result<LeaderAnswer, String> {
+    ) -> Result<LeaderAnswer, NoAnswer> {
         let (reply, answer) = oneshot::channel();
-        let deadline = Instant::now() + limit;
-        let call = Call { input, deadline, reply };
-        self.calls.try_send(call).map_err(|_| "too many tasks wait for the leader; try again")?;
-        timeout_at(deadline, answer).await.ok().and_then(Result::ok).unwrap_or_else(|| {
-            Err(format!("the leader did not answer within {} ms", limit.as_millis()))
-        })
+        let arrived = Instant::now();
+        let deadline = arrived + limit;
+        let began = Arc::<OnceLock<Instant>>::default();
+        let call = Call { input, deadline, began: Arc::clone(&began), reply };
+        self.calls.try_send(call).map_err(|_| {
+            NoAnswer::new(NoAnswerCause::Busy, "too many tasks wait for the leader")
+        })?;
+
+        match timeout_at(deadline, answer).await {
+            Ok(Ok(Ok(answer))) => Ok(answer),
+            // At the deadline, the runner's own error says no more than that the time is up.
+            Ok(Ok(Err(error))) if Instant::now() < deadline => Err(error),
+            _ => Err(out_of_time(began.get().map_or(limit, |began| *began - arrived), limit)),
+        }
     }
 }
 
@@ -104,7 +118,7 @@ struct Host {
     key: SigningKey,
     running: Option<Running>,
     /// The last target that failed to load, the time of the next attempt, and the error.
-    failed: Option<(Target, Instant, String)>,
+    failed: Option<(Target, Instant, NoAnswer)>,
 }
 
 impl Host {
@@ -115,8 +129,8 @@ impl Host {
             tokio::select! {
                 call = inbox.recv() => match call {
                     Some(Call { reply, .. }) if reply.is_closed() => {}
-                    Some(Call { input, deadline, reply }) => {
-                        let _ = reply.send(self.answer(input, deadline).await);
+                    Some(Call { input, deadline, began, reply }) => {
+                        let _ = reply.send(self.answer(input, deadline, &began).await);
                     }
                     None => return self.stop().await,
                 },
@@ -133,7 +147,7 @@ impl Host {
     }
 
     /// Returns the runner of the current leader, starting or restarting it if necessary.
-    async fn leader(&mut self) -> Result<&mut Running, String> {
+    async fn leader(&mut self) -> Result<&mut Running, NoAnswer> {
         let state = self.view.state();
         let sandbox = self.runners.sandbox(&state);
         let target = sandbox.as_ref().ok().and_then(|(_, package)| self.target(&state, *package));
@@ -142,12 +156,21 @@ impl Host {
         });
         if !is_current {
             self.stop().await;
-            let (sandbox, _) = sandbox?;
-            let target =
-                target.ok_or_else(|| self.submissions.hosted(&state).err().unwrap_or_default())?;
+            let (sandbox, _) =
+                sandbox.map_err(|why| NoAnswer::new(NoAnswerCause::CannotHost, why))?;
+            let target = target.ok_or_else(|| self.nothing_to_host(&state))?;
             self.running = Some(self.load(&state, &sandbox, target).await?);
         }
-        self.running.as_mut().ok_or_else(String::new)
+        self.running.as_mut().ok_or_else(not_loaded)
+    }
+
+    /// Explains why the ledger names no submission that this node may run.
+    fn nothing_to_host(&self, state: &State) -> NoAnswer {
+        let cause = match self.submissions.track_to_host(state) {
+            Some(_) => NoAnswerCause::NoPublicLeader,
+            None => NoAnswerCause::CannotHost,
+        };
+        NoAnswer::new(cause, self.submissions.hosted(state).err().unwrap_or_default())
     }
 
     fn target(&self, state: &State, package: Option<Digest>) -> Option<Target> {
@@ -164,7 +187,7 @@ impl Host {
         state: &State,
         sandbox: &Sandbox,
         target: Target,
-    ) -> Result<Running, String> {
+    ) -> Result<Running, NoAnswer> {
         if let Some((failed, again, why)) = &self.failed
             && *failed == target
             && Instant::now() < *again
@@ -176,13 +199,14 @@ impl Host {
             .submissions()
             .get(&target.uid)
             .zip(conditions(state, target.track))
-            .ok_or_else(String::new)?;
+            .ok_or_else(not_loaded)?;
         let files =
             self.submissions.unpacked(submission).await.map_err(|unavailable| {
                 let (Unavailable::Missing(why)
                 | Unavailable::Invalid(why)
                 | Unavailable::Machine(why)) = unavailable;
-                format!("the leader's submission is not available on this node yet: {why}")
+                let summary = "the leader's submission is not available on this node yet";
+                NoAnswer::new(NoAnswerCause::Unavailable, format!("{summary}: {why}"))
             })?;
 
         let uid = target.uid;
@@ -195,13 +219,19 @@ impl Host {
             Err(error) => {
                 tracing::warn!(target: LOG, %uid, %error, "cannot host the leader's submission");
                 let why = format!("this node cannot run the leader's submission: {error}");
+                let why = NoAnswer::new(NoAnswerCause::CannotHost, why);
                 self.failed = Some((target, Instant::now() + RETRY_AFTER, why.clone()));
                 Err(why)
             }
         }
     }
 
-    async fn answer(&mut self, input: Vec<u8>, deadline: Instant) -> Result<LeaderAnswer, String> {
+    async fn answer(
+        &mut self,
+        input: Vec<u8>,
+        deadline: Instant,
+        began: &OnceLock<Instant>,
+    ) -> Result<LeaderAnswer, NoAnswer> {
         let state = self.view.state();
         let key = self.key.clone();
         let nonce = fastrand::u64(..);
@@ -213,13 +243,14 @@ impl Host {
         let task = format!("{}@{submission}", state.manifest().task.task_type);
         let request = request_digest(&me, nonce, &task, &input);
 
+        began.get_or_init(Instant::now);
+        let failed = |message: String| NoAnswer::new(NoAnswerCause::ModelFailed, message);
         let answer = instance.forward(input, deadline).await;
-        let answer = answer.map_err(|failure| format!("the leader failed: {failure}"))?;
+        let answer = answer.map_err(|failure| failed(format!("the leader failed: {failure}")))?;
+
         let note = note(&state);
-        let output = answer.output.map_err(|why| match note {
-            Some(note) => format!("the leader gave no answer: {why}. {note}"),
-            None => format!("the leader gave no answer: {why}"),
-        })?;
+        let code = error_code(&answer);
+        let output = answer.output.map_err(|why| no_output(code, &why, note))?;
 
         let digest = Digest::new(*blake3::hash(&output).as_bytes());
         let receipt = Receipt { signer: me, request, output: digest, time: now_ms() };
@@ -228,7 +259,8 @@ impl Host {
         let output_json = String::from_utf8(output).ok().filter(|text| is_json(text));
         let answer = TaskAnswer {
             output: serde_json::Value::Null,
-            output_json: output_json.ok_or("the leader's answer is not JSON")?,
+            output_json: output_json
+                .ok_or_else(|| failed("the leader's answer is not JSON".into()))?,
             caller: me.to_string(),
             nonce: nonce.to_string(),
             uid: target.uid.get(),
@@ -243,10 +275,63 @@ impl Host {
     }
 }
 
+/// Gives the runner's error `code` the meaning that it has from a miner's worker.
+fn no_output(code: Option<i64>, why: &str, note: Option<&str>) -> NoAnswer {
+    let cause = code.map(failure_of_code).map_or(NoAnswerCause::ModelFailed, cause_of);
+    let summary = match cause {
+        NoAnswerCause::InvalidInput => "the leader refused the input",
+        _ => "the leader gave no answer",
+    };
+    let note = note.map(|note| format!(". {note}")).unwrap_or_default();
+    NoAnswer::new(cause, format!("{summary}: {why}{note}"))
+}
+
+fn not_loaded() -> NoAnswer {
+    NoAnswer::new(NoAnswerCause::Unavailable, "the leader's submission is not loaded")
+}
+
+/// Explains a call that ran out of time after waiting for `queued`. As with miners, a task that
+/// waited for a third of its time is blamed on the load, and not on the model.
+fn out_of_time(queued: Duration, limit: Duration) -> NoAnswer {
+    if queued >= limit / 3 {
+        return NoAnswer::new(
+            NoAnswerCause::Busy,
+            "the leader is busy with other tasks, or loading",
+        );
+    }
+    let message = format!("the leader did not answer within {} ms", limit.as_millis());
+    NoAnswer::new(NoAnswerCause::Timeout, message)
+}
+
 /// Returns a note for callers on the hosted leader's limitations, if the subnet has episodes.
 fn note(state: &State) -> Option<&'static str> {
     (state.hyperparameters().extensions.competition?.max_steps > 0).then_some(
         "This subnet has episodes, but a hosted leader has no environment or tools. It takes each \
          input as the first observation of a new episode, and returns one action.",
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_worker::protocol::{DECLINED, INVALID_PARAMS};
+
+    use super::*;
+
+    #[test]
+    fn a_runners_error_means_what_a_miners_does() {
+        for (code, cause) in [
+            (Some(INVALID_PARAMS), NoAnswerCause::InvalidInput),
+            (Some(DECLINED), NoAnswerCause::Refused),
+            (Some(-32_603), NoAnswerCause::ModelFailed),
+            (None, NoAnswerCause::ModelFailed),
+        ] {
+            assert_eq!(no_output(code, "why", None).cause, cause, "{code:?}");
+        }
+    }
+
+    #[test]
+    fn a_task_that_queued_for_long_is_busy_and_not_late() {
+        let cause = |queued| out_of_time(Duration::from_secs(queued), Duration::from_secs(6)).cause;
+        assert_eq!([cause(1), cause(2)], [NoAnswerCause::Timeout, NoAnswerCause::Busy]);
+    }
 }

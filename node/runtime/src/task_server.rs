@@ -255,16 +255,22 @@ impl Server {
     }
 }
 
+/// Returns the meaning of the error code with which a worker or a runner replied to a task.
+pub(crate) const fn failure_of_code(code: i64) -> Failure {
+    match code {
+        INVALID_PARAMS => Failure::Invalid,
+        DECLINED => Failure::Declined,
+        _ => Failure::Failed,
+    }
+}
+
 /// Logs a worker error and returns the failure to send to the caller. The failure never includes
 /// the worker's message, which may reveal paths or secrets. That message may also quote a prompt,
 /// so the text to log is passed separately as `logged`.
 pub(crate) fn failure(caller: Hotkey, error: &WorkerError, logged: &str) -> Failure {
     let failure = match error {
-        WorkerError::Refused { error, .. } if error.code == INVALID_PARAMS => Failure::Invalid,
-        WorkerError::Refused { error, .. } if error.code == DECLINED => Failure::Declined,
-        WorkerError::Refused { .. }
-        | WorkerError::Malformed { .. }
-        | WorkerError::WentDown { .. } => Failure::Failed,
+        WorkerError::Refused { error, .. } => failure_of_code(error.code),
+        WorkerError::Malformed { .. } | WorkerError::WentDown { .. } => Failure::Failed,
         WorkerError::NotReady { .. } | WorkerError::Stopped => Failure::NotReady,
         WorkerError::Busy { .. } => return Failure::Busy,
         WorkerError::Timeout { .. } => Failure::Timeout,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use ganglion_worker::internal::TrackHello;
 use ganglion_worker::protocol::{
-    ANY_TASK, Forward, ForwardReply, Hello, PROTOCOL, RpcError, read_reply,
+    ANY_TASK, Forward, ForwardReply, Hello, INVALID_PARAMS, PROTOCOL, RpcError, read_reply,
 };
 use ganglion_worker::{Role, WorkerInfo};
 use serde::Serialize;
@@ -26,6 +26,15 @@ pub struct Answer {
     pub output: Result<Vec<u8>, String>,
     /// Time from the call to the reply.
     pub latency: Duration,
+    /// See [`error_code`].
+    error_code: Option<i64>,
+}
+
+/// Returns the worker protocol's error code, if the runner replied with an error or the input
+/// could not be sent to it.
+#[must_use]
+pub const fn error_code(answer: &Answer) -> Option<i64> {
+    answer.error_code
 }
 
 /// A runner that has loaded its submission. Dropping it kills all its processes, and blocks until
@@ -59,7 +68,14 @@ struct ForwardParams {
     step: Option<u32>,
 }
 
-type Reply = Result<Box<RawValue>, String>;
+type Reply = Result<Box<RawValue>, ErrorReply>;
+
+struct ErrorReply {
+    /// The runner's error code; `None` if its reply was too long to read.
+    code: Option<i64>,
+    /// A short, printable message.
+    message: String,
+}
 
 impl Instance {
     pub(crate) fn new(process: Process, limits: &Limits, subnet: &Subnet) -> Self {
@@ -95,7 +111,7 @@ impl Instance {
             TrackHello { hello, track, is_first: false, data: None },
             Instant::now() + limit,
         );
-        let info = self.receive().await?.and_then(|info| {
+        let info = self.receive().await?.map_err(|error| error.message).and_then(|info| {
             serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
         });
 
@@ -140,7 +156,11 @@ impl Instance {
             self.process.pipes.log.reset();
             self.ask(input, None, deadline, Instant::now() + self.limits.time).await
         };
-        let late = || Answer { output: Err("no answer in time".into()), latency: began.elapsed() };
+        let late = || Answer {
+            output: Err("no answer in time".into()),
+            latency: began.elapsed(),
+            error_code: None,
+        };
         timeout_at(deadline, call).await.unwrap_or_else(|_| Ok(late()))
     }
 
@@ -159,7 +179,10 @@ impl Instance {
         let began = Instant::now();
         let input = match one_line(input, self.subnet.payloads.input) {
             Ok(input) => input,
-            Err(why) => return Ok(Answer { output: Err(why), latency: Duration::ZERO }),
+            Err(why) => {
+                let error_code = Some(INVALID_PARAMS);
+                return Ok(Answer { output: Err(why), latency: Duration::ZERO, error_code });
+            }
         };
         let left = deadline.min(due).saturating_duration_since(began).as_millis();
         let deadline_ms = u64::try_from(left).unwrap_or(u64::MAX);
@@ -168,12 +191,14 @@ impl Instance {
         self.send("forward", ForwardParams { forward, step }, due);
         let reply = self.receive().await?;
         let latency = began.elapsed();
+        let error_code = reply.as_ref().err().and_then(|error| error.code);
+        let reply = reply.map_err(|error| error.message);
         let output = reply.and_then(|reply| output(&reply, self.subnet.payloads.output));
         if output.is_err() {
             // Check whether an exceeded limit caused the error.
             self.measure().await?;
         }
-        Ok(Answer { output, latency })
+        Ok(Answer { output, latency, error_code })
     }
 
     /// Returns the failure that has made the instance unusable, if one has been detected.
@@ -288,10 +313,14 @@ impl Instance {
             // could make inputs pile up in memory.
             if pipes.is_flushed() {
                 if line.bytes > line.kept.len() && line.kept.starts_with(b"{") {
-                    return Some(Err(too_long("answer", line.bytes, self.subnet.payloads.output)));
+                    let message = too_long("answer", line.bytes, self.subnet.payloads.output);
+                    return Some(Err(ErrorReply { code: None, message }));
                 }
                 if let Some((_, reply)) = read_reply(&line.kept).filter(|(id, _)| *id == self.id) {
-                    return Some(reply.map_err(|RpcError { message, .. }| quote(message)));
+                    return Some(reply.map_err(|RpcError { code, message }| ErrorReply {
+                        code: Some(code),
+                        message: quote(message),
+                    }));
                 }
             }
             // Charge at least 64 bytes per line, because every line has a fixed processing cost.

@@ -529,6 +529,23 @@ fn task_route_enforces_bounds() {
 }
 
 #[test]
+fn an_answer_has_its_miners_share_of_the_pay() {
+    let world = subnet_with_history();
+    let call = json!({"input": "signed", "miners": 5, "omit_output": true});
+    let reply = world.client().post_value("/v1/tasks", &call, None).unwrap();
+    let graph: Metagraph = world.client().get("/v1/metagraph").unwrap();
+
+    let paid = |uid: usize| u128::from(graph.rows[uid].paid_rao.0);
+    assert!(paid(3) > paid(4) && paid(4) > 0);
+    for uid in [3, 4] {
+        let answer = &reply["answers"][uid];
+        let share = paid(uid) * 1_000_000 / (paid(3) + paid(4));
+        assert_eq!(answer["pay_share_ppm"].as_u64().map(u128::from), Some(share));
+        assert_eq!((answer.get("output"), &answer["output_json"]), (None, &json!("7")));
+    }
+}
+
+#[test]
 fn excess_task_calls_get_retry_after() {
     let world = World::new(&[50], 2);
     world.miners.hold.store(true, std::sync::atomic::Ordering::SeqCst);

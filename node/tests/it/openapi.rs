@@ -73,6 +73,7 @@ fn every_response_matches_its_schema() {
         ("/v1/ops/check", "{}", 400),
         ("/v1/ops", operation.as_str(), 202),
         ("/v1/tasks", r#"{"input": [1]}"#, 200),
+        ("/v1/tasks", r#"{"input": "signed", "omit_output": true}"#, 200),
         ("/v1/tasks", r#"{"input": [1], "miners": 17}"#, 400),
         ("/v1/forks", "{}", 400),
         ("/v1/weights", r#"{"weights": {}}"#, 409),

@@ -276,7 +276,8 @@ impl AskMiners for Miners {
             }
             assert!(serde_json::from_slice::<serde_json::Value>(&input).is_ok());
             let answer = |uid: u16| TaskAnswer {
-                output_json: String::new(),
+                // A program's own implementation may leave the signed text out.
+                output_json: if input == b"\"signed\"" { "7".into() } else { String::new() },
                 caller: String::new(),
                 nonce: String::new(),
                 output: serde_json::json!({"label": 7}),

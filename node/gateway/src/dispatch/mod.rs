@@ -2,6 +2,7 @@
 
 mod answer;
 mod search;
+pub(crate) mod tasks;
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, Hasher as _, RandomState};
@@ -324,7 +325,8 @@ impl Dispatcher {
     }
 
     /// Starts a search for `miners` miners other than this node, for a task with the timeout
-    /// `limit`. If several are wanted, they are picked in strict order of incentive.
+    /// `limit`. If several are wanted, they are picked in strict order of incentive. If one is, a
+    /// miner with under a tenth of the best incentive is never picked.
     #[must_use]
     pub fn search_for_task(&self, miners: u16, limit: Duration) -> Search {
         let subnet = self.subnet();
@@ -334,7 +336,12 @@ impl Dispatcher {
             is_probe: false,
         };
         let plan = Plan { criteria, exhaustive: true, queue_time: self.timeouts.queue.min(limit) };
-        Search::new(&self.router, &subnet, plan, |miner| miner.hotkey != subnet.me)
+        let mut search =
+            Search::new(&self.router, &subnet, plan, |miner| miner.hotkey != subnet.me);
+        if miners <= 1 {
+            search.apply_floor(&subnet);
+        }
+        search
     }
 
     /// Sends a task's input to one miner. Returns its output and the unverified receipt.

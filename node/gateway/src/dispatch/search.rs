@@ -17,6 +17,9 @@ use crate::{Miner, Subnet};
 pub(crate) const MIN_INCENTIVE_PERCENT: u64 = 80;
 /// The lower minimum incentive, in percent, for a call that has waited half of the queue time.
 const BUSY_MIN_INCENTIVE_PERCENT: u64 = 34;
+/// The incentive below which a miner never gets a task that asks for one miner, in percent of the
+/// track's best.
+const TASK_FLOOR_PERCENT: u64 = 10;
 /// Maximum number of miners that may accept and then fail one call. This bounds the work that a bad
 /// request causes.
 pub(super) const FAILURES_MAX: usize = 3;
@@ -39,6 +42,8 @@ pub struct Search {
     plan: Plan,
     /// Miners that are not being tried and have not failed.
     candidates: Vec<Miner>,
+    /// The number of miners that [`Self::apply_floor`] has left out.
+    pub(super) below_floor: usize,
     failures: Vec<(Hotkey, Failure)>,
     waiting_since: Option<Instant>,
     /// The request's optional features.
@@ -64,11 +69,49 @@ impl Search {
             router: Arc::clone(router),
             plan,
             candidates,
+            below_floor: 0,
             failures: Vec::new(),
             waiting_since: None,
             features: Vec::new(),
             unsupported: Vec::new(),
         }
+    }
+
+    /// Leaves out the miners under [`TASK_FLOOR_PERCENT`], because an app cannot tell their answers
+    /// from good ones. The best miner sets the floor even if it is down, or is this node. While
+    /// nobody has an incentive, the floor is 0.
+    pub(super) fn apply_floor(&mut self, subnet: &Subnet) {
+        let best = subnet.miners.iter().map(|miner| miner.incentive).max().unwrap_or(0);
+        let before = self.candidates.len();
+        self.candidates.retain(|miner| miner.incentive * 100 >= best * TASK_FLOOR_PERCENT);
+        self.below_floor = before - self.candidates.len();
+    }
+
+    /// Returns the time that the quickest candidate needs for a task, or zero if none is known.
+    pub(super) fn time_needed(&self) -> Duration {
+        let needs = |miner: &Miner| self.router.pace(&miner.hotkey, |pace| pace.needs());
+        self.candidates.iter().filter_map(needs).min().unwrap_or_default()
+    }
+
+    /// Returns a miner that has room for a second request right now. Miners that were found silent
+    /// come last, the most recent one last of all, so that a silent miner's other hotkeys do not
+    /// get the second request every time.
+    pub(super) fn second(&mut self) -> Option<Lease> {
+        if self.failures.len() >= ATTEMPTS_MAX {
+            return None;
+        }
+
+        let silent_at = |miner: &Miner| self.router.pace(&miner.hotkey, |pace| pace.silent_at);
+        let earliest = self.candidates.iter().map(silent_at).min()?;
+        let mut likeliest = self.candidates.clone();
+        likeliest.retain(|miner| silent_at(miner) == earliest);
+
+        let pick = |min_percent| {
+            self.router.pick(&likeliest, Criteria { min_percent, ..self.plan.criteria })
+        };
+        let lease = pick(MIN_INCENTIVE_PERCENT).or_else(|| pick(0))?;
+        self.candidates.retain(|miner| *miner != lease.miner);
+        Some(lease)
     }
 
     /// Returns the next miner to try, waiting if all are busy. Cancel safe.

@@ -8,8 +8,9 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
-use ganglion_api::AskMiners;
-use ganglion_api::types::{TaskAnswers, TaskFailure, TaskSample};
+use ganglion_api::internal::{NoAnswer, NoAnswerCause, TrackPay};
+use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure, TaskSample};
+use ganglion_api::{AskMiners, LeaderAnswer};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State as Ledger;
@@ -17,10 +18,10 @@ use ganglion_gateway::internal::parse_failure;
 use ganglion_gateway::wire::Failure;
 use ganglion_services::metrics::{Task, task_ended};
 use ganglion_services::tasks::INPUT_BYTES;
+use ganglion_types::Uid;
 use ganglion_worker::internal::track_input;
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
-use serde_json::{Map, Value};
+use serde_json::value::{RawValue, to_raw_value};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::guard::read_json;
@@ -35,11 +36,13 @@ const TIMEOUT_MS_DEFAULT: u64 = 5_000;
 #[derive(Deserialize, ToSchema)]
 pub(crate) struct TaskCall {
     /// Any JSON value that the task type accepts.
-    #[schema(value_type = Value)]
+    #[schema(value_type = serde_json::Value)]
     input: Box<RawValue>,
     /// How many of the best miners to ask, 1 to 16; 1 by default.
+    #[schema(minimum = 1, maximum = 16)]
     miners: Option<u16>,
     /// Milliseconds to wait, 100 to 600000; 5000 by default.
+    #[schema(minimum = 100, maximum = 600_000)]
     timeout_ms: Option<u64>,
     /// The track whose miners are asked; by default the first that is not retired.
     track: Option<String>,
@@ -47,36 +50,86 @@ pub(crate) struct TaskCall {
     omit_output: Option<bool>,
 }
 
-/// An answer on its way to the client, whose `output` is the miner's own text.
-#[derive(Serialize)]
+/// One miner's answer.
+// Unlike the client's type, its `output` is the miner's own text, and may be left out.
+#[derive(Serialize, ToSchema)]
+#[schema(as = TaskAnswer)]
 struct SentAnswer {
+    /// The answer. It is absent if the request has `omit_output`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = serde_json::Value, required = false)]
     output: Option<Box<RawValue>>,
-    #[serde(flatten)]
-    others: Map<String, Value>,
+    /// The miner's uid, or that of the hosted submission.
+    #[schema(maximum = 65_535)]
+    uid: u16,
+    /// The hotkey that signed the receipt: the miner's, or that of the node that hosts the leader.
+    hotkey: String,
+    /// The miner's signed receipt, wire bytes in hex: binds the request to the answer.
+    receipt: String,
+    /// The ed25519 signature in the receipt, hex.
+    signature: String,
+    /// Milliseconds from request to answer.
+    latency_ms: f64,
+    /// The answer exactly as the miner signed it.
+    output_json: String,
+    /// Hotkey of the node that asked; the receipt's request digest covers it.
+    caller: String,
+    /// Nonce of the request in decimal; the receipt's request digest covers it.
+    nonce: String,
+    /// The uid's share of what the track's miners were paid in the last epoch, in millionths. It is
+    /// null while the node lacks that epoch's result. The receipt does not cover it.
+    #[schema(maximum = 1_000_000)]
+    pay_share_ppm: Option<u32>,
+    /// Only from a hosted leader: the hotkey of `uid`, which entered the submission.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    leader_hotkey: Option<String>,
+    /// Only from a hosted leader: the submission's commitment in hex.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    submission: Option<String>,
+    /// Only from a hosted leader in a subnet with episodes: how to interpret the answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    note: Option<String>,
 }
 
 impl SentAnswer {
-    fn of(answer: impl Serialize, omits_output: bool) -> Self {
-        let mut others = match serde_json::to_value(answer) {
-            Ok(Value::Object(fields)) => fields,
-            _ => Map::new(),
+    fn of(answer: TaskAnswer, pay: Option<TrackPay<'_>>, omits_output: bool) -> Self {
+        let output = if answer.output_json.is_empty() {
+            // The node leaves `output` null, but a program's own `AskMiners` may fill only that.
+            to_raw_value(&answer.output).ok()
+        } else if omits_output {
+            None
+        } else {
+            serde_json::from_str(&answer.output_json).ok()
         };
-        // The node leaves `output` null, but a program's own `AskMiners` may fill only that.
-        let text = others.get("output_json").and_then(Value::as_str).unwrap_or_default();
-        if text.is_empty() {
-            return Self { output: None, others };
-        }
 
-        let output = if omits_output { None } else { serde_json::from_str(text).ok() };
-        others.remove("output");
-        Self { output, others }
+        Self {
+            output,
+            uid: answer.uid,
+            hotkey: answer.hotkey,
+            receipt: answer.receipt,
+            signature: answer.signature,
+            latency_ms: answer.latency_ms,
+            output_json: answer.output_json,
+            caller: answer.caller,
+            nonce: answer.nonce,
+            pay_share_ppm: pay.map(|pay| pay.share_ppm(Uid::new(answer.uid))),
+            leader_hotkey: None,
+            submission: None,
+            note: None,
+        }
     }
 }
 
-#[derive(Serialize)]
+/// Response to `POST /v1/tasks`.
+#[derive(Serialize, ToSchema)]
+#[schema(as = TaskAnswers)]
 struct SentAnswers {
+    /// Answers, best miner first.
     answers: Vec<SentAnswer>,
+    /// Miners that did not answer, and why.
     failures: Vec<TaskFailure>,
 }
 
@@ -119,15 +172,17 @@ fn input(exact: &RawValue, limit: usize) -> Result<Vec<u8>, ApiError> {
 
 /// Sends a task to the best miners by incentive and waits for their answers.
 ///
+/// A call for one miner never goes to one with under a tenth of the track's best incentive.
+///
 /// In a competition, only a node with `host_leader` answers, by running the leading submission. The answer then has this node's
-/// hotkey and receipt, the leader's uid, and the submission's commitment in a further field, `submission`.
+/// hotkey and receipt, the leader's uid, and the further fields `leader_hotkey` and `submission`.
 #[utoipa::path(
     post, path = "/tasks", operation_id = "call_task", tag = "tasks",
     request_body = TaskCall,
     responses((
         status = 200,
         description = "Answers, best miner first, and the reason for each failure.",
-        body = TaskAnswers
+        body = SentAnswers
     ))
 )]
 pub(crate) async fn call(
@@ -149,6 +204,12 @@ pub(crate) async fn call(
     let track = find_track(&state, call.track.as_deref())?;
     let input = input(&call.input, input_bytes(&state))?;
 
+    // The pay is that of the moment of the call, by which the miners are also chosen.
+    let result = app.context.view.read(|now| now.result.clone());
+    let pay = result.as_deref().map(|result| TrackPay::of(&state, track, result));
+    let send = |answer| SentAnswer::of(answer, pay, omits_output);
+    let timeout = Duration::from_millis(timeout_ms);
+
     if state.hyperparameters().extensions.competition.is_some() {
         let host = app.submission_store.as_ref().filter(|store| store.hosts_leader());
         let hosted =
@@ -157,7 +218,13 @@ pub(crate) async fn call(
             let message = format!("this node hosts only the track {hosted}; see its host_track");
             return Err(ApiError::busy(message).with_cause(&Code::LEADER_NOT_HOSTED));
         }
-        return ask_leader(&*app.context.tasks, input, timeout_ms, omits_output).await;
+        let LeaderAnswer { answer, submission, note, .. } =
+            ask_leader(&*app.context.tasks, input, timeout).await?;
+        let leader = state.participant(Uid::new(answer.uid));
+        let leader_hotkey = leader.map(|leader| leader.hotkey.to_string());
+        let submission = Some(submission);
+        let answers = vec![SentAnswer { leader_hotkey, submission, note, ..send(answer) }];
+        return Ok(Json(SentAnswers { answers, failures: Vec::new() }).into_response());
     }
 
     if state.hyperparameters().extensions.external_weights {
@@ -181,27 +248,23 @@ pub(crate) async fn call(
         ));
     }
 
-    let timeout = Duration::from_millis(timeout_ms);
     let asked = app.context.tasks.ask_in_track(call.track, input, miners, timeout).await;
     let answered = asked.as_ref().is_ok_and(|answers| !answers.answers.is_empty());
     task_ended(if answered { Task::Answered } else { Task::Unanswered }, began.elapsed());
-    let answers = asked.map_err(ApiError::timeout)?;
-    if answers.answers.is_empty() {
-        return Err(nobody_answered(&answers, timeout_ms));
+    let TaskAnswers { answers, failures } = asked.map_err(api_error)?;
+    if answers.is_empty() {
+        return Err(api_error(explain_empty_list(failures, timeout_ms)));
     }
-    let TaskAnswers { answers, failures } = answers;
-    let answers = answers.into_iter().map(|answer| SentAnswer::of(answer, omits_output)).collect();
+    let answers = answers.into_iter().map(send).collect();
     Ok(Json(SentAnswers { answers, failures }).into_response())
 }
 
 async fn ask_leader(
     tasks: &dyn AskMiners,
     input: Vec<u8>,
-    timeout_ms: u64,
-    omits_output: bool,
-) -> Result<Response, ApiError> {
+    timeout: Duration,
+) -> Result<LeaderAnswer, ApiError> {
     let began = Instant::now();
-    let timeout = Duration::from_millis(timeout_ms);
     let Some(asked) = tasks.ask_leader_for_text(input, timeout) else {
         task_ended(Task::NoMiners, began.elapsed());
         return Err(ApiError::not_hosted());
@@ -209,31 +272,50 @@ async fn ask_leader(
 
     let answer = asked.await;
     task_ended(if answer.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());
-    let answer = answer.map_err(|reason| {
-        if began.elapsed() >= timeout { ApiError::timeout(reason) } else { ApiError::busy(reason) }
-    })?;
-    let answers = vec![SentAnswer::of(answer, omits_output)];
-    Ok(Json(SentAnswers { answers, failures: Vec::new() }).into_response())
+    answer.map_err(api_error)
 }
 
-fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {
-    let reasons: Vec<String> = answers
-        .failures
-        .iter()
-        .map(|failure| format!("uid {}: {}", failure.uid, failure.reason))
-        .collect();
-    // The released `TaskFailure` carries the cause only as text.
-    let mut causes = answers.failures.iter().filter_map(|failure| parse_failure(&failure.reason));
-    if causes.any(Failure::blames_request) {
-        return ApiError::bad_request(format!(
-            "the miners refused the input ({}); GET /v1/tasks/sample returns a valid one",
-            reasons.join("; ")
-        ));
+/// Gives a task's failure its status and hint, whether miners or the hosted leader were asked.
+fn api_error(NoAnswer { cause, message, .. }: NoAnswer) -> ApiError {
+    let bad_gateway = |message| ApiError::new(StatusCode::BAD_GATEWAY, message);
+    // A 503 with a code of its own has no `Retry-After`.
+    let lasting = |message, code| ApiError::busy(message).with_cause(code);
+
+    match cause {
+        NoAnswerCause::InvalidInput => {
+            ApiError::bad_request(format!("{message}; GET /v1/tasks/sample returns a valid input"))
+        }
+        NoAnswerCause::Busy | NoAnswerCause::Unavailable => ApiError::busy(message),
+        NoAnswerCause::Timeout => ApiError::timeout(message),
+        NoAnswerCause::Refused => bad_gateway(message).with_hint(
+            "The model declined the task, so more time does not help. Try another input or another \
+             node, or ask several miners.",
+        ),
+        NoAnswerCause::ModelFailed => bad_gateway(message).with_hint(
+            "The model failed, so more time does not help. Compare the input with a valid one, \
+             which `ganglion task submit --sample` shows.",
+        ),
+        NoAnswerCause::NoGoodMiner => lasting(message, &Code::NOBODY_ANSWERED)
+            .with_hint("Send the task through another node, or ask several miners."),
+        NoAnswerCause::NoPublicLeader => lasting(message, &Code::LEADER_NOT_HOSTED).with_hint(
+            "No node can answer until a leading submission is public. `ganglion leaderboard` \
+             shows the leader, and when it is released.",
+        ),
+        NoAnswerCause::CannotHost => lasting(message, &Code::LEADER_NOT_HOSTED)
+            .with_hint("Use another node that hosts the leader, or tell this node's operator."),
     }
-    ApiError::timeout(format!(
-        "none of the miners asked answered within {timeout_ms} ms ({})",
-        reasons.join("; ")
-    ))
+}
+
+/// Explains an empty list of answers, which only a program's own `AskMiners` returns. Its failures
+/// carry their cause only as text.
+fn explain_empty_list(failures: Vec<TaskFailure>, timeout_ms: u64) -> NoAnswer {
+    let mut causes = failures.iter().filter_map(|failure| parse_failure(&failure.reason));
+    if causes.any(Failure::blames_request) {
+        let summary = "the miners refused the input";
+        return NoAnswer::of_miners(NoAnswerCause::InvalidInput, summary, failures);
+    }
+    let summary = format!("none of the miners asked answered within {timeout_ms} ms");
+    NoAnswer::of_miners(NoAnswerCause::Timeout, &summary, failures)
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -268,4 +350,30 @@ pub(crate) async fn sample(
         .ok_or_else(|| none("its last round, or the package's sample.json, skipped this track"))?;
     let input = serde_json::from_slice(&input).map_err(|_| none("its task is not JSON"))?;
     Ok(Json(TaskSample { number: number % sample.count.max(1), count: sample.count, input }))
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::http::header::RETRY_AFTER;
+
+    use super::*;
+
+    #[test]
+    fn a_failure_has_its_own_status_and_invites_a_retry_only_if_that_can_help() {
+        for (cause, status, invites_retry) in [
+            (NoAnswerCause::InvalidInput, 400, false),
+            (NoAnswerCause::Refused, 502, false),
+            (NoAnswerCause::ModelFailed, 502, false),
+            (NoAnswerCause::Busy, 503, true),
+            (NoAnswerCause::Unavailable, 503, true),
+            (NoAnswerCause::NoGoodMiner, 503, false),
+            (NoAnswerCause::NoPublicLeader, 503, false),
+            (NoAnswerCause::CannotHost, 503, false),
+            (NoAnswerCause::Timeout, 504, false),
+        ] {
+            let response = api_error(NoAnswer::new(cause, "why")).into_response();
+            assert_eq!(response.status(), status, "{cause:?}");
+            assert_eq!(response.headers().contains_key(RETRY_AFTER), invites_retry, "{cause:?}");
+        }
+    }
 }

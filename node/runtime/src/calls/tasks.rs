@@ -1,88 +1,121 @@
-//! Sends the tasks of `POST /v1/tasks` to miners over the call protocol. Falls back to RPC requests
-//! for miners whose release lacks that protocol.
+//! Sends the tasks of `POST /v1/tasks` to miners over the call protocol, and explains why one got no
+//! answer. Falls back to RPC requests for miners whose release lacks that protocol.
 
-use std::time::{Duration, Instant};
+use std::fmt::Write as _;
+use std::sync::Arc;
+use std::time::Duration;
 
-use futures::StreamExt as _;
-use futures::stream::FuturesUnordered;
-use ganglion_api::types::{TaskAnswer, TaskAnswers};
-use ganglion_gateway::internal::parse_failure;
+use futures::FutureExt as _;
+use ganglion_api::internal::{NoAnswer, NoAnswerCause};
+use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
+use ganglion_gateway::internal::{TaskOutcome, TaskReply, parse_failure, run_task};
 use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{Dispatcher, Miner};
 use ganglion_services::tasks::{MINERS_MAX, TaskClient, TaskError, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
+use tokio::time::Instant;
 
 /// Sends a task to `miners` miners, replacing any that fail while time remains. Answers are sorted
-/// by descending incentive. If no miner answers, the result is an empty list when most of the
-/// reached miners refused the input, and an error otherwise.
+/// by descending incentive, and there is at least one.
 pub(crate) async fn ask(
     client: &TaskClient,
     dispatcher: &Dispatcher,
-    input: &[u8],
+    input: Vec<u8>,
     miners: u16,
     limit: Duration,
-) -> Result<TaskAnswers, TaskError> {
-    let wanted = usize::from(miners.clamp(1, MINERS_MAX));
-    let deadline = Instant::now() + limit;
-    let mut search = dispatcher.search_for_task(miners, limit);
-
-    let mut running = FuturesUnordered::new();
-    let mut answers = Vec::new();
-    let mut failures = Vec::new();
-    let mut exhausted = false;
-    let mut refusals = 0;
-    let mut faults = 0;
-
-    loop {
-        let needs_more =
-            !exhausted && running.len() + answers.len() < wanted && Instant::now() < deadline;
-        tokio::select! {
-            biased;
-            lease = search.next(), if needs_more => match lease {
-                Ok(lease) => running.push(async move {
-                    let result = exchange(client, dispatcher, lease.miner, input, deadline).await;
-                    (lease, result)
-                }),
-                Err(_) => exhausted = true,
-            },
-            Some((lease, result)) = running.next() => match result {
-                Ok(answer) => {
-                    lease.answered();
-                    answers.push((lease.miner.incentive, answer));
-                }
-                Err((kind, reason)) => {
-                    // A busy miner is asked again, and only its last failure is reported.
-                    failures.retain(|earlier: &ganglion_api::types::TaskFailure| earlier.uid != lease.miner.uid);
-                    failures.push(failure(lease.miner.uid, &lease.miner.hotkey, &reason));
-                    refusals += usize::from(kind.blames_request());
-                    faults += usize::from(!kind.blames_request() && !kind.is_unavailable() && kind != Failure::Busy);
-                    search.failed(lease, kind);
-                    // The search may have taken this miner back as a candidate.
-                    exhausted = false;
-                }
-            },
-            else => break,
-        }
+) -> Result<TaskAnswers, NoAnswer> {
+    let subnet = dispatcher.subnet();
+    if subnet.miners.iter().all(|miner| miner.hotkey == subnet.me) {
+        return Err(NoAnswer::new(NoAnswerCause::Unavailable, TaskError::NoMiners.to_string()));
     }
 
-    failures.retain(|failed| answers.iter().all(|(_, answer)| answer.uid != failed.uid));
-    if answers.is_empty() && refusals <= faults {
-        let subnet = dispatcher.subnet();
-        if subnet.miners.iter().all(|miner| miner.hotkey == subnet.me) {
-            return Err(TaskError::NoMiners);
+    // An overtaken request may outlive this call, so each one owns what it needs.
+    let shared = Arc::new((client.clone(), dispatcher.clone(), input));
+    let ask_one = move |miner: Miner, deadline: Instant| {
+        let shared = Arc::clone(&shared);
+        async move {
+            let (client, dispatcher, input) = &*shared;
+            exchange(client, dispatcher, miner, input, deadline).await
         }
-        let mut reasons: Vec<_> = failures
-            .iter()
-            .map(|failure| format!("uid {}: {}", failure.uid, failure.reason))
-            .collect();
-        if failures.is_empty() {
-            reasons.push("all miners are busy; try again".into());
-        }
-        return Err(TaskError::NoAnswer { asked: failures.len(), limit, reasons });
+        .boxed()
+    };
+    let mut outcome = run_task(dispatcher, miners.min(MINERS_MAX), limit, ask_one).await;
+    if outcome.answers.is_empty() {
+        return Err(explain(&outcome, limit));
     }
 
-    answers.sort_by_key(|(incentive, answer)| (std::cmp::Reverse(*incentive), answer.uid));
-    Ok(TaskAnswers { answers: answers.into_iter().map(|(_, answer)| answer).collect(), failures })
+    let failures = failures(&outcome);
+    outcome.answers.sort_by_key(|(miner, _)| (std::cmp::Reverse(miner.incentive), miner.uid));
+    let answers = outcome.answers.into_iter().map(|(_, answer)| answer).collect();
+    Ok(TaskAnswers { answers, failures })
+}
+
+fn failures(outcome: &TaskOutcome<TaskAnswer>) -> Vec<TaskFailure> {
+    let all = outcome.failures.iter();
+    all.map(|(miner, _, reason)| failure(miner.uid, &miner.hotkey, reason)).collect()
+}
+
+/// Returns what one model's failure means for the client.
+pub(crate) const fn cause_of(failure: Failure) -> NoAnswerCause {
+    match failure {
+        Failure::Invalid | Failure::ContextLength => NoAnswerCause::InvalidInput,
+        Failure::Busy | Failure::Overloaded => NoAnswerCause::Busy,
+        Failure::Declined | Failure::Throttled => NoAnswerCause::Refused,
+        Failure::Timeout | Failure::Stalled => NoAnswerCause::Timeout,
+        Failure::Failed | Failure::TooLarge | Failure::Protocol | Failure::Receipt => {
+            NoAnswerCause::ModelFailed
+        }
+        Failure::NotReady
+        | Failure::NoWorker
+        | Failure::Unreachable
+        | Failure::Unsupported
+        | Failure::Disconnected => NoAnswerCause::Unavailable,
+    }
+}
+
+/// Chooses one cause for a task on which several miners may have failed differently.
+fn overall_cause(outcome: &TaskOutcome<TaskAnswer>) -> NoAnswerCause {
+    use NoAnswerCause::{Busy, InvalidInput, ModelFailed, Refused, Timeout, Unavailable};
+
+    let kinds = || outcome.failures.iter().map(|(_, kind, _)| *kind);
+    let reached = kinds().filter(|kind| !kind.is_unavailable() && *kind != Failure::Busy).count();
+    // It takes a majority, so that one miner cannot blame the client for the others' failures.
+    if 2 * kinds().filter(|kind| kind.blames_request()).count() > reached {
+        return InvalidInput;
+    }
+    // A miner that got the task late is not to blame for a timeout.
+    if outcome.was_queued {
+        return Busy;
+    }
+
+    // A cause that the client can cure comes first: with more time, another input, or a retry.
+    let mut by_use = [Timeout, ModelFailed, Busy, Refused, Unavailable].into_iter();
+    let found = by_use.find(|cause| kinds().any(|kind| cause_of(kind) == *cause));
+    found.unwrap_or(NoAnswerCause::NoGoodMiner)
+}
+
+fn explain(outcome: &TaskOutcome<TaskAnswer>, limit: Duration) -> NoAnswer {
+    let cause = overall_cause(outcome);
+    let asked = outcome.failures.len();
+    let summary = match cause {
+        NoAnswerCause::InvalidInput => "the miners refused the input".into(),
+        NoAnswerCause::Busy => "the subnet's miners are busy".into(),
+        NoAnswerCause::NoGoodMiner => "this node is the best miner, and never asks itself".into(),
+        NoAnswerCause::Timeout => {
+            format!("none of {asked} miners answered within {} ms", limit.as_millis())
+        }
+        _ => format!("none of {asked} miners answered"),
+    };
+
+    let mut error = NoAnswer::of_miners(cause, &summary, failures(outcome));
+    if outcome.below_floor > 0 && cause != NoAnswerCause::InvalidInput {
+        let _ = write!(
+            error.message,
+            "; a call for one miner skips the {} with under a tenth of the best incentive",
+            outcome.below_floor
+        );
+    }
+    error
 }
 
 async fn exchange(
@@ -91,8 +124,8 @@ async fn exchange(
     miner: Miner,
     input: &[u8],
     deadline: Instant,
-) -> Result<TaskAnswer, (Failure, String)> {
-    let start = Instant::now();
+) -> TaskReply<TaskAnswer> {
+    let start = std::time::Instant::now();
     let task = (input, fastrand::u64(..));
     let left = || deadline.saturating_duration_since(Instant::now());
     let answer = match dispatcher.ask_task(miner.hotkey, task, left()).await {
@@ -107,6 +140,7 @@ async fn exchange(
                 let kind = match parse_failure(&error.reason) {
                     _ if error.is_busy => Failure::Busy,
                     Some(Failure::Invalid) => Failure::Invalid,
+                    _ if left().is_zero() => Failure::Timeout,
                     _ => Failure::Failed,
                 };
                 (kind, error.reason)
@@ -118,4 +152,50 @@ async fn exchange(
     client
         .checked_text((miner.uid, miner.hotkey), task, answer, start)
         .map_err(|reason| (Failure::Receipt, reason))
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_types::Hotkey;
+
+    use super::*;
+
+    fn explained(kinds: &[Failure], was_queued: bool, below_floor: usize) -> NoAnswer {
+        let failed = |(uid, kind): (u16, &Failure)| {
+            (Miner { uid, hotkey: Hotkey::new([1; 32]), incentive: 1 }, *kind, kind.to_string())
+        };
+        let failures = (0..).zip(kinds).map(failed).collect();
+        let outcome = TaskOutcome { answers: Vec::new(), failures, was_queued, below_floor };
+        explain(&outcome, Duration::from_secs(5))
+    }
+
+    #[test]
+    fn only_a_miner_that_had_the_time_causes_a_timeout() {
+        use Failure::{Declined, Failed, Invalid, Throttled, Timeout, Unreachable};
+
+        for (kinds, was_queued, cause) in [
+            (&[Timeout, Declined][..], false, NoAnswerCause::Timeout),
+            (&[Timeout], true, NoAnswerCause::Busy),
+            (&[], true, NoAnswerCause::Busy),
+            (&[Declined, Throttled], false, NoAnswerCause::Refused),
+            (&[Failed, Unreachable], false, NoAnswerCause::ModelFailed),
+            (&[Unreachable], false, NoAnswerCause::Unavailable),
+            (&[Invalid, Unreachable], false, NoAnswerCause::InvalidInput),
+            (&[Invalid, Failed], false, NoAnswerCause::ModelFailed),
+            (&[], false, NoAnswerCause::NoGoodMiner),
+        ] {
+            let error = explained(kinds, was_queued, 0);
+            assert_eq!(error.cause, cause, "{kinds:?}");
+            assert_eq!(error.message.contains("5000 ms"), cause == NoAnswerCause::Timeout);
+        }
+    }
+
+    #[test]
+    fn the_error_counts_the_miners_that_the_floor_kept_out() {
+        assert_eq!(
+            explained(&[Failure::Unreachable], false, 2).message,
+            "none of 1 miners answered: uid 0: the miner cannot be reached; a call for one miner \
+             skips the 2 with under a tenth of the best incentive"
+        );
+    }
 }

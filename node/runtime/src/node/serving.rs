@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ganglion_api::LeaderAnswer;
+use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::TaskAnswer;
 use ganglion_api::types::TaskAnswers;
 use ganglion_http as http;
@@ -61,7 +62,14 @@ impl http::AskMiners for Tasks {
         timeout: Duration,
     ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
         Box::pin(async move {
-            let mut all = self.ask_in_track(None, input, miners, timeout).await?;
+            let mut all = match self.ask_in_track(None, input, miners, timeout).await {
+                Ok(all) => all,
+                // Programs tell an invalid input from other failures by the empty list.
+                Err(NoAnswer { cause: NoAnswerCause::InvalidInput, failures, .. }) => {
+                    TaskAnswers { answers: Vec::new(), failures }
+                }
+                Err(error) => return Err(error.message),
+            };
             all.answers.iter_mut().for_each(parse_output);
             Ok(all)
         })
@@ -73,14 +81,14 @@ impl http::AskMiners for Tasks {
         input: Vec<u8>,
         miners: u16,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
+    ) -> BoxFuture<'_, Result<TaskAnswers, NoAnswer>> {
         Box::pin(async move {
             let mut all = self.dispatcher.by_track().into_iter();
             let found = all.find(|found| track.is_none() || found.track_name() == track.as_deref());
-            let dispatcher = found.ok_or("the track was retired")?;
-            let asked =
-                crate::calls::tasks::ask(&self.client, &dispatcher, &input, miners, timeout);
-            asked.await.map_err(|error| error.to_string())
+            let dispatcher = found.ok_or_else(|| {
+                NoAnswer::new(NoAnswerCause::Unavailable, "the track was retired")
+            })?;
+            crate::calls::tasks::ask(&self.client, &dispatcher, input, miners, timeout).await
         })
     }
 
@@ -91,7 +99,7 @@ impl http::AskMiners for Tasks {
     ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
         let asked = self.ask_leader_for_text(input, timeout)?;
         Some(Box::pin(async move {
-            let mut leader = asked.await?;
+            let mut leader = asked.await.map_err(|error| error.message)?;
             parse_output(&mut leader.answer);
             Ok(leader)
         }))
@@ -101,7 +109,7 @@ impl http::AskMiners for Tasks {
         &self,
         input: Vec<u8>,
         timeout: Duration,
-    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
+    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, NoAnswer>>> {
         Some(Box::pin(self.leader.as_ref()?.ask(input, timeout)))
     }
 

@@ -107,7 +107,7 @@ pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> 
             if global.json {
                 return output::print_json(&answers);
             }
-            show(&client.typed(answers)?, None)
+            show(&client, answers, None)
         }
     }
 }
@@ -282,7 +282,7 @@ fn send_sample(
         }));
     }
     output::print("\n")?;
-    show(&client.typed(answers)?, expected)
+    show(client, answers, expected)
 }
 
 fn no_sample(number: usize, count: usize) -> Failure {
@@ -312,7 +312,15 @@ fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Fai
     Ok((number, sample))
 }
 
-fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<(), Failure> {
+fn show(
+    client: &Client,
+    answers: Value,
+    expected: Option<(&dyn Pack, &Value)>,
+) -> Result<(), Failure> {
+    // A hosted leader's `hotkey` is that of the node that ran it, which does not belong to the uid.
+    let leader = answers["answers"][0]["leader_hotkey"].as_str().map(String::from);
+    let answers: TaskAnswers = client.typed(answers)?;
+
     let mut headers = vec![">UID", "MINER", "ANSWER"];
     if expected.is_some() {
         headers.push("");
@@ -322,8 +330,8 @@ fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<
     for answer in &answers.answers {
         let predicted = expected.and_then(|(pack, _)| pack.label(&answer.output));
         let shown = abridged(predicted.as_ref().unwrap_or(&answer.output));
-        let mut cells =
-            vec![Cell::new(answer.uid), Cell::new(short(&answer.hotkey)), Cell::new(shown)];
+        let miner = short(leader.as_ref().unwrap_or(&answer.hotkey));
+        let mut cells = vec![Cell::new(answer.uid), Cell::new(miner), Cell::new(shown)];
         if let Some((_, label)) = expected {
             let is_right = predicted.as_ref() == Some(label);
             let (verdict, color) =

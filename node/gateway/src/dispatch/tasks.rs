@@ -1,0 +1,270 @@
+//! Runs one task of `POST /v1/tasks`: replaces miners that fail, and asks a second miner beside one
+//! that stays silent (`docs/spec/tasks.md`, "External tasks").
+
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use ganglion_types::Hotkey;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use super::{CallError, Dispatcher, Search};
+use crate::Miner;
+use crate::pace::{Pace, Refund};
+use crate::routing::{Lease, RETRY_BUSY, Router};
+use crate::wire::Failure;
+
+/// One miner's answer, or its failure with the text for the client.
+pub type TaskReply<T> = Result<T, (Failure, String)>;
+
+/// What the miners did with one task.
+#[derive(Debug)]
+pub struct TaskOutcome<T> {
+    /// The answers, in the order of their arrival.
+    pub answers: Vec<(Miner, T)>,
+    /// The last failure of each miner that did not answer. One that was overtaken has not failed.
+    pub failures: Vec<(Miner, Failure, String)>,
+    /// Whether the task waited for a free miner until it gave up, or for a third of its time.
+    pub was_queued: bool,
+    /// The number of miners that were not asked, because their incentive is too low.
+    pub below_floor: usize,
+}
+
+/// A request to one miner. Dropping it cancels the request.
+struct Attempt<T> {
+    lease: Lease,
+    reply: BoxFuture<'static, TaskReply<T>>,
+    /// The time that was left when the request began.
+    allowed: Duration,
+    /// When to consider a second request next; `None` once it is too late for one.
+    second_at: Option<Instant>,
+    /// If this is a second request, the silent miner whose credits paid for it.
+    paid_by: Option<Hotkey>,
+    /// Whether the miner was known to be silent when the request began.
+    was_silent: bool,
+}
+
+/// The state of one task.
+struct Task<T, A> {
+    ask: A,
+    router: Arc<Router>,
+    search: Search,
+    wanted: usize,
+    limit: Duration,
+    deadline: Instant,
+    running: Vec<Attempt<T>>,
+    outcome: TaskOutcome<T>,
+}
+
+/// Collects the answers of `miners` miners within `limit`. `ask` sends the task to one miner, and
+/// must end by the deadline that it is given.
+pub async fn run_task<T, A>(
+    dispatcher: &Dispatcher,
+    miners: u16,
+    limit: Duration,
+    ask: A,
+) -> TaskOutcome<T>
+where
+    T: Send + 'static,
+    A: Fn(Miner, Instant) -> BoxFuture<'static, TaskReply<T>>,
+{
+    let search = dispatcher.search_for_task(miners, limit);
+    let outcome = TaskOutcome {
+        answers: Vec::new(),
+        failures: Vec::new(),
+        was_queued: false,
+        below_floor: search.below_floor,
+    };
+    let task = Task {
+        ask,
+        router: Arc::clone(&dispatcher.router),
+        search,
+        wanted: miners.max(1).into(),
+        limit,
+        deadline: Instant::now() + limit,
+        running: Vec::new(),
+        outcome,
+    };
+    task.run().await
+}
+
+/// Waits until one of the attempts ends, and removes it. Cancel safe.
+async fn first_to_end<T>(running: &mut Vec<Attempt<T>>) -> (Attempt<T>, TaskReply<T>) {
+    poll_fn(|context| {
+        for index in 0..running.len() {
+            if let Poll::Ready(reply) = running[index].reply.as_mut().poll(context) {
+                return Poll::Ready((running.remove(index), reply));
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
+
+/// Records the end of an attempt in its miner's pace.
+fn record<T>(router: &Router, lease: &Lease, reply: &TaskReply<T>, limit: Duration) {
+    let waited = lease.age();
+    router.pace(&lease.miner.hotkey, |pace| match reply {
+        Ok(_) => pace.answered(waited),
+        Err(_) if waited >= limit / 3 => pace.kept_waiting(waited),
+        Err(_) => {}
+    });
+}
+
+impl<T, A> Task<T, A>
+where
+    T: Send + 'static,
+    A: Fn(Miner, Instant) -> BoxFuture<'static, TaskReply<T>>,
+{
+    async fn run(mut self) -> TaskOutcome<T> {
+        let mut is_exhausted = false;
+        let mut queued = Duration::ZERO;
+
+        while self.outcome.answers.len() < self.wanted {
+            let now = Instant::now();
+            let is_short = self.running.len() + self.outcome.answers.len() < self.wanted;
+            let needs_more = is_short && !is_exhausted && now < self.deadline;
+            let is_running = !self.running.is_empty();
+            let second_at = match &self.running[..] {
+                [only] if self.wanted == 1 => only.second_at,
+                _ => None,
+            };
+            let queue_ends = if needs_more { self.queue_ends() } else { self.deadline };
+
+            tokio::select! {
+                biased;
+                found = timeout_at(queue_ends, self.search.next()), if needs_more => {
+                    if !is_running {
+                        queued += now.elapsed();
+                    }
+                    match found.unwrap_or(Err(CallError::Miner(Failure::Busy))) {
+                        Ok(lease) => self.begin(lease, None),
+                        Err(error) => {
+                            self.outcome.was_queued |= error == CallError::Miner(Failure::Busy);
+                            is_exhausted = true;
+                        }
+                    }
+                }
+                (attempt, reply) = first_to_end(&mut self.running), if is_running => {
+                    // The search may take a busy miner back as a candidate.
+                    is_exhausted &= reply.is_ok();
+                    self.end(attempt, reply);
+                }
+                () = sleep_until(second_at.unwrap_or(now)), if second_at.is_some() => {
+                    self.consider_second();
+                }
+                else => break,
+            }
+        }
+
+        // A second request that lost is cancelled, since the first miner has shown its pace.
+        for overtaken in std::mem::take(&mut self.running) {
+            if overtaken.paid_by.is_none() {
+                self.watch(overtaken);
+            }
+        }
+        self.outcome.was_queued |= queued >= self.limit / 3;
+        self.outcome
+    }
+
+    /// Returns when the task stops waiting for a free miner. The oldest task gets the next slot, so
+    /// an overloaded subnet would otherwise work only on tasks that have too little time left. The
+    /// cap limits what one caller's slow input can take from the others' wait.
+    fn queue_ends(&self) -> Instant {
+        if self.wanted > 1 {
+            return self.deadline;
+        }
+        self.deadline - self.search.time_needed().min(self.limit / 3)
+    }
+
+    fn begin(&mut self, lease: Lease, paid_by: Option<Hotkey>) {
+        if self.wanted == 1 && paid_by.is_none() {
+            self.router.pace(&lease.miner.hotkey, Pace::asked);
+        }
+
+        let now = Instant::now();
+        let allowed = self.deadline.saturating_duration_since(now);
+        let reply = (self.ask)(lease.miner, self.deadline);
+        let second_at = Some(now + allowed / 3);
+        let was_silent = self.is_silent(&lease.miner);
+        self.running.push(Attempt { lease, reply, allowed, second_at, paid_by, was_silent });
+    }
+
+    fn is_silent(&self, miner: &Miner) -> bool {
+        self.router.pace(&miner.hotkey, |pace| pace.silent_at.is_some())
+    }
+
+    /// Asks a second miner beside the only running one, if that is overdue and another has room.
+    /// It never joins the queue, where it would take the place of a task that has no miner yet.
+    fn consider_second(&mut self) {
+        let [first] = &mut self.running[..] else { return };
+        let (miner, waited, allowed) = (first.lease.miner.hotkey, first.lease.age(), first.allowed);
+
+        // In the last third, a second request would mostly be wasted.
+        if waited > allowed * 2 / 3 {
+            first.second_at = None;
+            return;
+        }
+        first.second_at = Some(Instant::now() + RETRY_BUSY);
+
+        if self.router.pace(&miner, |pace| pace.may_ask_second(waited, allowed))
+            && let Some(lease) = self.search.second()
+        {
+            self.router.pace(&miner, Pace::pay_for_second);
+            self.begin(lease, Some(miner));
+        }
+    }
+
+    fn end(&mut self, attempt: Attempt<T>, reply: TaskReply<T>) {
+        let Attempt { lease, paid_by, was_silent, .. } = attempt;
+        if self.wanted == 1 {
+            record(&self.router, &lease, &reply, self.limit);
+        }
+
+        let refund = match &reply {
+            Ok(_) => Some(Refund::PriceAndBonus),
+            Err((Failure::Timeout, _)) if was_silent || !self.is_silent(&lease.miner) => None,
+            Err(_) => Some(Refund::Price),
+        };
+        if let Some((first, refund)) = paid_by.zip(refund) {
+            self.router.pace(&first, |pace| pace.refund(refund));
+        }
+
+        // A busy miner is asked again, and only its last reply is reported.
+        let miner = lease.miner;
+        self.outcome.failures.retain(|(earlier, ..)| *earlier != miner);
+        match reply {
+            Ok(answer) => {
+                lease.answered();
+                self.outcome.answers.push((miner, answer));
+            }
+            Err((failure, reason)) => {
+                self.search.failed(lease, failure);
+                self.outcome.failures.push((miner, failure, reason));
+            }
+        }
+    }
+
+    /// Lets an overtaken attempt finish in the background, one per miner at a time. Only its end
+    /// tells a slow miner from a silent one, and a slow one would otherwise lose every task to a
+    /// faster and worse miner.
+    fn watch(&self, Attempt { mut lease, reply, .. }: Attempt<T>) {
+        let miner = lease.miner.hotkey;
+        if self.router.pace(&miner, |pace| std::mem::replace(&mut pace.is_watched, true)) {
+            return;
+        }
+
+        let (router, limit) = (Arc::clone(&self.router), self.limit);
+        tokio::spawn(async move {
+            let reply = reply.await;
+            record(&router, &lease, &reply, limit);
+            router.pace(&miner, |pace| pace.is_watched = false);
+            match reply {
+                Ok(_) => lease.answered(),
+                Err((failure, _)) => lease.failed(failure),
+            }
+        });
+    }
+}

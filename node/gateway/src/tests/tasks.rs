@@ -1,0 +1,198 @@
+//! Tests of the routing of external tasks, against simulated models on a paused clock.
+
+use futures::FutureExt as _;
+use futures::future::join_all;
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::*;
+use crate::internal::{TaskOutcome, run_task};
+
+/// The default timeout of a task.
+const LIMIT: Duration = Duration::from_secs(5);
+/// A model's time for a task that it never answers.
+const SILENT: u64 = 1_000_000;
+
+/// A simulated miner.
+struct Model {
+    millis: Mutex<u64>,
+    refusal: Mutex<Option<Failure>>,
+    slots: Semaphore,
+    /// The number of tasks that the model has begun to work on.
+    begun: AtomicUsize,
+}
+
+struct Market {
+    dispatcher: Dispatcher,
+    models: Arc<Vec<Model>>,
+}
+
+impl Market {
+    /// Takes each miner's incentive and its milliseconds per task. Each runs `slots` tasks at once.
+    fn new(miners: &[(u64, u64)], slots: usize) -> Self {
+        let scripted = miners.iter().map(|(incentive, _)| (Behaviour::Honest, *incentive));
+        let node = Fixture::new(&scripted.collect::<Vec<_>>()).node;
+        let [call, queue, stall] = [600, 10, 60].map(Duration::from_secs);
+        let model = |(_, millis): &(u64, u64)| Model {
+            millis: Mutex::new(*millis),
+            refusal: Mutex::default(),
+            slots: Semaphore::new(slots),
+            begun: AtomicUsize::new(0),
+        };
+        Self {
+            dispatcher: Dispatcher::new(node, Timeouts { call, queue, stall }),
+            models: Arc::new(miners.iter().map(model).collect()),
+        }
+    }
+
+    async fn run(&self, miners: u16, limit: Duration) -> TaskOutcome<()> {
+        let ask = |miner: Miner, deadline: Instant| {
+            let models = Arc::clone(&self.models);
+            let reply = async move { models[usize::from(miner.uid)].answer(deadline).await };
+            reply.map(|reply| reply.map_err(|failure| (failure, failure.to_string()))).boxed()
+        };
+        run_task(&self.dispatcher, miners, limit, ask).await
+    }
+
+    /// Returns the uid that answers a task for one miner.
+    async fn ask(&self) -> Option<u16> {
+        self.run(1, LIMIT).await.answers.first().map(|(miner, ())| miner.uid)
+    }
+
+    /// Starts `count` tasks for one miner, one every `millis`, however long each takes.
+    async fn load(&self, count: u64, millis: u64) -> Vec<TaskOutcome<()>> {
+        let task = |number: u64| async move {
+            sleep(Duration::from_millis(number * millis)).await;
+            self.run(1, LIMIT).await
+        };
+        join_all((0..count).map(task)).await
+    }
+
+    fn begun(&self) -> Vec<usize> {
+        self.models.iter().map(|model| model.begun.load(SeqCst)).collect()
+    }
+}
+
+impl Model {
+    async fn answer(&self, deadline: Instant) -> Result<(), Failure> {
+        let refusal = *lock(&self.refusal);
+        refusal.map_or(Ok(()), Err)?;
+        let _slot = self.slots.try_acquire().map_err(|_| Failure::Busy)?;
+        self.begun.fetch_add(1, SeqCst);
+        let time = Duration::from_millis(*lock(&self.millis));
+        timeout_at(deadline, sleep(time)).await.map_err(|_| Failure::Timeout)
+    }
+}
+
+fn answered(outcomes: &[TaskOutcome<()>]) -> usize {
+    outcomes.iter().map(|outcome| outcome.answers.len()).sum()
+}
+
+#[tokio::test(start_paused = true)]
+async fn failover_stops_at_a_tenth_of_the_best_incentive() {
+    for failure in [Failure::Failed, Failure::Declined, Failure::Unreachable, Failure::Busy] {
+        let market = Market::new(&[(1_000, 10), (100, 10), (99, 10)], 1);
+        *lock(&market.models[0].refusal) = Some(failure);
+        assert_eq!(market.ask().await, Some(1), "{failure:?}");
+
+        *lock(&market.models[1].refusal) = Some(failure);
+        let outcome = market.run(1, LIMIT).await;
+        assert_eq!((outcome.answers.len(), outcome.below_floor), (0, 1), "{failure:?}");
+        assert_eq!(outcome.was_queued, failure == Failure::Busy);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_subnet_without_scores_answers() {
+    assert!(Market::new(&[(0, 10), (0, 10)], 1).ask().await.is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_task_for_several_miners_has_no_floor_and_no_second_request() {
+    assert_eq!(Market::new(&[(100, 10), (0, 10)], 1).run(2, LIMIT).await.answers.len(), 2);
+
+    let market = Market::new(&[(100, SILENT), (90, 10), (80, 10)], 1);
+    let outcome = market.run(2, LIMIT).await;
+    assert_eq!((outcome.answers.len(), outcome.failures.len()), (1, 1));
+    assert_eq!(market.begun(), [1, 1, 0]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_overloaded_subnet_works_at_its_capacity_and_says_that_it_is_busy() {
+    // In 30 s, the good miners can answer 300 of the 1,200 tasks.
+    let market = Market::new(&[(100, 400), (100, 400), (1, 1)], 2);
+    let outcomes = market.load(1_200, 25).await;
+    assert!(answered(&outcomes) >= 300, "{}", answered(&outcomes));
+    assert!(outcomes.iter().all(|outcome| outcome.was_queued || outcome.answers.len() == 1));
+
+    let begun = market.begun();
+    assert_eq!((begun[0] + begun[1], begun[2]), (answered(&outcomes), 0), "work was wasted");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_silent_best_miner_fails_no_task() {
+    for slots in [1, 4, 1_000] {
+        let market = Market::new(&[(100, SILENT), (50, 10), (1, 10)], slots);
+        for _ in 0..8 {
+            let outcome = market.run(1, LIMIT).await;
+            assert_eq!(outcome.answers[0].0.uid, 1);
+            // Being overtaken is not a failure, but the one slot may still hold an earlier task.
+            assert!(outcome.failures.iter().all(|(_, failure, _)| *failure == Failure::Busy));
+        }
+        assert_eq!(answered(&market.load(200, 50).await), 200, "with {slots} slots");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_second_request_avoids_miners_that_were_silent() {
+    let market = Market::new(&[(100, SILENT), (100, SILENT), (100, SILENT), (50, 10)], 100);
+    let mut uids = Vec::new();
+    for _ in 0..30 {
+        uids.push(market.ask().await);
+    }
+    assert_eq!(uids[3..], [Some(3); 27]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_best_miner_keeps_its_tasks_once_its_pace_is_known() {
+    let market = Market::new(&[(100, 3_000), (50, 10)], 4);
+    assert_eq!(market.ask().await, Some(1));
+    sleep(LIMIT).await;
+    for _ in 0..20 {
+        assert_eq!(market.ask().await, Some(0));
+    }
+    assert_eq!(market.begun(), [21, 1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn second_requests_that_do_not_help_add_at_most_a_tenth() {
+    for millis in [3_000, SILENT] {
+        let market = Market::new(&[(100, millis), (100, millis)], 1_000);
+        market.load(500, 100).await;
+        // Each miner starts with the price of one request. The 7 that are paid for before the
+        // first timeout are refunded, because they revealed a silent miner.
+        let begun: usize = market.begun().iter().sum();
+        assert!(begun <= 550 + 2 + 7, "{begun} requests for models that take {millis} ms");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_overtaken_miner_is_still_asked_first() {
+    let market = Market::new(&[(100, SILENT), (50, 10)], 100);
+    assert_eq!(answered(&market.load(10, 1_000).await), 10);
+
+    *lock(&market.models[0].millis) = 10;
+    assert_eq!(market.ask().await, Some(0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_callers_short_timeouts_divert_no_task_from_a_slow_miner() {
+    let market = Market::new(&[(100, 3_000), (50, 10)], 100);
+    market.ask().await;
+    sleep(LIMIT).await;
+
+    for _ in 0..20 {
+        market.run(1, Duration::from_millis(300)).await;
+    }
+    assert_eq!(market.ask().await, Some(0));
+}
