@@ -27,6 +27,7 @@ from tests.harness.checks import CheckError, require
 from tests.harness.processes import find_binary
 from tests.harness.script import interrupt_on_signals, time_limit
 from tests.workloads import (
+    apps,
     causes,
     crowd,
     downloads,
@@ -55,6 +56,7 @@ SCENARIOS = [
     *private.SCENARIOS,
     *downloads.SCENARIOS,
     *flood.SCENARIOS,
+    *apps.SCENARIOS,
     *loaded.SCENARIOS,
     *mixed.SCENARIOS,
     *params.SCENARIOS,

@@ -42,6 +42,8 @@ class Settings:
     extra_bytes: int = 0
     startup_time: float = 0
     answer_time: float = 0
+    # Added to the time for an external task.
+    external_time: float = 0
     score_time: float = 0
     # What `hello` claims, and whether calls really run side by side.
     max_concurrency: int = 1
@@ -116,7 +118,8 @@ class Worker:
             print(f"{PRIVATE}: fatal error", file=sys.stderr, flush=True)
             os._exit(1)
         # Like most models, this one ignores `deadline_ms`.
-        time.sleep(task.get("sleep", settings.answer_time))
+        extra_time = settings.external_time if kind else 0
+        time.sleep(task.get("sleep", settings.answer_time) + extra_time)
         return {"output": self.answer(task, self.hotkey, settings.extra_bytes)}
 
     def make_task(self, call: Json, settings: Settings) -> Json:
