@@ -82,9 +82,9 @@ pub(super) struct Differences {
 }
 
 impl Differences {
-    /// Takes pairs of scores from 0 to 1, of which there must be at least one. `rounds` has each
-    /// round's mean difference, if scores vary from load to load. `unfinished` names the entry that
-    /// held up a dropped round, and that round's number of tasks.
+    /// Takes pairs of scores, of which there must be at least one. Only weighted ones lie outside 0
+    /// to 1. `rounds` has each round's mean difference, if scores vary from load to load.
+    /// `unfinished` names the entry that held up a dropped round, and that round's number of tasks.
     pub(super) fn new(
         pairs: &[[f64; 2]],
         rounds: Option<&[f64]>,
@@ -92,7 +92,8 @@ impl Differences {
         look: Look,
     ) -> Self {
         // With a range of 1, no number of tasks could separate entries whose scores are all tiny.
-        let highest = pairs.iter().flatten().copied().fold(0.0, f64::max);
+        let reach = |[own, other]: &[f64; 2]| own.max(*other).max((own - other).abs());
+        let highest = pairs.iter().map(reach).fold(0.0, f64::max);
         Self {
             values: pairs.iter().map(|[own, other]| own - other).collect(),
             range: if highest > 0.0 { highest } else { 1.0 },
@@ -116,7 +117,7 @@ impl Differences {
     pub(super) fn interval(&self) -> [f64; 2] {
         let low = bisect(-self.range, self.range, |mean| self.is_above(mean));
         let high = bisect(-self.range, self.range, |mean| !self.is_below(mean));
-        [low, high]
+        [low.max(-1.0), high.min(1.0)]
     }
 
     /// Bets that the differences are more in favour of `side` than `mean` is.

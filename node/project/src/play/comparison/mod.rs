@@ -91,11 +91,17 @@ fn unpacks_exactly(path: &Path, dir: &Path) -> bool {
         && hash_file(path) == Some(repacked.finalize())
 }
 
-/// Hashes the files of an unpacked entry. Their names are left out, since a copy is often renamed.
-fn contents(dir: &Path) -> Option<Vec<blake3::Hash>> {
+/// Returns the name and the hash of each file of an unpacked entry. Among several files, the names
+/// decide which one a runner loads. A single file's name is left out, since a copy is often renamed.
+fn contents(dir: &Path) -> Option<Vec<(Option<String>, blake3::Hash)>> {
     let mut names = list_submission(dir).ok()?.files;
     names.sort();
-    names.iter().map(|name| hash_file(&dir.join(name))).collect()
+    let has_several = names.len() > 1;
+    let describe = |name: String| {
+        let hash = hash_file(&dir.join(&name))?;
+        Some((has_several.then_some(name), hash))
+    };
+    names.into_iter().map(describe).collect()
 }
 
 /// Evaluates `own` and `rival` in the sandbox on the same tasks. Returns the rival's results, and

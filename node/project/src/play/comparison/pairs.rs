@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::interval::{Differences, Look};
 use super::stopping::Stop;
-use crate::play::distinct::{DistinctTasks, TaskId};
+use crate::play::distinct::{DistinctTasks, ItemId, TaskId, task_id};
 
 /// How the user's entry compares with the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -34,7 +34,7 @@ pub(super) enum Side {
 /// The two entries' scores on each distinct task, and in each round.
 #[derive(Debug, Default)]
 pub(super) struct Pairs {
-    pub(super) drawn: DistinctTasks,
+    drawn: DistinctTasks,
     /// The sums of each task's scores in millionths, and how often it was played.
     tasks: BTreeMap<TaskId, ([i64; 2], u32)>,
     /// The mean difference in each round that counted.
@@ -49,8 +49,9 @@ pub(super) struct Pairs {
 
 impl Pairs {
     pub(super) fn add(&mut self, tasks: &[MadeTask], scores: &[[i64; 2]]) {
-        for (id, [own, other]) in self.drawn.add(tasks).into_iter().zip(scores) {
-            let (sums, count) = self.tasks.entry(id).or_default();
+        self.drawn.add(tasks);
+        for (task, [own, other]) in tasks.iter().zip(scores) {
+            let (sums, count) = self.tasks.entry(task_id(task)).or_default();
             *sums = [sums[0] + own, sums[1] + other];
             *count += 1;
         }
@@ -65,9 +66,14 @@ impl Pairs {
         self.tasks.contains_key(id)
     }
 
-    /// Returns the number of distinct tasks.
+    /// Returns the number of tasks on which the interval rests. Variants of an item count once.
     pub(super) fn count(&self) -> usize {
-        self.tasks.len()
+        self.items().len()
+    }
+
+    /// Returns whether tasks with different inputs have been counted as one.
+    pub(super) fn has_variants(&self) -> bool {
+        self.count() < self.tasks.len()
     }
 
     pub(super) const fn played(&self) -> usize {
@@ -87,14 +93,40 @@ impl Pairs {
     /// Returns the mean score of the user's entry, and that of the other.
     pub(super) fn means(&self) -> [f64; 2] {
         let sum = |side: usize| self.scores().map(|pair| pair[side]).sum::<f64>();
-        [0, 1].map(|side| sum(side) / self.count().max(1) as f64)
+        [0, 1].map(|side| sum(side) / self.tasks.len().max(1) as f64)
+    }
+
+    /// Returns the sums of the scores on each item's distinct tasks, and their number.
+    fn items(&self) -> BTreeMap<ItemId, ([f64; 2], u32)> {
+        let mut items = BTreeMap::<_, ([f64; 2], u32)>::new();
+        for (task, [own, other]) in self.tasks.keys().zip(self.scores()) {
+            let (sums, count) = items.entry(self.drawn.item(task)).or_default();
+            *sums = [sums[0] + own, sums[1] + other];
+            *count += 1;
+        }
+        items
+    }
+
+    /// Returns one pair of scores for each item, with the same means as the tasks have.
+    ///
+    /// A long secret may be a label that most tasks have, which must not count like a rare one. So
+    /// an item's distance from the mean grows with its number of tasks, as in a cluster sample.
+    fn item_scores(&self) -> Vec<[f64; 2]> {
+        let (items, means) = (self.items(), self.means());
+        let usual_count = self.tasks.len() as f64 / items.len() as f64;
+        let weighted = |(sums, count): ([f64; 2], u32)| {
+            let distance =
+                |side: usize| (sums[side] - means[side] * f64::from(count)) / usual_count;
+            [0, 1].map(|side| means[side] + distance(side))
+        };
+        items.into_values().map(weighted).collect()
     }
 
     /// Returns the differences for an interval that is valid although the play ended with `stop`.
     pub(super) fn differences(&self, stop: Stop) -> Differences {
         let look = if stop == Stop::Decided { Look::Early } else { Look::Last };
         let rounds = self.varies_by_load.then_some(&self.rounds[..]);
-        Differences::new(&Vec::from_iter(self.scores()), rounds, self.unfinished, look)
+        Differences::new(&self.item_scores(), rounds, self.unfinished, look)
     }
 
     /// Compares the interval with 0 and with `margin`.

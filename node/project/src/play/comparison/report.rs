@@ -60,7 +60,7 @@ impl Finding {
             margin,
             verdict,
             loads: pairs.loads(),
-            has_variants: pairs.drawn.has_variants(),
+            has_variants: pairs.has_variants(),
             unfinished: pairs.unfinished.map(|(side, _)| side),
         })
     }
@@ -75,7 +75,7 @@ impl Finding {
             );
         }
         if self.has_variants {
-            text += "Tasks with the same secret count once, because they seem to be variants of one item.\n";
+            text += "Tasks with the same secret count once in the interval, because they seem to be variants of one item.\n";
         }
         if let Some(side) = self.unfinished {
             let entry = if side == Side::Own { "Your entry" } else { "The other entry" };

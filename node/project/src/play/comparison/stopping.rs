@@ -8,6 +8,7 @@ use ganglion_worker::MadeTask;
 use serde::Serialize;
 
 use super::pairs::{Pairs, Side, Verdict};
+use crate::play::distinct::task_id;
 
 /// A comparison without `--rounds` stops at this many tasks, to bound its memory.
 const TASKS_MAX: usize = 50_000;
@@ -67,7 +68,7 @@ pub(super) trait Contest {
     /// Returns for each entry whether it has failed, and plays no more.
     fn has_failed(&self) -> [bool; 2];
 
-    /// Returns whether the entries' files have the same contents.
+    /// Returns whether the entries have the same files.
     fn is_copy(&self) -> bool;
 
     /// Returns by how much an entry must exceed one that has this score.
@@ -82,7 +83,8 @@ pub(super) trait Contest {
 pub(super) enum Budget {
     /// Exactly these rounds are played, with the tasks that validators would draw.
     Rounds(u32),
-    /// Rounds of `batch_size` new tasks are played until the result is clear or the time is over.
+    /// After one ordinary round, rounds of `batch_size` new tasks are played until the result is
+    /// clear or the time is over.
     Time { limit: Duration, batch_size: usize },
 }
 
@@ -124,7 +126,7 @@ async fn play_rounds(
     for round in 1..=rounds {
         let tasks = contest.draw(round, 0).await?;
         if let Round::Scored(scores) = contest.play(round, &tasks, None).await? {
-            let is_first = pairs.count() == 0 && !scores.is_empty();
+            let is_first = pairs.played() == 0 && !scores.is_empty();
             pairs.add(&tasks, &scores);
             if is_first && !is_copy {
                 pairs.varies_by_load = varies_by_load(contest, round, &tasks, &scores).await?;
@@ -149,8 +151,9 @@ async fn play_until_clear(
     loop {
         round += 1;
         let began = contest.elapsed();
-        let tasks = if pairs.varies_by_load {
-            // A further load is evidence even on old tasks, which a small stand-in soon needs.
+        let tasks = if round == 1 || pairs.varies_by_load {
+            // The first round tests the limits, which takes a whole batch, with its repeats. A
+            // further load is evidence even on old tasks, which a small stand-in soon needs.
             contest.draw(round, 0).await?
         } else {
             new_tasks(contest, pairs, round, limit, batch_size).await?
@@ -168,7 +171,7 @@ async fn play_until_clear(
                 return Ok(Stop::Time);
             }
         };
-        let is_first = pairs.count() == 0 && !scores.is_empty();
+        let is_first = pairs.played() == 0 && !scores.is_empty();
         pairs.add(&tasks, &scores);
         if contest.has_failed().contains(&true) {
             return Ok(Stop::Failure);
@@ -256,7 +259,7 @@ async fn varies_by_load(
 /// tell nothing.
 async fn new_tasks(
     contest: &mut impl Contest,
-    pairs: &mut Pairs,
+    pairs: &Pairs,
     round: u32,
     limit: Duration,
     batch_size: usize,
@@ -265,8 +268,8 @@ async fn new_tasks(
     let mut taken = BTreeSet::new();
     let mut repeats = 0;
     for index in 0.. {
-        let batch = contest.draw(round, index).await?;
-        for (id, task) in pairs.drawn.add(&batch).into_iter().zip(batch) {
+        for task in contest.draw(round, index).await? {
+            let id = task_id(&task);
             if pairs.has(&id) || !taken.insert(id) {
                 repeats += 1;
             } else {

@@ -20,6 +20,8 @@ struct Simulated {
     seed: u64,
     stand_in: u64,
     scores: Scores,
+    /// If set, each task is a variant of one of this many items, which its long secret names.
+    items: Option<u64>,
     is_copy: bool,
     round_time: Duration,
     rounds: u32,
@@ -45,6 +47,7 @@ impl Simulated {
             seed,
             stand_in,
             scores,
+            items: None,
             is_copy: false,
             round_time,
             rounds: 0,
@@ -61,7 +64,7 @@ impl Simulated {
         let luck = random([self.seed, self.loads, u64::MAX]).map(fraction).map(self.luck);
         let scores = |task: &MadeTask| {
             let row = u64::from_le_bytes(task.input[..].try_into().unwrap());
-            let [numbers @ .., _] = random([self.seed, row, 0]);
+            let [numbers @ .., _] = random([self.seed, row % self.items.unwrap_or(ENDLESS), 0]);
             let scores = (self.scores)(numbers.map(fraction));
             [0, 1].map(|side| ((scores[side] + luck[side]) * SCORE_ONE as f64).round() as i64)
         };
@@ -80,7 +83,10 @@ impl Contest for Simulated {
     async fn draw(&mut self, round: u32, index: u32) -> Result<Vec<MadeTask>, Failure> {
         let batch = u64::from(round) << 32 | u64::from(index);
         let rows = (1..=BATCH_SIZE as u64 / 4).flat_map(|part| random([self.seed, batch, part]));
-        let task = |row: u64| MadeTask { input: row.to_le_bytes().into(), secret: Vec::new() };
+        let task = |row: u64| {
+            let secret = self.items.map(|items| (row % items).to_le_bytes().repeat(10));
+            MadeTask { input: row.to_le_bytes().into(), secret: secret.unwrap_or_default() }
+        };
         Ok(rows.map(|row| task(row % self.stand_in)).collect())
     }
 
@@ -229,11 +235,54 @@ fn an_entry_gains_nothing_from_a_round_that_it_did_not_finish() {
 }
 
 #[test]
-fn each_task_of_a_small_stand_in_is_played_and_counted_once() {
+fn each_task_of_a_small_stand_in_is_counted_once() {
     let mut contest = Simulated::new(1, 100, EQUAL[0].1);
     let (pairs, stop, verdict) = contest.compare(BUDGET);
     assert_eq!((pairs.count(), stop, verdict), (100, Stop::NoNewTasks, Verdict::Chance));
-    assert_eq!((contest.rounds, contest.played), (4, 100));
+    assert_eq!(contest.rounds, 4);
+    assert!(contest.played < 100 + BATCH_SIZE, "only the first round repeats tasks");
+}
+
+#[test]
+fn the_first_round_is_a_whole_batch_even_if_it_repeats() {
+    let mut contest = Simulated::new(1, 4, EQUAL[0].1);
+    let (pairs, stop, _) = contest.compare(BUDGET);
+    assert_eq!((contest.rounds, contest.played), (1, BATCH_SIZE));
+    assert_eq!((pairs.count(), stop), (4, Stop::NoNewTasks));
+}
+
+#[test]
+fn tasks_that_share_a_secret_are_all_played_and_count_once_in_the_interval() {
+    let mut contest = Simulated { items: Some(10), ..Simulated::new(1, ENDLESS, EQUAL[0].1) };
+    let (pairs, stop, _) = contest.compare(BUDGET);
+    assert_eq!((contest.played, stop), (15 * BATCH_SIZE, Stop::Time));
+    assert_eq!((pairs.count(), pairs.has_variants()), (10, true));
+}
+
+#[test]
+fn variants_of_few_items_rarely_make_equal_entries_differ() {
+    let is_better = |seed: &u64| {
+        let mut contest =
+            Simulated { items: Some(100), ..Simulated::new(*seed, ENDLESS, EQUAL[1].1) };
+        let (pairs, stop, _) = contest.compare(BUDGET);
+        pairs.differences(stop).is_above(0.0)
+    };
+    let count = (0..COMPARISONS).filter(is_better).count();
+    assert!(count <= 10, "better in {count} of {COMPARISONS}");
+}
+
+#[test]
+fn winning_on_rare_labels_does_not_outweigh_losing_on_a_common_one() {
+    let label = |row: u8| if row < 50 { row } else { 50 };
+    let task = |row: u8| MadeTask { input: vec![row], secret: vec![label(row); 100] };
+    let scores = |row: u8| if row < 50 { [1_000_000, 0] } else { [0, 1_000_000] };
+    let mut pairs = Pairs::default();
+    pairs.add(&Vec::from_iter((0..200).map(task)), &Vec::from_iter((0..200).map(scores)));
+
+    assert_eq!(pairs.means(), [0.25, 0.75]);
+    let [low, high] = pairs.differences(Stop::Time).interval();
+    assert!(-1.0 <= low && low < -0.5 && -0.5 < high && high <= 1.0, "{low} to {high}");
+    assert_eq!(pairs.verdict(Stop::Time, 0.0), Verdict::Chance);
 }
 
 #[test]
