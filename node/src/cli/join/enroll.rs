@@ -26,6 +26,7 @@ use crate::cli::worker::self_test;
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::diagnostics::Code;
+use crate::files::shell_word;
 use crate::http::{self, ApiToken};
 use crate::keys::KeyPair;
 use crate::units::{now_ms, show_time};
@@ -227,10 +228,15 @@ impl Enrollment {
         let is_competition = self.manifest.hyperparameters.extensions.competition.is_some();
         if is_competition && terminal::is_interactive(&self.global) {
             let flags = summary::flags(&self.global, &self.args);
-            if self.config.competition().host_leader {
+            let competition = self.config.competition();
+            if competition.host_leader {
+                let track = competition.host_track.as_deref();
+                let track = track.map(|name| format!(" --track {}", shell_word(name)));
                 output::note(&format!(
                     "The node hosts the leader while that is public and the subnet's code is allowed. \
-                     To try it, run `ganglion task submit --sample{flags}`."
+                     To try it, replace JSON with an input of the task:\n  \
+                     ganglion task submit --input JSON{}{flags}",
+                    track.unwrap_or_default()
                 ));
             }
             return output::note(&format!(

@@ -185,6 +185,12 @@ fn a_host_is_asked_for_consent_on_a_terminal_and_warned_otherwise() {
     host.answer("Run it?", "y");
     host.until("This node observes");
     until("the consent", || contest.home.json(&["package", "show"])["current"]["allowed"] == true);
+    drop(host);
+
+    // A subnet may have no sample, and a host refuses the tasks of other tracks.
+    let mut host = Terminal::start(contest.join("--host-leader --host-track b"));
+    host.until("This node observes");
+    assert!(host.screen().contains("task submit --input JSON --track b"), "{}", host.screen());
 }
 
 #[test]
