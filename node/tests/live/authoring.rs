@@ -379,6 +379,17 @@ fn an_upgrade_is_played_before_it_is_signed_and_can_be_cancelled() {
     assert_eq!(json_of(&home, "review")["revisions"], json!([]));
     assert_fails(&home, "review --undo 1", "cannot be undone");
 
+    // A testnet file that the user adds to a download is played.
+    json_of(&home, "package download -o own");
+    fs::copy(home.path("wine/testnet.toml"), home.path("own/testnet.toml")).unwrap();
+    let played = json_of(&home, "dev own --once").to_string();
+    assert!(played.contains("useless"), "{played}");
+    // The code is still a stranger's, whose requirements a check must not install.
+    let worker = "/bin/sh own/multiply.sh";
+    let flags = ["worker", "check", "--testnet", "own/testnet.toml", "--validator", worker, "--"];
+    let check = home.run(&[&flags[..], &["/bin/sh", "own/multiply.sh"]].concat());
+    assert!(check.err.contains("was downloaded"), "{check:?}");
+
     // The testnet file of a package would start commands without consent.
     edit(&home, "wine/ganglion.toml", "'multiply.sh'", "'*.sh', 'testnet.toml'");
     edit(&home, "wine/ganglion.toml", "confined = true", "");

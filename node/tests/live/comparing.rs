@@ -122,6 +122,25 @@ fn a_copy_ties_and_the_other_entrys_faults_fail_no_command() {
     }
 }
 
+#[test]
+fn folders_whose_files_differ_only_in_name_are_no_copies() {
+    let home = project();
+    home.file("wine/runner.sh", &RUNNER.replace(":-/dev/null}", "}/model"), 0o644);
+    for (dir, names) in [("first", ["model", "old"]), ("second", ["a", "model"])] {
+        fs::create_dir(home.path(dir)).unwrap();
+        for (name, fault) in names.into_iter().zip(["right", "half"]) {
+            home.file(&format!("{dir}/{name}"), fault, 0o644);
+        }
+    }
+    for rounds in ["", "--rounds 1"] {
+        let found =
+            &report(&home, CHECK, &format!("first --against second {rounds}"))["comparison"];
+        assert_eq!(found["verdict"], "better_by_margin", "{found}");
+    }
+    let found = &report(&home, CHECK, "first --against first")["comparison"];
+    assert_eq!(found["stopped"], "same_files");
+}
+
 /// Replaces the runner with one that is `right` for its first `loads` loads, and then has `fault`.
 fn change_after(home: &Ganglion, loads: u32, fault: &str) {
     let runner = format!(
@@ -162,15 +181,22 @@ fn a_downloaded_package_is_neither_installed_nor_played_unasked() {
     home.file("wine/.ganglion-download", "", 0o644);
     let marked = run(&home, CHECK, "half");
     assert!(marked.code == 0 && marked.err.contains("was downloaded"), "{marked:?}");
-
-    // This is how `tar` unpacks a browser's download.
-    fs::remove_file(home.path("wine/.ganglion-download")).unwrap();
-    let testnet = fs::File::open(home.path("wine/testnet.toml")).unwrap();
-    testnet.set_modified(std::time::UNIX_EPOCH).unwrap();
-    assert!(run(&home, CHECK, "half").err.contains("was downloaded"));
-    let unpacked = run(&home, DEV, "half");
-    assert!(unpacked.code == 2 && unpacked.err.contains("is ignored"), "{unpacked:?}");
+    let unplayed = run(&home, DEV, "half");
+    assert!(unplayed.code == 2 && unplayed.err.contains("is ignored"), "{unplayed:?}");
     assert!(!is_installed());
+}
+
+#[test]
+fn a_project_from_a_reproducible_build_is_the_users_own() {
+    let home = project();
+    for entry in fs::read_dir(home.path("wine")).unwrap() {
+        let file = fs::File::open(entry.unwrap().path()).unwrap();
+        file.set_modified(std::time::UNIX_EPOCH).unwrap();
+    }
+    for command in [DEV, CHECK] {
+        let played = run(&home, command, "half");
+        assert!(played.code == 0 && !played.err.contains("downloaded"), "{played:?}");
+    }
 }
 
 #[test]

@@ -125,7 +125,10 @@ describe("a contestant's pages", () => {
     assert.ok(saved.includes("Gallery"));
 
     const [unpack, join, ...rest] = await commands(page);
-    assert.equal(unpack, `mkdir package && tar -xf ${archive.file_name} -C package`);
+    assert.equal(
+      unpack,
+      `mkdir package && touch package/.ganglion-download && tar -xf ${archive.file_name} -C package`,
+    );
     assert.match(join, /^ganglion join \S+$/);
     assert.deepEqual(rest, [
       "ganglion dev --once --submission mine --against baseline",

@@ -14,6 +14,7 @@ const {
   targetNote,
   testCommand,
   unpack,
+  unpackPackage,
   withEntryRanks,
   zeroScore,
 } = await load(
@@ -111,6 +112,13 @@ test("the command to test names only a rival that a newcomer can get", () => {
 
 test("a file's name stays one word of its command", () => {
   assert.equal(unpack("a; b.tar", "package"), "mkdir package && tar -xf 'a; b.tar' -C package");
+});
+
+test("a package is marked as a download before any of it is unpacked", () => {
+  assert.equal(
+    unpackPackage("a; b.tar"),
+    "mkdir package && touch package/.ganglion-download && tar -xf 'a; b.tar' -C package",
+  );
 });
 
 test("privacy ends at the node's time, with the epoch second", () => {

@@ -17,7 +17,6 @@ use crate::cli::subnet::tested;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::files::{self, Access};
 
 /// Download a package to read it. Nothing in it is run.
 #[derive(Debug, Args)]
@@ -46,11 +45,7 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     let digest = &package.digest;
     let output = args.output.clone().unwrap_or_else(|| format!("package-{digest:.12}").into());
     fetch(&client, package, &output)?;
-    if output.join(tested::FILE_NAME).exists() {
-        let why =
-            b"While this file exists, no command plays the downloaded testnet.toml unasked.\n";
-        files::write_atomic(&output.join(tested::DOWNLOADED), why, Access::Shared, true)?;
-    }
+    tested::mark_downloaded(&output)?;
 
     let path = output.display().to_string();
     if global.json {

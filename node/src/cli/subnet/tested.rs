@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Once;
-use std::time::UNIX_EPOCH;
 
 use ganglion_project::internal::Reader;
 use ganglion_testnet::behaviour::Behaviour;
@@ -14,26 +13,38 @@ use ganglion_types::{Competition, Manifest, PayoutRules};
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
+use crate::files::{self, Access};
 
 /// The name of a project's testnet file.
 pub(crate) const FILE_NAME: &str = "testnet.toml";
 
-/// Marks a directory whose testnet file came in a package. Hidden files are never packed.
-pub(crate) const DOWNLOADED: &str = ".ganglion-download";
+/// Marks a directory whose testnet file came in a package. Hidden files are never packed. The
+/// explorer's command to unpack a package writes it too.
+const DOWNLOADED: &str = ".ganglion-download";
 
-/// Returns whether `file` was unpacked with `tar`, as a browser's download of a package is. That has
-/// no marker, but packing gives all files the time 0. A hand-made archive can have other times.
-fn is_from_archive(file: &Path) -> bool {
-    file.metadata().and_then(|it| it.modified()).is_ok_and(|time| time == UNIX_EPOCH)
+/// Marks a downloaded package that had no testnet file, so that one added later is the user's own.
+/// The name carries that difference, because an archive could overwrite a marker's contents.
+const DOWNLOADED_CODE: &str = ".ganglion-download-code";
+
+fn has(dir: &Path, marker: &str) -> bool {
+    dir.join(marker).symlink_metadata().is_ok()
 }
 
-fn is_marked(dir: &Path) -> bool {
-    dir.join(DOWNLOADED).symlink_metadata().is_ok()
+/// Marks a package that was just unpacked into `dir` as a stranger's.
+pub(crate) fn mark_downloaded(dir: &Path) -> Result<(), Failure> {
+    let (marker, effect) = if dir.join(FILE_NAME).exists() {
+        (DOWNLOADED, "no command plays the downloaded testnet.toml unasked")
+    } else {
+        (DOWNLOADED_CODE, "`worker check` does not install this package's requirements")
+    };
+    let why = format!("While this file exists, {effect}.\n");
+    files::write_atomic(&dir.join(marker), why.as_bytes(), Access::Shared, true)?;
+    Ok(())
 }
 
 /// Returns whether `file`, whose path is absolute, came in a package or lies within one.
 pub(crate) fn is_downloaded(file: &Path) -> bool {
-    is_from_archive(file) || file.ancestors().skip(1).any(is_marked)
+    file.ancestors().skip(1).any(|dir| has(dir, DOWNLOADED) || has(dir, DOWNLOADED_CODE))
 }
 
 /// Returns a project's own testnet file. One that came in a package does not count, because its
@@ -44,16 +55,12 @@ pub(crate) fn file_in(project: &Path) -> Option<PathBuf> {
     if !file.exists() {
         return None;
     }
-    let cure = if is_marked(project) {
-        format!("Delete {DOWNLOADED}")
-    } else if is_from_archive(&file) {
-        format!("Run `touch {FILE_NAME}`")
-    } else {
+    if !has(project, DOWNLOADED) {
         return Some(file);
-    };
+    }
     NOTED.call_once(|| {
         output::note(&format!(
-            "Note: the downloaded {FILE_NAME} is ignored. {cure} to trust its commands."
+            "Note: the downloaded {FILE_NAME} is ignored. Delete {DOWNLOADED} to trust its commands."
         ));
     });
     None

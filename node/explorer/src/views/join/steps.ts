@@ -7,6 +7,13 @@ import { httpsUrl, shellWord } from "./text.ts";
 export const unpack = (fileName: string, folder: string): string =>
   `mkdir ${folder} && tar -xf ${shellWord(fileName)} -C ${folder}`;
 
+/**
+ * The marker keeps `ganglion dev` from taking a stranger's testnet.toml for the user's own, whose commands
+ * it runs unasked. It is written first, because `tar` can fail after it has unpacked that file.
+ */
+export const unpackPackage = (fileName: string): string =>
+  `mkdir package && touch package/.ganglion-download && tar -xf ${shellWord(fileName)} -C package`;
+
 export function downloadLeader({ track }: Leaderboard): string {
   const which = track ? ` leader:${shellWord(track.name)}` : "";
   return `ganglion submission download${which} --output leader`;
