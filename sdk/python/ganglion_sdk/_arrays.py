@@ -17,7 +17,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from . import _json, _pydantic
+from . import _base64, _json, _pydantic
 from ._hints import Compiler, Converter, Mismatch, scalar_hint
 
 KEY = "$array"
@@ -74,7 +74,7 @@ def _unpack(packed: dict[str, Any], trusted: bool) -> Any:
         raise Mismatch("an array's dtype must be one of " + ", ".join(_CODES))
     size = _count(shape, trusted) * int(_CODES[name][2])
     try:
-        data = binascii.a2b_base64(packed[KEY])
+        data = _base64.decode(packed[KEY])
     except (TypeError, ValueError):
         raise Mismatch("an array's data is not base64") from None
     if len(data) != size:
@@ -196,7 +196,7 @@ def contains_packed(value: Any) -> bool:
 def _from_base64(text: Any) -> bytes:
     """Accepts only canonical base64. What else Python accepts depends on its version."""
     with contextlib.suppress(TypeError, ValueError):
-        data = binascii.a2b_base64(text)
+        data = _base64.decode(text)
         end = binascii.b2a_base64(data[-(len(data) % 3 or 3) :], newline=False).decode()
         # With this length and this end, the decoder cannot have skipped a character.
         if len(text) == (len(data) + 2) // 3 * 4 and text.endswith(end):

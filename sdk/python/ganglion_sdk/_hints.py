@@ -266,12 +266,16 @@ class Compiler:
         alternatives = [self.compile(hint) for hint in hints]
 
         def convert(value: Any) -> Any:
-            mismatches = []
+            mismatches: list[Mismatch] = []
             for alternative in alternatives:
                 try:
-                    return alternative(value)
+                    result = alternative(value)
                 except Mismatch as mismatch:
                     mismatches.append(mismatch)
+                else:
+                    # Their tracebacks refer to this frame. That cycle would keep the value alive.
+                    mismatches.clear()
+                    return result
             # The alternative that got furthest is most likely the intended one.
             deepest = max(mismatches, key=lambda mismatch: len(mismatch.path))
             raise deepest if deepest.path else Mismatch("; or ".join(map(str, mismatches)))

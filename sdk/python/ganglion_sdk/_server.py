@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, BinaryIO
 
-from . import _fork, _json, _stdio
+from . import _fork, _json, _memory, _stdio
 from ._call import Call, Replies
 from ._cancel import Cancellation
 from ._decorators import CONCURRENCY_MAX, collect
@@ -198,6 +198,7 @@ class _Server:
         return bool(calls)
 
     def _write(self, line: bytes) -> None:
+        _memory.expect(len(line))
         try:
             if self._connected:
                 self._sink.write(line)
@@ -212,7 +213,8 @@ class _Server:
 
     def _read(self) -> None:
         try:
-            while line := self._source.readline(_LINE_BYTES_MAX):
+            for line in _stdio.lines(self._source, _LINE_BYTES_MAX):
+                _memory.expect(len(line))
                 if not line.isspace():
                     self._got_input = True
                     self._accept(line)

@@ -4,12 +4,14 @@ import atexit
 import io
 import os
 import sys
-from typing import BinaryIO
+from collections.abc import Iterator
+from typing import BinaryIO, cast
 
 from ._text import log
 
 NODE_VARIABLE = "GANGLION_WORKER_PROTOCOL"
-_BUFFER_BYTES = 1 << 20
+# The capacity of a pipe on Linux.
+_READ_BYTES = 64 << 10
 
 _streams: tuple[BinaryIO, BinaryIO] | None = None
 
@@ -22,7 +24,7 @@ def claim() -> tuple[BinaryIO, BinaryIO]:
     """
     global _streams
     if _streams is None:
-        _streams = os.fdopen(os.dup(0), "rb", _BUFFER_BYTES), os.fdopen(os.dup(1), "wb")
+        _streams = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
         # No flush before this: text that is still buffered must go to the log too.
         os.dup2(2, 1)
         null = os.open(os.devnull, os.O_RDONLY)
@@ -31,6 +33,28 @@ def claim() -> tuple[BinaryIO, BinaryIO]:
         if isinstance(sys.stdout, io.TextIOWrapper):
             sys.stdout.reconfigure(line_buffering=True, errors="backslashreplace")
     return _streams
+
+
+def lines(source: BinaryIO, bytes_max: int) -> Iterator[bytes]:
+    """Yields what successive calls of `source.readline(bytes_max)` would return.
+
+    `readline` compares one byte at a time, which makes it three times as slow for a long line.
+    """
+    read = cast(io.BufferedReader, source).read1
+    parts: list[bytes] = []
+    missing = bytes_max
+    while data := read(_READ_BYTES):
+        start = 0
+        while start < len(data):
+            end = data.find(b"\n", start, start + missing) + 1 or min(len(data), start + missing)
+            parts.append(data[start:end])
+            missing -= end - start
+            start = end
+            if not missing or parts[-1].endswith(b"\n"):
+                line, parts, missing = b"".join(parts), [], bytes_max
+                yield line
+    if parts:
+        yield b"".join(parts)
 
 
 def claim_if_started_by_node() -> None:

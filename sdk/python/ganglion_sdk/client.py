@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, TypeVar, overload
 from urllib.parse import urlencode, urlsplit
 
-from . import _json
+from . import _json, _memory
 from ._arrays import PACKED, PLAIN, contains_packed
 from ._files import read_small
 from ._hints import Mismatch, converter
@@ -254,6 +254,7 @@ class Client:
             raise ApiError(printable(f"cannot reach the node at {self.url}: {error}")) from None
         finally:
             connection.close()
+        _memory.expect(max(len(data), len(body or b"")))
         return _parse(response.status, data, f"{method} {path}")
 
 
@@ -280,16 +281,18 @@ def _unpacked(result: TaskResult) -> TaskResult:
     return TaskResult(answers, failures, result.input_json)
 
 
-def _read_body(response: http.client.HTTPResponse) -> bytearray:
-    data = bytearray()
-    while chunk := response.read(1 << 20):
-        data += chunk
-        if len(data) > _RESPONSE_BYTES_MAX:
+def _read_body(response: http.client.HTTPResponse) -> bytes:
+    parts, size = [], 0
+    # A read allocates no more than the declared length, and joining a single part copies nothing.
+    while part := response.read(16 << 20):
+        parts.append(part)
+        size += len(part)
+        if size > _RESPONSE_BYTES_MAX:
             raise ApiError(f"the response exceeds {_RESPONSE_BYTES_MAX} bytes", response.status)
-    return data
+    return b"".join(parts)
 
 
-def _parse(status: int, data: bytearray, request: str) -> Any:
+def _parse(status: int, data: bytes, request: str) -> Any:
     try:
         value = json.loads(data)
     except (ValueError, RecursionError):
