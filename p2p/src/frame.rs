@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
+use bytes::Bytes;
 use futures::future::{AbortHandle, Abortable, Aborted};
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use libp2p::{StreamProtocol, request_response};
@@ -325,7 +326,8 @@ where
     if !C::within(&bytes) {
         return Ok(Frame::Bad(BadFrame::Malformed));
     }
-    Ok(match M::decode(bytes.as_slice()) {
+    // From a slice, prost would copy each field of bytes twice.
+    Ok(match M::decode(Bytes::from(bytes)) {
         Ok(message) => Frame::Complete(message, acquired),
         Err(_) => Frame::Bad(BadFrame::Malformed),
     })

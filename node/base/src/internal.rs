@@ -2,6 +2,7 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+pub use crate::allocator::expect_payload;
 pub use crate::document::named::named_tables;
 pub use crate::exhaustion::hint_for_exhaustion;
 pub use crate::json::is_json;

@@ -4,6 +4,7 @@
 #[cfg(not(unix))]
 compile_error!("Ganglion needs Linux or macOS. On Windows, use WSL2: see docs/INSTALL.md.");
 
+mod allocator;
 pub mod bucket;
 mod compat;
 pub mod diagnostics;

@@ -23,6 +23,7 @@ mod health;
 #[doc(hidden)]
 pub mod internal;
 mod listen;
+mod long_json;
 mod package_store;
 mod payments;
 mod privacy;

@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use ganglion_api::AskMiners;
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
-use ganglion_base::internal::is_json;
+use ganglion_base::internal::{expect_payload, is_json};
 use ganglion_consensus::internal::TrackState;
 use ganglion_p2p as p2p;
 use ganglion_types::task::request_digest;
@@ -265,6 +265,7 @@ impl TaskClient {
             return Err("the receipt is not valid for this request and answer".into());
         }
 
+        expect_payload(answer.output.len());
         let output_json = String::from_utf8(answer.output).ok().filter(|text| is_json(text));
         Ok(TaskAnswer {
             output: serde_json::Value::Null,

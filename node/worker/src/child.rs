@@ -5,6 +5,7 @@ use std::io;
 use std::process::{ExitStatus, Stdio};
 use std::sync::Arc;
 
+use ganglion_base::internal::expect_payload;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::{ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
@@ -87,6 +88,7 @@ impl Child {
 
     /// Queues a line for stdin; [`Self::pump`] writes it.
     pub(crate) fn write(&mut self, mut line: Vec<u8>) {
+        expect_payload(line.len());
         line.push(b'\n');
         if self.out.is_empty() {
             self.out = line;

@@ -1,5 +1,6 @@
 //! Reads lines of bounded length from a worker's pipes.
 
+use ganglion_base::internal::expect_payload;
 use ganglion_base::text::is_unsafe;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
@@ -114,6 +115,7 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
         if self.buffer.capacity() <= READ_BYTES {
             return self.buffer.drain(..bytes).as_slice().to_vec();
         }
+        expect_payload(bytes);
         let rest = self.buffer.split_off(bytes);
         std::mem::replace(&mut self.buffer, rest)
     }

@@ -7,7 +7,7 @@ use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
-use axum::response::{IntoResponse as _, Response};
+use axum::response::{IntoResponse, Response};
 use ganglion_api::internal::{NoAnswer, NoAnswerCause, TrackPay};
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure, TaskSample};
 use ganglion_api::{AskMiners, LeaderAnswer};
@@ -25,7 +25,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::guard::read_json;
-use crate::{ApiError, BODY_BYTES_MAX, Shared};
+use crate::{ApiError, BODY_BYTES_MAX, Shared, long_json};
 
 const MINERS: std::ops::RangeInclusive<u16> = 1..=16;
 const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=600_000;
@@ -71,6 +71,7 @@ struct SentAnswer {
     /// Milliseconds from request to answer.
     latency_ms: f64,
     /// The answer exactly as the miner signed it.
+    #[serde(serialize_with = "long_json::text")]
     output_json: String,
     /// Hotkey of the node that asked; the receipt's request digest covers it.
     caller: String,
@@ -131,6 +132,13 @@ struct SentAnswers {
     answers: Vec<SentAnswer>,
     /// Miners that did not answer, and why.
     failures: Vec<TaskFailure>,
+}
+
+impl IntoResponse for SentAnswers {
+    fn into_response(self) -> Response {
+        let text_bytes = self.answers.iter().map(|answer| answer.output_json.len()).sum();
+        long_json::response(&self, text_bytes)
+    }
 }
 
 /// Returns the active track of this name, or the default one.
@@ -224,7 +232,7 @@ pub(crate) async fn call(
         let leader_hotkey = leader.map(|leader| leader.hotkey.to_string());
         let submission = Some(submission);
         let answers = vec![SentAnswer { leader_hotkey, submission, note, ..send(answer) }];
-        return Ok(Json(SentAnswers { answers, failures: Vec::new() }).into_response());
+        return Ok(SentAnswers { answers, failures: Vec::new() }.into_response());
     }
 
     if state.hyperparameters().extensions.external_weights {
@@ -256,7 +264,7 @@ pub(crate) async fn call(
         return Err(api_error(explain_empty_list(failures, timeout_ms)));
     }
     let answers = answers.into_iter().map(send).collect();
-    Ok(Json(SentAnswers { answers, failures }).into_response())
+    Ok(SentAnswers { answers, failures }.into_response())
 }
 
 async fn ask_leader(

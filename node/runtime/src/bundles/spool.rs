@@ -129,6 +129,11 @@ impl Body {
 
     pub(super) async fn read(&self, range: Range<usize>) -> io::Result<Vec<u8>> {
         let Location::File(file) = &self.location else { return self.read_blocking(range) };
+        if let Some(bytes) = read_cached(file, range.clone()) {
+            // A caller that reads a whole bundle must not keep other tasks from running.
+            tokio::task::yield_now().await;
+            return Ok(bytes);
+        }
         let file = Arc::clone(file);
         blocking(move || read_range(&file, range)).await
     }
@@ -146,6 +151,28 @@ impl Body {
 fn read_range(file: &File, range: Range<usize>) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; range.len()];
     file.read_exact_at(&mut bytes, range.start as u64).map(|()| bytes)
+}
+
+/// Reads a range if that needs no wait for the disk, and is no longer than a body in memory.
+///
+/// A body that was just written is usually still in the page cache. Copying from there costs less
+/// than handing the read to another thread.
+#[cfg(target_os = "linux")]
+fn read_cached(file: &File, range: Range<usize>) -> Option<Vec<u8>> {
+    use rustix::io::{ReadWriteFlags, preadv2};
+
+    if range.len() as u64 > BODY_MEMORY_BYTES {
+        return None;
+    }
+    let mut bytes = vec![0; range.len()];
+    let buffers = &mut [io::IoSliceMut::new(&mut bytes)];
+    let read = preadv2(file, buffers, range.start as u64, ReadWriteFlags::NOWAIT).ok()?;
+    (read == range.len()).then_some(bytes)
+}
+
+#[cfg(not(target_os = "linux"))]
+const fn read_cached(_: &File, _: Range<usize>) -> Option<Vec<u8>> {
+    None
 }
 
 impl Drop for Body {
@@ -186,6 +213,18 @@ mod tests {
         assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
         drop(bodies);
         assert_eq!(used(), [0, 0]);
+    }
+
+    #[tokio::test]
+    async fn a_file_gives_any_range_that_it_has_and_no_part_of_another() {
+        let all: Vec<u8> = (0..=250).cycle().take(3 << 20).collect();
+        let mut body = Spool::new(std::env::temp_dir()).body(u64::MAX);
+        body.append(all.clone()).await.unwrap();
+        for range in [0..0, 7..9, 4_000..1 << 20, 1..all.len()] {
+            assert!(body.read(range.clone()).await.unwrap() == all[range]);
+        }
+        let beyond = body.read(all.len() - 1..all.len() + 1).await;
+        assert_eq!(beyond.unwrap_err().kind(), io::ErrorKind::UnexpectedEof);
     }
 
     #[tokio::test]
