@@ -11,7 +11,7 @@ use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
 use ganglion_api::types::{MarkingReport, Ready};
 use ganglion_services::condition::{Condition, missing_text};
-use ganglion_services::internal::signing_state;
+use ganglion_services::internal::{signing_state, with_hidden_files};
 use ganglion_services::quorum::stake_to_halt;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
@@ -108,6 +108,8 @@ pub(super) fn readiness(app: &App, access: Access) -> Ready {
     let reasons =
         reasons_not_ready(&now, signing_state(view), view.still(), connected, &worker, &notices);
     let mut warnings = warnings(&now, &view.condition(), &notices);
+    let marking = marking_warning(&now);
+    warnings.extend(marking.map(|warning| with_hidden_files(view, warning, access.is_public())));
     if !access.is_public()
         && let Some((epoch, problems)) = view.rounds().last_problems()
     {
@@ -292,10 +294,14 @@ fn not_signing(now: &Snapshot, state: Option<SigningState>) -> String {
     )
 }
 
+/// While the node is behind, warnings about the ledger would describe a past state of it.
+fn is_behind(now: &Snapshot) -> bool {
+    now.phase == "joining" || now.behind.is_some() || now.stranded.is_some()
+}
+
 fn ledger_warnings(now: &Snapshot) -> Vec<String> {
     let state = &now.state;
-    // While the node is behind, these warnings would describe a past state of the ledger.
-    if now.phase == "joining" || now.behind.is_some() || now.stranded.is_some() {
+    if is_behind(now) {
         return Vec::new();
     }
 
@@ -329,14 +335,14 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
         }
     }
 
-    warnings.extend(marking_warning(now));
     warnings
 }
 
 /// Returns a warning if this validator is near or below a cross-marking floor, even if its factor
 /// is not applied yet.
 fn marking_warning(now: &Snapshot) -> Option<String> {
-    let own = now.result.as_ref()?.rows.iter().find(|row| row.hotkey == now.hotkey)?;
+    let result = now.result.as_ref().filter(|_| !is_behind(now))?;
+    let own = result.rows.iter().find(|row| row.hotkey == now.hotkey)?;
     let report = Some(MarkingReport::from(own.marking?)).filter(MarkingReport::has_low_headroom)?;
     Some(format!("cross-marking of uid {}: {}", own.uid, report.reason.trim_end_matches('.')))
 }

@@ -331,6 +331,15 @@ impl AllowList {
         rules.read.extend(self.without_secrets(settings));
     }
 
+    /// Returns what a scorer must be allowed to read in order to open its test set at `path`. If
+    /// that is a link which no longer leads to the operator's set, this is nothing.
+    pub(crate) fn readable_data(&self, path: &Path) -> Option<PathBuf> {
+        if !path.is_symlink() {
+            return Some(path.into());
+        }
+        path.canonicalize().ok().filter(|target| self.test_sets.contains(target))
+    }
+
     /// Returns canonical paths that cover `wanted` but exclude all secrets. Confinement rules can
     /// only grant access, so a directory that contains a secret is replaced by its other entries.
     /// Such a rule ends when its entry is replaced, so this is done only for a secret that the user

@@ -6,19 +6,20 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+use ganglion_base::files::shell_word;
+use ganglion_base::internal::is_declared_harmless;
 use ganglion_config::package::Project;
 use ganglion_types::Hyperparameters;
 use ganglion_worker::internal::TestData;
 
 use crate::allow_list::canonical;
 use crate::disk::hash_file;
+use crate::hidden_files::{HiddenFiles, is_hidden};
 use crate::host::Host;
 use crate::progress::Progress;
 
 /// Smaller files, such as single labels, are equal by chance.
 const COPY_BYTES_MIN: u64 = 16;
-/// What desktops add to a copy, besides hidden files. A change to this list would change ids.
-const LITTER: [&str; 3] = ["Thumbs.db", "desktop.ini", "__MACOSX"];
 /// The parts of a data directory that other programs use, or that backups have.
 const SHARED_DIRS: [&str; 3] = ["worker", "packages", "submissions"];
 
@@ -57,7 +58,14 @@ impl Diagnose for DataError {
                 "Correct the path in --test-data or `test_data`, or its files, and start again."
             }
             Self::Exposed(..) => "Move the test data to a directory of its own.",
-            Self::Copied(..) => "Remove one of the two files.",
+            Self::Copied(name, _) => {
+                return format!(
+                    "Remove one of the two files. If both sets need it and it gives nothing away, \
+                     such as a list of classes, allow it with GANGLION_NOT_SECRET={}. Commas \
+                     separate several paths.",
+                    shell_word(name)
+                );
+            }
             Self::Missing => "Start again with --test-data PATH, naming the validators' test set.",
             Self::Other { .. } => {
                 "Use the set that test_data_id names, with exactly its files and their names."
@@ -98,13 +106,22 @@ fn files_of(root: &Path) -> Result<BTreeMap<PathBuf, u64>, DataError> {
         }
         for entry in fs::read_dir(&path).map_err(unreadable(&path))? {
             let entry = entry.map_err(unreadable(&path))?;
-            let name = entry.file_name();
-            if !name.as_encoded_bytes().starts_with(b".") && !LITTER.iter().any(|it| name == *it) {
+            if !is_hidden(&entry.file_name()) {
                 open.push(entry.path());
             }
         }
     }
     Ok(files)
+}
+
+/// Returns the absolute path that the scorer gets. A link to one file keeps its own name, by which
+/// libraries tell the format. In a Hugging Face cache, for example, its target is named by a hash.
+fn path_for_scorer(given: &Path) -> io::Result<PathBuf> {
+    let given = std::path::absolute(given)?;
+    match (given.parent(), given.file_name()) {
+        (Some(dir), Some(name)) if given.is_file() => Ok(dir.canonicalize()?.join(name)),
+        _ => given.canonicalize(),
+    }
 }
 
 /// Checks where the host's test set lies, and hashes all of it. Blocks on disk I/O.
@@ -128,7 +145,8 @@ pub fn read_test_data(host: &Host) -> Result<Option<TestData>, DataError> {
     }
 
     let files = files_of(&path)?;
-    if files.is_empty() || path.to_str().is_none() {
+    let named = path_for_scorer(given).map_err(unreadable(given))?;
+    if files.is_empty() || path.to_str().and(named.to_str()).is_none() {
         let why = if files.is_empty() { "it has no files" } else { "its path is not UTF-8" };
         return Err(DataError::Unreadable(path, why.into()));
     }
@@ -137,7 +155,7 @@ pub fn read_test_data(host: &Host) -> Result<Option<TestData>, DataError> {
         hasher.update(file.strip_prefix(&path).unwrap_or(file).as_os_str().as_encoded_bytes());
         hasher.update(&[0]).update(hash_file(file).map_err(unreadable(file))?.as_bytes());
     }
-    Ok(Some(TestData { path, key: Some(hasher.finalize().into()), withholds_texts: true }))
+    Ok(Some(TestData { path: named, key: Some(hasher.finalize().into()), withholds_texts: true }))
 }
 
 /// Checks that a validator with this test set may score for `project`.
@@ -169,6 +187,13 @@ pub fn check_pinned(project: &Project) -> Result<(), DataError> {
     if may_differ { Err(DataError::Unpinned) } else { Ok(()) }
 }
 
+/// Warns if the set has files that its id leaves out. This never fails `dev --strict`.
+pub fn note_hidden_files(data: &TestData, progress: &mut dyn Progress) {
+    if let Some(hidden) = HiddenFiles::of(&data.path) {
+        progress.note(&format!("Warning: {}.", hidden.warning()));
+    }
+}
+
 /// Says that a play's scores come from the stand-in, if the project has one.
 pub fn note_stand_in(project: &Project, progress: &mut dyn Progress) {
     if let Some(path) = &project.public_data {
@@ -177,6 +202,12 @@ pub fn note_stand_in(project: &Project, progress: &mut dyn Progress) {
 }
 
 impl Host {
+    /// Returns the test set without hashing it, for a scorer whose seeds need no key.
+    #[must_use]
+    pub fn data_without_key(&self) -> Option<TestData> {
+        path_for_scorer(self.test_data()?).ok().map(TestData::without_key)
+    }
+
     /// Returns the test set for a play of the user's own project, and says which one that is.
     ///
     /// # Errors
@@ -201,13 +232,15 @@ impl Host {
         check_data(project, Some(&data))?;
         let id = data.id().unwrap_or_default();
         progress.note(&format!("Test data: {}, id {id}.", data.path.display()));
+        note_hidden_files(&data, progress);
         Ok(Some(TestData { withholds_texts: false, ..data }))
     }
 
     /// Checks that publishing the files `names` of `dir` gives nothing of the test set away.
     ///
     /// # Errors
-    /// If the set overlaps `dir`, or has a file that equals one of those.
+    /// If the set overlaps `dir`, or has a file that equals one of those, unless the user has
+    /// declared that one harmless.
     pub fn check_published(&self, dir: &Path, names: &[String]) -> Result<(), DataError> {
         let Some(given) = self.test_data() else { return Ok(()) };
         let root = given.canonicalize().map_err(unreadable(given))?;
@@ -217,7 +250,7 @@ impl Host {
 
         let mut sizes = BTreeSet::new();
         let mut published = BTreeMap::new();
-        for name in names {
+        for name in names.iter().filter(|name| !is_declared_harmless(name)) {
             let path = dir.join(name);
             sizes.insert(path.metadata().map_err(unreadable(&path))?.len());
             published.insert(*hash_file(&path).map_err(unreadable(&path))?.as_bytes(), name);
@@ -282,6 +315,28 @@ mod tests {
 
         let fits = |name| check_data(&project, read(&top, name).ok().as_ref()).is_ok();
         assert_eq!(["a", "b", "c", "d", "gone"].map(fits), [true, true, false, false, false]);
+    }
+
+    #[test]
+    fn hidden_files_are_named_at_any_depth_but_their_paths_are_not_public() {
+        let top = tree(&[
+            ("a/cats/1", "1"),
+            ("b/cats/1", "1"),
+            ("b/cats/._1", ""),
+            ("b/cats/.ipynb_checkpoints/1", ""),
+            ("b/.labels", ""),
+            ("b/__MACOSX/x/y", ""),
+        ]);
+        assert!(HiddenFiles::of(&top.path().join("a")).is_none());
+        assert_eq!(read(&top, "a").unwrap().id(), read(&top, "b").unwrap().id());
+
+        let hidden = HiddenFiles::of(&top.path().join("b")).unwrap();
+        assert!(
+            hidden.warning().contains("(.labels, __MACOSX/, cats/.ipynb_checkpoints/, cats/._1)")
+        );
+        let public = hidden.public_warning();
+        assert!(public.contains("(._*, .ipynb_checkpoints, __MACOSX, names that"), "{public}");
+        assert!(!public.contains("cats") && !public.contains("labels"), "{public}");
     }
 
     #[test]

@@ -5,10 +5,12 @@ pub use crate::conditions::{
     STARTUP_TIMEOUT, feature_conflict, limits_of, pack_of, subnet_of, worker_spec,
 };
 pub use crate::data::{
-    DataError, check_data, check_marking, check_pinned, note_stand_in, read_test_data,
+    DataError, check_data, check_marking, check_pinned, note_hidden_files, note_stand_in,
+    read_test_data,
 };
 pub use crate::disk::{RESERVE_BYTES, blocking, remove_dir, require_space, scratch};
 pub use crate::edits::Watched;
+pub use crate::hidden_files::HiddenFiles;
 pub use crate::host::Host;
 pub use crate::install::{InstallError, Site, note_quoted, prepare, sample, unpack};
 pub use crate::installer::PIP_INSTALL;

@@ -14,6 +14,7 @@ mod conditions;
 mod data;
 mod disk;
 mod edits;
+mod hidden_files;
 mod host;
 mod install;
 mod installer;

@@ -163,7 +163,7 @@ impl Installed {
             rules.write.push(short.path().into());
         }
         rules.write.push(state.into());
-        rules.read.extend(data.map(|data| data.path.clone()));
+        rules.read.extend(data.and_then(|data| self.allowed.readable_data(&data.path)));
         Some(rules)
     }
 

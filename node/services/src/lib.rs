@@ -14,6 +14,7 @@ pub mod condition;
 mod connectivity;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
+mod hidden_files;
 mod history;
 #[doc(hidden)]
 pub mod internal;

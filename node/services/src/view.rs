@@ -43,6 +43,7 @@ pub struct View {
     pub(crate) outcomes: crate::outcomes::Outcomes,
     pub(crate) prizes: crate::prizes::Prizes,
     pub(crate) signing_state: Arc<RwLock<Option<SigningState>>>,
+    pub(crate) hidden_files: Arc<OnceLock<crate::hidden_files::HiddenFilesWarning>>,
     condition: Arc<RwLock<Condition>>,
     worker: Arc<OnceLock<WorkerHandle>>,
 }
@@ -179,6 +180,7 @@ impl View {
             outcomes: crate::outcomes::Outcomes::default(),
             prizes: crate::prizes::Prizes::default(),
             signing_state: Arc::default(),
+            hidden_files: Arc::default(),
             condition: Arc::default(),
             worker: Arc::default(),
         }

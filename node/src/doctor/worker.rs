@@ -6,7 +6,6 @@ use std::time::Duration;
 use ganglion_config::internal::intended_track;
 use ganglion_project::internal::Host;
 use ganglion_services::internal::track_setups;
-use ganglion_worker::internal::TestData;
 use ganglion_worker::{Launch, Program};
 use tokio::time::timeout;
 
@@ -85,8 +84,7 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
 /// A scorer may need its test set to start. It draws no task here, so it needs no key.
 fn launch(target: &Target, command: &[String]) -> Launch {
     let mut program = Program::new(command.to_vec());
-    let data = Host::of(&target.config).test_data().and_then(|path| path.canonicalize().ok());
-    program.data = data.map(TestData::without_key);
+    program.data = Host::of(&target.config).data_without_key();
     Launch::Run(program.into())
 }
 

@@ -11,7 +11,7 @@ const WITHHELD: &str = "the reason is withheld, because the test set is private:
 /// A test set, or its public stand-in.
 #[derive(Clone, PartialEq, Eq)]
 pub struct TestData {
-    /// The canonical path that `hello` names.
+    /// The path that `hello` names. It is canonical, except that a link to one file keeps its name.
     pub path: PathBuf,
     /// A secret hash of the files; `None` for the stand-in.
     pub key: Option<[u8; 32]>,

@@ -205,6 +205,55 @@ def test_neither_a_package_nor_an_export_takes_a_copy_of_the_set(author):
         shutil.rmtree(author.root / name)  # It has a copy of the executable.
 
 
+def test_only_the_named_file_may_be_in_both_sets(author):
+    project = PrivateProject(author)
+    classes = '["cat", "dog", "bird"]'
+    write(project.item.with_name("classes.json"), classes)
+    project.write("public/classes.json", classes)
+    dev = ["dev", project.dir, "--once", project.flag]
+    assert "GANGLION_NOT_SECRET=public/classes.json" in author.refusal(*dev)
+    author.env["GANGLION_NOT_SECRET"] = "classes.json,public,public/*"
+    assert "public/classes.json would be published" in author.refusal(*dev)
+
+    author.env["GANGLION_NOT_SECRET"] = "public/classes.json"
+    project.dev(project.flag)
+    project.write("public/renamed", MARKER)
+    assert "public/renamed would be published" in author.refusal(*dev)
+
+
+@overlapping
+def test_a_link_to_one_file_keeps_its_name_and_is_hidden_from_miners(author):
+    project = PrivateProject(author)
+    link = author.root / "test.csv"
+    link.symlink_to(project.item)
+    load = "@g.setup\ndef load(ctx): note('scorer', name=ctx.data.name, item=read(ctx.data))"
+    project.worker("validator.py", load + VALIDATOR)
+    project.answer(f"read('{link}') or 'nothing'")
+
+    project.dev(f"--test-data={link}")
+    assert author.seen("score", "answer") == {"nothing"}
+    assert author.noted("scorer", name="test.csv", item=MARKER)
+    with project.launched(f"--test-data={link}"):
+        author.wait_for_note("scorer", name="test.csv", item=MARKER)
+
+
+@overlapping
+def test_dev_and_doctor_name_hidden_files_without_failing(author):
+    project = PrivateProject(author)
+    dev = ["dev", project.dir, "--once", project.flag]
+    plain = author.play(*dev)
+    assert "hidden files" not in plain
+
+    write(project.item.parent / ".ipynb_checkpoints/item", "x")
+    said = author.play(*dev)
+    assert re.search(r"id \w{16}\.", plain)[0] in said
+    assert "hidden files (.ipynb_checkpoints/)" in said and "Remove them" in said
+    assert "hidden" not in project.dev(project.flag), "these warnings would fail --strict"
+
+    with project.launched(project.flag):
+        assert ".ipynb_checkpoints/" in author.cli.attempt("doctor").stdout
+
+
 @pytest.mark.parametrize("is_declared", [True, False])
 @overlapping
 def test_miners_can_open_only_a_set_that_is_not_declared(author, is_declared):

@@ -11,7 +11,7 @@ use std::{fs, io};
 
 use self::pattern::matches_name;
 pub use self::pattern::matches_pattern;
-pub use self::secrets::is_secret;
+pub use self::secrets::{is_declared_harmless, is_secret};
 
 /// Names that are never published: artifacts of tools, editors and operating systems, and key
 /// directories.

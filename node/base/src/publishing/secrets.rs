@@ -42,13 +42,19 @@ const SNIFFED_BYTES: u64 = 64 * 1024;
 /// The variable that lists, with commas, the published paths that the user declares harmless.
 const NOT_SECRET: &str = "GANGLION_NOT_SECRET";
 
+/// Returns whether the user has listed exactly this published `path` as harmless.
+#[must_use]
+pub fn is_declared_harmless(path: &str) -> bool {
+    let harmless = std::env::var(NOT_SECRET).unwrap_or_default();
+    harmless.split(',').any(|listed| listed.trim().trim_start_matches("./") == path)
+}
+
 /// Returns whether the file at `source`, to be published as `path`, looks like a secret.
 ///
 /// # Errors
 /// If it cannot be read.
 pub fn is_secret(path: &str, source: &Path) -> io::Result<bool> {
-    let harmless = std::env::var(NOT_SECRET).unwrap_or_default();
-    if harmless.split(',').any(|listed| listed.trim().trim_start_matches("./") == path) {
+    if is_declared_harmless(path) {
         return Ok(false);
     }
     let name = path.rsplit('/').next().unwrap_or_default().to_lowercase();

@@ -13,9 +13,10 @@ use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
 use ganglion_consensus::internal::tracks;
 use ganglion_project::internal::{
-    Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache, unpack,
+    HiddenFiles, Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache,
+    unpack,
 };
-use ganglion_services::internal::set_unconsented_from;
+use ganglion_services::internal::{HiddenFilesWarning, set_unconsented_from, warn_of_hidden_files};
 use ganglion_services::notices::Level;
 use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
@@ -154,6 +155,7 @@ impl Packages {
         let data = match blocking(move || read_test_data(&host)).await {
             Ok(Some(data)) => {
                 tracing::info!(target: LOG, id = data.id(), "read the private test data");
+                self.find_hidden_files(data.path.clone()).await;
                 Data::Ready(data)
             }
             Ok(None) => return,
@@ -161,6 +163,13 @@ impl Packages {
         };
         lock(&self.0.local).data = data;
         self.0.wake.notify_one();
+    }
+
+    async fn find_hidden_files(&self, set: PathBuf) {
+        let Some(hidden) = blocking(move || HiddenFiles::of(&set)).await else { return };
+        let (private, public) = (hidden.warning(), hidden.public_warning());
+        tracing::warn!(target: LOG, "{private}, and restart the node");
+        warn_of_hidden_files(&self.0.view, HiddenFilesWarning { private, public });
     }
 
     fn is_syncing(&self) -> bool {

@@ -11,8 +11,8 @@ use ganglion_base::internal::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
 use ganglion_project::internal::{
-    Host, Installed, Lineup, Plan, Workspace, check_data, note_quoted, note_stand_in,
-    read_test_data,
+    Host, Installed, Lineup, Plan, Workspace, check_data, note_hidden_files, note_quoted,
+    note_stand_in, read_test_data,
 };
 use ganglion_runtime::internal::stored_package;
 use ganglion_runtime::workers::server_options;
@@ -20,7 +20,7 @@ use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest};
 use ganglion_worker::Program;
-use ganglion_worker::internal::{Enforcement, TestData};
+use ganglion_worker::internal::Enforcement;
 
 use crate::api::Client;
 use crate::api::types::Status;
@@ -146,8 +146,10 @@ impl Joined {
             }
         }
         if is_nodes_own && plan.validator.data.is_none() {
-            let path = Host::of(&self.config).test_data().and_then(|it| it.canonicalize().ok());
-            plan.validator.data = path.map(TestData::without_key);
+            plan.validator.data = Host::of(&self.config).data_without_key();
+            if let Some(data) = &plan.validator.data {
+                note_hidden_files(data, &mut ProgressLine::new());
+            }
         }
 
         if crate::models::builtin(&plan.task.scorer).is_ok() {
