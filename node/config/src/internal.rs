@@ -5,7 +5,7 @@ pub use crate::manifest::declared::{declared_in, duration_ms, field_of, table_va
 pub use crate::manifest::parse::parse_participants;
 pub use crate::manifest::tracks::{TRACK, list_shares, read_tracks, render_tracks};
 pub use crate::package::project::{PythonVersion, SAMPLE_FILE};
-pub use crate::package::requirements::{local_paths, names_own_package};
+pub use crate::package::requirements::{NamedIndex, local_paths, named_indexes, names_own_package};
 pub use crate::pasted::{LineForm, address_warning};
 pub use crate::settings::anchor::anchor_publishers;
 pub use crate::settings::bootnodes::bootnode_hotkeys;

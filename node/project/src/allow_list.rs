@@ -10,6 +10,7 @@ use ganglion_config::internal::{PackageSettings, package_settings};
 use ganglion_config::settings::Config;
 use ganglion_worker::internal::{Confinement, Enforcement, enforcement, sdk_dir};
 
+use crate::indexes::InstallerSettings;
 use crate::interpreter::Interpreter;
 use crate::programs::path_entries;
 use crate::workspace::workspaces;
@@ -46,12 +47,14 @@ const READ_VARIABLES: [&str; 9] = [
     "PIP_FIND_LINKS",
     "UV_FIND_LINKS",
 ];
-/// The user's configuration files for pip and uv, each with the variable that selects it. The
-/// private home directory would otherwise hide them.
-const INSTALLER_SETTINGS: [(&str, &str); 3] = [
-    ("PIP_CONFIG_FILE", ".pip/pip.conf"),
-    ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
-    ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
+/// Environment variables that name a package index, which may be a local directory.
+const INDEX_VARIABLES: [&str; 6] = [
+    "PIP_INDEX_URL",
+    "PIP_EXTRA_INDEX_URL",
+    "UV_DEFAULT_INDEX",
+    "UV_INDEX",
+    "UV_INDEX_URL",
+    "UV_EXTRA_INDEX_URL",
 ];
 /// Subdirectories of a Ganglion home directory that contain keys or node data.
 const SECRET_DIRS: [&str; 3] = ["keys", "nodes", "wallets"];
@@ -82,6 +85,12 @@ fn is_out_of_reach(path: &Path) -> bool {
     secret.uid() != process.uid()
         && (secret.is_file() || path.join(".").metadata().is_err_and(is_denied))
         && fs::File::open(path).is_err_and(is_denied)
+}
+
+/// Returns whether this user or root owns `file`. In `/tmp`, anyone could have left settings.
+fn is_operators(file: &Path) -> bool {
+    let owner = |path: &Path| path.metadata().ok().map(|found| found.uid());
+    owner(file).is_some_and(|uid| uid == 0 || Some(uid) == owner("/proc/self".as_ref()))
 }
 
 /// Warns if the resolver's settings have a rule of their own, which ends when they are replaced.
@@ -312,23 +321,25 @@ impl AllowList {
     }
 
     /// Adds read access to the installer's executable, its configuration files, and the local paths
-    /// that those files mention.
-    pub(crate) fn add_installer(&self, rules: &mut Confinement, program: Option<&Path>) {
-        let mut settings = vec!["/etc/pip.conf".into(), "/etc/uv/uv.toml".into()];
-        for (name, usual) in INSTALLER_SETTINGS {
-            let file = env::var_os(name).map_or_else(|| user_home().join(usual), PathBuf::from);
-            if file.is_file() {
-                rules.env.insert(name.into(), Some(file.to_string_lossy().into_owned()));
-                settings.push(file);
-            }
-        }
-        let texts: Vec<String> = settings.iter().filter_map(files::read_system).collect();
+    /// that the settings mention.
+    pub(crate) fn add_installer(
+        &self,
+        rules: &mut Confinement,
+        program: Option<&Path>,
+        InstallerSettings { pip, uv }: &InstallerSettings,
+    ) {
+        let mut wanted = [&pip.files[..], &uv.files].concat();
+        let texts: Vec<String> = wanted.iter().filter_map(files::read_system).collect();
         let lines = texts.iter().flat_map(|text| text.lines());
-        settings.extend(
+        wanted.extend(
             lines.filter(|line| !line.trim_start().starts_with(['#', ';'])).flat_map(paths_in),
         );
-        settings.extend(program.map(Path::to_owned));
-        rules.read.extend(self.without_secrets(settings));
+        wanted.extend(INDEX_VARIABLES.iter().flat_map(env::var).flat_map(|text| paths_in(&text)));
+
+        // This file is not in a usual place for settings, so the paths in it stay closed.
+        wanted.extend(uv.file_above.clone().filter(|file| is_operators(file)));
+        wanted.extend(program.map(Path::to_owned));
+        rules.read.extend(self.without_secrets(wanted));
     }
 
     /// Returns what a scorer must be allowed to read in order to open its test set at `path`. If

@@ -74,7 +74,7 @@ pub struct Site {
     pub cache: Option<PathBuf>,
     /// Whether the machine's libraries are hidden even from a package without requirements.
     pub is_isolated: bool,
-    /// Whether pip is tried even if uv succeeds.
+    /// Whether both installers are tried and compared, even if one would do.
     pub tries_both: bool,
 }
 
@@ -169,7 +169,7 @@ pub async fn prepare(
     if (needs_venv || site.is_isolated)
         && let Some(python) = python
     {
-        let installer = Installer::new(site, &python, allowed, &environment)?;
+        let installer = Installer::new(project, site, &python, allowed, &environment).await?;
         warning = installer.install(project, progress).await?;
         environment.bin = Some(venv.join("bin"));
         environment.venv = Some(venv);

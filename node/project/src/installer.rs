@@ -9,6 +9,7 @@ use std::time::Duration;
 use ganglion_base::files::{self, Access};
 use ganglion_base::internal::lock;
 use ganglion_base::text;
+use ganglion_config::internal::named_indexes;
 use ganglion_config::package::Project;
 use ganglion_worker::internal::{Confinement, kernel_limit, sync_installation};
 use ganglion_worker::{Group, child_command, printable};
@@ -18,10 +19,12 @@ use tokio::time::{Instant, interval_at};
 
 use crate::allow_list::{AllowList, create_home, with_home};
 use crate::disk::{blocking, copy_dir, remove_dir};
+use crate::indexes::{Choice, Indexes, InstallerSettings, choose, package_indexes};
 use crate::install::{BUILD, FILES, InstallError, Site, VENV};
 use crate::interpreter::Interpreter;
 use crate::programs::{Environment, path_entries};
 use crate::progress::Progress;
+use crate::versions::{Versions, difference};
 
 /// Marker file that is created in the virtual environment once the requirements are installed.
 const COMPLETE: &str = "ganglion-complete";
@@ -46,30 +49,65 @@ pub(crate) struct Installer<'a> {
     site: &'a Site,
     base: &'a Interpreter,
     uv: Option<PathBuf>,
+    settings: InstallerSettings,
+    /// The indexes that uv would use here, which may include the package's own.
+    uv_indexes: Indexes,
+    choice: Choice,
+    /// Whether the requirements replace the default index.
+    names_main_index: bool,
     confinement: Option<Confinement>,
     /// The last line that the running command wrote.
     last_line: Mutex<String>,
 }
 
 impl<'a> Installer<'a> {
-    pub(crate) fn new(
+    pub(crate) async fn new(
+        project: &Project,
         site: &'a Site,
         base: &'a Interpreter,
         allowed: &AllowList,
         environment: &Environment,
     ) -> Result<Self, String> {
         let uv = path_entries().into_iter().map(|dir| dir.join("uv")).find(|uv| uv.is_file());
+        let files = site.dir.join(FILES);
+        let mut settings = InstallerSettings::default();
+        let mut named = Vec::new();
+        if let Some(requirements) = &project.requirements {
+            settings = InstallerSettings::read(base, &site.environment).await?;
+            // The installation reports what is wrong with the file.
+            named = named_indexes(&files, requirements).unwrap_or_default();
+        }
+
+        let shared = named.iter().map(|index| index.location.as_str());
+        let uv_indexes = settings.uv_indexes_with(package_indexes(&files).without(shared));
+        let choice = if uv.is_some() && project.requirements.is_some() {
+            choose(&uv_indexes, &settings.pip_indexes_with(&named))
+        } else {
+            Choice::Pip
+        };
+
         let mut confinement = None;
         if let Some(rules) = environment.confinement.clone() {
             // In the workers' home, they could leave settings that make it fill the cache for them.
             let own_home = site.cache.as_deref().map(create_home).transpose()?;
             let mut rules = with_home(rules, own_home.as_ref().unwrap_or(&environment.homes));
-            allowed.add_installer(&mut rules, uv.as_deref());
+            allowed.add_installer(&mut rules, uv.as_deref(), &settings);
+            settings.show_to_confined(&mut rules, &site.environment)?;
             rules.write.extend([VENV, BUILD].map(|name| site.environment.join(name)));
             rules.dir = site.environment.join(BUILD);
             confinement = Some(rules);
         }
-        Ok(Self { site, base, uv, confinement, last_line: Mutex::default() })
+        Ok(Self {
+            site,
+            base,
+            uv,
+            settings,
+            uv_indexes,
+            choice,
+            names_main_index: named.iter().any(|index| index.is_main),
+            confinement,
+            last_line: Mutex::default(),
+        })
     }
 
     /// Returns whether it builds in a copy of the files, which are read-only or do not last.
@@ -111,7 +149,7 @@ impl<'a> Installer<'a> {
     }
 
     /// Installs the project's requirements and links the SDK. Skips the installation if an earlier
-    /// run completed it. Returns a warning if only one of uv and pip succeeded.
+    /// run completed it. Returns a warning if it may turn out differently on other nodes.
     pub(crate) async fn install(
         &self,
         project: &Project,
@@ -141,13 +179,22 @@ impl<'a> Installer<'a> {
             return Ok(None);
         }
 
+        if self.uv.is_none() && self.settings.needs_uv() {
+            let origin = self.settings.uv.indexes.origin();
+            return Err(InstallError::from(format!(
+                "{origin} sets a package index for uv, but uv is not in PATH, and pip would use \
+                 the public index. Put uv in PATH, or set the index for pip too"
+            )));
+        }
+
         // Only the installer that made an environment updates it. A failure leaves it in place.
         let has_pip = self.python().with_file_name("pip").exists();
         let uv = if has_pip { None } else { self.uv.as_deref() };
-        let warning = if is_usable && (has_pip || uv.is_some()) {
+        let may_update = self.choice != if has_pip { Choice::Uv } else { Choice::Pip };
+        let warning = if is_usable && may_update {
             self.add(project, uv).await.map(|()| None)?
         } else {
-            self.create_with_either(project).await?
+            self.create_as_chosen(project).await?
         };
         self.link_sdk().await?;
 
@@ -162,36 +209,59 @@ impl<'a> Installer<'a> {
         run("cannot add the SDK to its environment", link, &self.last_line).await
     }
 
+    async fn create_as_chosen(&self, project: &Project) -> Result<Option<String>, InstallError> {
+        let uv = self.uv.as_deref().filter(|_| project.requirements.is_some());
+        match (uv, self.choice) {
+            (Some(uv), Choice::Either) => self.create_with_either(project, uv).await,
+            (Some(uv), Choice::Uv) => {
+                self.create(project, Some(uv)).await?;
+                let origin = self.uv_indexes.origin();
+                let untried =
+                    format!("pip was not tried, because it lacks the index from {origin}");
+                Ok(self.site.tries_both.then_some(untried))
+            }
+            // For this test, uv gets pip's indexes. The reverse would not be safe, because pip
+            // takes a higher version from the public index even if a private one has the name.
+            (Some(uv), Choice::Pip) if self.site.tries_both => {
+                let with_uv = self.create(project, Some(uv)).await;
+                let with_pip = self.create(project, None).await?;
+                Ok(with_uv
+                    .map_or_else(|why| Some(needs_pip(&why)), |it| difference(&it, &with_pip)))
+            }
+            _ => self.create(project, None).await.map(|_| None),
+        }
+    }
+
     /// Tries uv, and then pip. uv rejects some of pip's syntax, and cannot run confined through a
     /// version manager's shim or under Landlock ABI 1.
-    async fn create_with_either(&self, project: &Project) -> Result<Option<String>, InstallError> {
-        let uv = if project.requirements.is_some() { self.uv.as_deref() } else { None };
-        let Some(uv) = uv else {
-            return self.create(project, None).await.map(|()| None);
-        };
-
+    async fn create_with_either(
+        &self,
+        project: &Project,
+        uv: &Path,
+    ) -> Result<Option<String>, InstallError> {
         // Each attempt replaces the environment. The test of pip comes first, so that uv's stays.
-        let mut pip_error =
-            if self.site.tries_both { self.create(project, None).await.err() } else { None };
-        let Err(uv_error) = self.create(project, Some(uv)).await else {
-            return Ok(pip_error.map(|why| format!("nodes that have only pip {}", why.text)));
+        let pip_test =
+            if self.site.tries_both { Some(self.create(project, None).await) } else { None };
+        let uv_error = match (self.create(project, Some(uv)).await, &pip_test) {
+            (Ok(_), None) => return Ok(None),
+            (Ok(with_uv), Some(Ok(with_pip))) => return Ok(difference(&with_uv, with_pip)),
+            (Ok(_), Some(Err(why))) => {
+                return Ok(Some(format!("nodes that have only pip {}", why.text)));
+            }
+            (Err(error), _) => error,
         };
-
-        // pip would look for a private index's names in the public one.
-        if self.confinement.is_none() && uv_may_have_own_index() {
-            return Err(uv_error);
-        }
 
         // Even if pip passed its test, it runs again, because uv has removed that environment.
-        if pip_error.is_none() {
-            pip_error = self.create(project, None).await.err();
-        }
-        match pip_error {
-            Some(pip_error) => {
+        let with_pip = match pip_test {
+            Some(Err(error)) => Err(error),
+            _ => self.create(project, None).await,
+        };
+        match with_pip {
+            Ok(_) => Ok(Some(needs_pip(&uv_error))),
+            Err(pip_error) => {
                 let text = format!("{}\nwithout uv, {}", uv_error.text, pip_error.text);
                 Err(InstallError { text, ..uv_error })
             }
-            None => Ok(Some(format!("nodes need pip, because uv {}", uv_error.text))),
         }
     }
 
@@ -200,8 +270,8 @@ impl<'a> Installer<'a> {
     }
 
     /// Creates a fresh virtual environment and installs the requirements, using `uv` if given and
-    /// pip otherwise.
-    async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<(), InstallError> {
+    /// pip otherwise. Returns what was installed.
+    async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<Versions, InstallError> {
         let venv = self.site.environment.join(VENV);
         blocking(move || remove_dir(&venv)).await.map_err(|error| self.unwritable(&error))?;
 
@@ -212,7 +282,8 @@ impl<'a> Installer<'a> {
         }
         let what = "cannot create a virtual environment; Debian needs python3-venv for that";
         run(what, create, &self.last_line).await?;
-        self.add(project, uv).await
+        self.add(project, uv).await?;
+        Ok(Versions::of(&self.site.environment.join(VENV)))
     }
 
     /// Installs the requirements that the environment lacks, and builds the local ones again.
@@ -230,16 +301,26 @@ impl<'a> Installer<'a> {
             let mut reuse = self.command(&self.python());
             reuse.args(["-I", "-c", PIP_REUSE]).arg(Path::new(".").join(requirements));
             reuse.arg(cache.join("home/wheels"));
+            self.settings.pip.give_to_pip(&mut reuse);
             // The installation below reports what is wrong.
             let _ = run("", reuse, &self.last_line).await;
         }
 
         let limit = if self.confinement.is_some() { kernel_limit() } else { None };
         let note = limit.map(|limit| format!(" ({limit})")).unwrap_or_default();
-        let install = self.install_command(requirements, uv);
-        let installed =
-            run(&format!("cannot install {requirements}{note}"), install, &self.last_line).await;
+        let what = format!("cannot install {requirements}{}{note}", self.why_alone(uv));
+        let installed = run(&what, self.install_command(requirements, uv), &self.last_line).await;
         installed.map_err(|text| InstallError { text, is_kernel_limited: limit.is_some() })
+    }
+
+    /// Explains, as part of an error, why the other installer does not take over.
+    fn why_alone(&self, uv: Option<&Path>) -> String {
+        let (name, indexes) = match (self.choice, uv) {
+            (Choice::Uv, Some(_)) => ("uv", &self.uv_indexes),
+            (Choice::Pip, None) if self.uv.is_some() => ("pip", &self.settings.pip.indexes()),
+            _ => return String::new(),
+        };
+        format!(" with {name}, which alone has the index from {}", indexes.origin())
     }
 
     fn install_command(&self, requirements: &str, uv: Option<&Path>) -> Command {
@@ -247,8 +328,16 @@ impl<'a> Installer<'a> {
         let mut install = self.command(uv.unwrap_or(&python));
         if uv.is_some() {
             install.args(["pip", "install", "--compile-bytecode", "--python"]);
+            if self.choice != Choice::Uv && !self.uv_indexes.covers(&self.settings.pip.indexes()) {
+                self.settings.pip.give_to_uv(&mut install, self.names_main_index);
+            }
+            if !self.settings.uv.admits_package_settings() {
+                // uv looks for a project's settings in this directory, and in those above it.
+                install.env("UV_PROJECT", &self.site.environment);
+            }
             install.arg(&python).arg("--requirement");
         } else {
+            self.settings.pip.give_to_pip(&mut install);
             install.args(["-I", "-c", PIP_INSTALL]);
         }
         install.arg(Path::new(".").join(requirements));
@@ -268,6 +357,10 @@ impl<'a> Installer<'a> {
         }
         install
     }
+}
+
+fn needs_pip(uv_error: &InstallError) -> String {
+    format!("nodes need pip, because uv {}", uv_error.text)
 }
 
 /// Returns the [`Site::sources`] of a complete environment.
@@ -341,16 +434,6 @@ async fn tail(pipe: Option<impl AsyncRead + Unpin>, last_line: &Mutex<String>) -
         }
     }
     kept
-}
-
-/// Returns whether uv may be configured with a package index that pip does not know.
-fn uv_may_have_own_index() -> bool {
-    let variables =
-        ["UV_INDEX", "UV_INDEX_URL", "UV_DEFAULT_INDEX", "UV_EXTRA_INDEX_URL", "UV_CONFIG_FILE"];
-    let user_file = std::env::home_dir().map(|home| home.join(".config/uv/uv.toml"));
-    variables.iter().any(|name| std::env::var_os(name).is_some())
-        || user_file.is_some_and(|file| file.exists())
-        || Path::new("/etc/uv/uv.toml").exists()
 }
 
 #[cfg(test)]

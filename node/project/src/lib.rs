@@ -16,6 +16,7 @@ mod disk;
 mod edits;
 mod hidden_files;
 mod host;
+mod indexes;
 mod install;
 mod installer;
 #[doc(hidden)]
@@ -27,4 +28,5 @@ mod programs;
 mod progress;
 mod readme;
 mod replies;
+mod versions;
 mod workspace;

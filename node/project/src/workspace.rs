@@ -30,6 +30,7 @@ use tempfile::TempDir;
 
 use crate::disk::{hash_file, remove_dir};
 use crate::host::Host;
+use crate::indexes::InstallerSettings;
 use crate::install::{FILES, InstallError, Site, copy_stand_in, note_quoted, prepare, unpack};
 use crate::installer::built_sources;
 use crate::interpreter::Interpreter;
@@ -153,9 +154,14 @@ impl Workspace {
         let digest = packed.id().digest.to_hex();
         let own = requirements_of(&project, &run.path().join(FILES));
         let own = if self.purpose == Purpose::Author { own } else { None };
-        let (requirements, sources) = own.unwrap_or((digest, String::new()));
+        let (mut requirements, sources) = own.unwrap_or((digest, String::new()));
 
-        let python = Interpreter::find(project.python).await.map(|it| (it.executable, it.minor));
+        let python = Interpreter::find(project.python).await;
+        if let (Ok(python), Some(_)) = (&python, &project.requirements) {
+            // Another index may have other libraries under the same names.
+            requirements += &InstallerSettings::read(python, &self.dir).await?.identity();
+        }
+        let python = python.map(|it| (it.executable, it.minor));
         let key = name_of(&(requirements, python.ok(), host.allowed.confines(project.confined)?));
         let (environment, lock) = self.environment(&key, &sources).map_err(failed)?;
         if let Some(name) = &project.requirements

@@ -68,15 +68,15 @@ def build_wheel(directory, *_, **__):
 PYPROJECT = '[build-system]\nrequires = []\nbuild-backend = "backend"\nbackend-path = ["."]\n'
 
 
-def metadata(name):
-    return f"Metadata-Version: 2.1\nName: {name}\nVersion: 1\n".encode()
+def metadata(name, version=1):
+    return f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n".encode()
 
 
-def wheel(name, source=""):
-    info, data = f"{name}-1.dist-info", io.BytesIO()
+def wheel(name, source="", version=1):
+    info, data = f"{name}-{version}.dist-info", io.BytesIO()
     files = {
         f"{name}.py": source,
-        f"{info}/METADATA": metadata(name),
+        f"{info}/METADATA": metadata(name, version),
         f"{info}/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
     }
     files[f"{info}/RECORD"] = "".join(f"{path},,\n" for path in [*files, f"{info}/RECORD"])

@@ -21,10 +21,22 @@ enum Dependency<'a> {
     File(&'a str),
     /// An archive or a source directory, relative to the project.
     Source(&'a str),
-    /// An additional package index: a URL, or a directory relative to this file.
-    Index(&'a str),
+    /// A package index: a URL, or a directory relative to this file.
+    Index {
+        location: &'a str,
+        is_main: bool,
+    },
     /// A version such as `2.5+cpu`, which the default index never has.
     LocalVersion,
+}
+
+/// A package index that a requirements file names.
+#[derive(Clone, Debug)]
+pub struct NamedIndex {
+    /// A URL or a directory, as it is written.
+    pub location: String,
+    /// Whether it replaces the default index.
+    pub is_main: bool,
 }
 
 /// Returns the paths that the requirements `file` of the project in `dir` depends on, starting with
@@ -33,6 +45,18 @@ enum Dependency<'a> {
 /// # Errors
 /// If a line would not work on another machine.
 pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> {
+    scan(dir, file).map(|(paths, _)| paths)
+}
+
+/// Returns the indexes that the requirements `file`, or a file that it includes, names.
+///
+/// # Errors
+/// As [`local_paths`].
+pub fn named_indexes(dir: &Path, file: &str) -> Result<Vec<NamedIndex>, PackageError> {
+    scan(dir, file).map(|(_, indexes)| indexes)
+}
+
+fn scan(dir: &Path, file: &str) -> Result<(Vec<String>, Vec<NamedIndex>), PackageError> {
     if OTHER_FORMATS.iter().any(|end| file.ends_with(end)) {
         return Err(PackageError::Content(format!(
             "{file} is not a requirements file for pip; `uv export --no-emit-project` writes one"
@@ -40,7 +64,7 @@ pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> 
     }
     let mut paths = vec![file.to_owned()];
     let mut unread = vec![file.to_owned()];
-    let mut has_index = false;
+    let mut indexes = Vec::new();
     let mut needs_index = None;
     while let Some(file) = unread.pop() {
         let text = match files::read_text(&dir.join(&file), FILE_BYTES_MAX) {
@@ -64,8 +88,8 @@ pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> 
                     let build = build.iter().filter(|file| dir.join(file).is_file());
                     paths.extend(build.filter_map(|file| within_project(file)));
                 }
-                Dependency::Index(location) => {
-                    has_index = true;
+                Dependency::Index { location, is_main } => {
+                    indexes.push(NamedIndex { location: location.into(), is_main });
                     if !location.contains("://") {
                         let location = inside(&base_dir.join(location))?;
                         paths.extend(archives_in(dir, &location));
@@ -81,10 +105,12 @@ pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> 
             }
         }
     }
-    if !has_index && let Some(error) = needs_index {
+    if indexes.is_empty()
+        && let Some(error) = needs_index
+    {
         return Err(error);
     }
-    Ok(paths)
+    Ok((paths, indexes))
 }
 
 /// Returns whether a line requires Ganglion's node or SDK package, by name or as a path into a
@@ -126,7 +152,7 @@ fn dependency(line: &str) -> Result<Dependency<'_>, &'static str> {
     let value = rest.trim_start_matches('=').trim_start().trim_matches(['"', '\'']);
     Ok(match name {
         "-i" | "-f" | "--index-url" | "--extra-index-url" | "--find-links" => {
-            Dependency::Index(value)
+            Dependency::Index { location: value, is_main: matches!(name, "-i" | "--index-url") }
         }
         _ if host.is_some() => Dependency::Nothing,
         "-r" | "-c" | "--requirement" | "--constraint" => Dependency::File(value),
