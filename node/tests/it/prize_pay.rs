@@ -143,6 +143,23 @@ fn a_referee_shows_what_is_paid_rounded_and_keeps_json_exact() {
 }
 
 #[test]
+fn pay_from_a_prize_without_a_deposit_is_not_called_settled() {
+    let world = during_a_trial();
+    let summary = Summary {
+        terms: Terms { chain_id: 8_453, amount: 900, end: SECONDS, ..Terms::default() },
+        holdings: Holdings { ends_at: SECONDS, ..Holdings::default() },
+        payees: [(coldkey(2), Payee { owed: 100, has_account: true, ..Payee::default() })].into(),
+        ..Summary::default()
+    };
+    *refereed(&world.view) =
+        Some(Refereed { prizes: [(PRIZE, (summary, 0))].into(), ..Refereed::default() });
+
+    let text = wallet(&world, 2);
+    assert_shows(&text, &["NOT FUNDED", "owed 100 tokens, but only if the prize is funded"]);
+    assert!(!text.contains("settled"), "{text}");
+}
+
+#[test]
 fn with_an_older_node_the_wallet_names_the_command() {
     let world = during_a_trial();
     report(&world, 0);

@@ -198,7 +198,13 @@ fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> V
             (false, None) => "a payout address",
             (false, Some(_)) => "the referees to accept the payout address",
         };
-        add("owed", format!("{}, which is settled and waits for {what}", token.amount(owed)));
+        // A referee keeps its sums before the deposit too, which may never come.
+        let condition = if prize.offer.is_funded {
+            format!("which is settled and waits for {what}")
+        } else {
+            "but only if the prize is funded and accepted".into()
+        };
+        add("owed", format!("{}, {condition}", token.amount(owed)));
     }
 
     let amount = |open: Open, otherwise: &str| {
@@ -211,7 +217,7 @@ fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> V
     }
     if figures.claimed != Open::Nothing {
         let amount = amount(figures.claimed, "the pay");
-        let condition = "only if it wins and no later entry beats it";
+        let condition = "only if it wins, and less if another waiting entry then beats it";
         add("if it wins", format!("{amount} for its entry's wait so far, but {condition}"));
     }
 

@@ -3,7 +3,7 @@
 use ganglion_api::internal::PrizeFit;
 use ganglion_chain::internal::prize::{Terms, show_tokens};
 use ganglion_services::internal::prizes::{
-    Doubt, can_stop, short_grace_text, show_span, unfit_text,
+    Doubt, can_stop, round_tokens, short_grace_text, show_span, unfit_text,
 };
 
 use crate::units::show_time;
@@ -53,7 +53,7 @@ fn without_stop(terms: &Terms, decimals: u8) -> String {
              more pay than that"
         );
     }
-    let weekly = show_tokens(terms.released(terms.start + WEEK), decimals);
+    let weekly = round_tokens(terms.released(terms.start + WEEK), decimals);
     format!(
         "{risk} `--notice 7d` would allow a stop. You would then lose at most {weekly} beyond what \
          is released when you stop, but miners could count on only 7d of pay, however long their \
@@ -63,7 +63,7 @@ fn without_stop(terms: &Terms, decimals: u8) -> String {
 
 fn with_stop(terms: &Terms, decimals: u8, now: u64) -> String {
     let notice = show_span(terms.notice);
-    let most = show_tokens(terms.released(terms.start + terms.notice), decimals);
+    let most = round_tokens(terms.released(terms.start + terms.notice), decimals);
     let refund = show_time((now + terms.notice + terms.grace) * 1_000);
 
     // The notice runs from the stop, even if the period has not begun.
@@ -104,9 +104,9 @@ mod tests {
     #[test]
     fn the_sponsor_of_a_competition_learns_what_each_side_risks() {
         for (terms, words) in [
-            (terms(30, 30 * DAY), ["cannot be stopped", "--notice 7d", "at most 1680"]),
+            (terms(30, 30 * DAY), ["cannot be stopped", "--notice 7d", "at most 1,680"]),
             (terms(7, WEEK), ["cannot be stopped", "all 7200", "A --notice that is shorter"]),
-            (terms(30, WEEK), ["can stop this prize", "at most 1680", "1970-01-15"]),
+            (terms(30, WEEK), ["can stop this prize", "at most 1,680", "1970-01-15"]),
         ] {
             let mut doubts = Vec::new();
             adapt(&mut doubts, &terms, &competition(), 0, 0);
