@@ -10,7 +10,7 @@ pub struct PackageReadme {
     pub text: Option<String>,
     /// Whether the file is longer than the 64 KiB that `text` covers.
     pub truncated: bool,
-    /// The same text, parsed as Markdown.
+    /// The same text, parsed as Markdown with the HTML that is usual on GitHub.
     #[serde(default)]
     pub document: Vec<ReadmeElement>,
 }
@@ -25,9 +25,38 @@ pub struct ReadmeElement {
     /// Untrusted text: the content of `text`, the description of `img`, or the first number of `ol`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// An `https:` address for `a`. For `img`, a `data:` address with a picture from the package.
+    /// An `https:` address for an `a` that leads to another site. For `img`, a `data:` address with
+    /// a picture from the package.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
+    /// A more exact HTML element, for which `tag` can stand in: `details` for `blockquote`,
+    /// `summary` for `p`, `kbd` for `code`, `sub` or `sup` for `em`, and `th` for `td`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variant: Option<String>,
+    /// Untrusted text: the name by which links within the README reach this heading or empty `a`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
+    /// For an `a` that leads to a place in the README, the `id` of that place. `top` is its start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub target: Option<String>,
+    /// `left`, `center` or `right`, for a paragraph, heading or cell.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub align: Option<String>,
+    /// The width of `img`: pixels such as `400`, or a part of the page such as `37.5%`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub width: Option<String>,
+    /// The height of `img` in pixels, only if it has no `width`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub height: Option<String>,
+    /// The number of columns that a cell spans, if that is more than one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub columns: Option<u32>,
+    /// The number of rows that a cell spans, if that is more than one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rows: Option<u32>,
+    /// True if `details` starts unfolded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub open: Option<bool>,
     /// The elements within this one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(no_recursion)]

@@ -1,7 +1,7 @@
 //! The storage interface behind the package routes.
 
+use axum::body::Bytes;
 use futures::future::BoxFuture;
-use ganglion_api::internal::PackageReadme;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::submissions::Holding;
 use ganglion_types::Digest;
@@ -25,9 +25,10 @@ pub trait PackageStore: Send + Sync + std::fmt::Debug {
         false
     }
 
-    /// Returns the README of a package that this node has unpacked.
+    /// Returns the README of a package that this node has unpacked, as JSON. With its pictures it
+    /// can have many megabytes, so all responses share these bytes.
     #[doc(hidden)]
-    fn readme(&self, _digest: Digest) -> Option<PackageReadme> {
+    fn readme(&self, _digest: Digest) -> Option<Bytes> {
         None
     }
 

@@ -32,5 +32,6 @@ pub use crate::play::weighing::check_weigh;
 pub use crate::programs::{Installed, command_line};
 pub use crate::progress::Progress;
 pub use crate::readme::readme;
+pub use crate::readme::warnings::front_page_warnings;
 pub use crate::replies::{disqualification_text, record_call, replies_of};
 pub use crate::workspace::{Workspace, shared_cache, workspaces};

@@ -401,3 +401,22 @@ fn an_upgrade_is_played_before_it_is_signed_and_can_be_cancelled() {
     let played = json_of(&home, "dev got --once").to_string();
     assert!(played.contains("yours") && !played.contains("useless"), "{played}");
 }
+
+#[test]
+fn dev_names_what_the_front_page_would_drop_and_stays_strict_about_the_rest() {
+    let home = project();
+    edit(&home, "wine/multiply.sh", "input=$value", "input=$((input + 1))");
+    edit(&home, "wine/ganglion.toml", "include = [", "include = ['README.md', 'sample.json', ");
+    let readme = "<img src=\"logo.png\"> ![CI](https://a.example/ci.svg) [Rules](rules.md)";
+    fs::write(home.path("wine/README.md"), readme).unwrap();
+    fs::write(home.path("wine/sample.json"), "[1, 2,").unwrap();
+
+    let said = run(&home, "dev wine --once --strict");
+    assert_eq!(said.code, 0, "{said:?}");
+    let notes = json_of(&home, "dev wine --once --strict")["tracks"][0]["notes"].to_string();
+    for name in ["logo.png", "https://a.example/ci.svg", "rules.md", "sample.json is not one JSON"]
+    {
+        let is_named = |line: &str| line.starts_with("Warning: ") && line.contains(name);
+        assert!(said.out.lines().any(is_named) && notes.contains(name), "{name}: {said:?}");
+    }
+}

@@ -85,6 +85,10 @@ export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
   }
 }
 
+/** Like `get`, but without its time limit, which megabytes can exceed on a slow link. */
+export const getLarge = async <T>(path: string, signal: AbortSignal): Promise<T> =>
+  json<T>(await request(path, { signal }));
+
 export async function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
   const headers = { "content-type": "application/json" };
   return json<T>(await request(path, { method: "POST", headers, body: JSON.stringify(body), signal }));

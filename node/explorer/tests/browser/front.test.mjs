@@ -150,15 +150,20 @@ describe("a subnet's front page", () => {
     await readme.getByRole("columnheader", { name: "Error" }).waitFor();
     assert.equal(await readme.locator("strong").textContent(), "scored");
     const addresses = await readme.getByRole("link").evaluateAll((all) => all.map(({ href }) => href));
-    assert.deepEqual(addresses, ["https://example.org/rules"]);
-    await readme.locator("img").scrollIntoViewIfNeeded();
-    assert.equal(
-      await readme.locator("img").evaluate((one) => one.decode().then(() => one.naturalWidth)),
-      120,
-    );
+    assert.deepEqual(addresses, [page.url(), "https://example.org/rules"]);
+    const sizes = await readme.locator("img").evaluateAll(async (all) => {
+      await Promise.all(all.map((one) => one.decode()));
+      return all.map(({ alt, width, height }) => `${alt} ${width}x${height}`);
+    });
+    assert.deepEqual(sizes, ["Logo 60x10", "A gradient 120x20", "Vector 60x30"]);
     const text = await readme.textContent();
-    for (const markup of [MARKUP.name, MARKUP.error, MARKUP.output]) assert.ok(text.includes(markup), markup);
-    assert.doesNotMatch(text, /\u202e/);
+    assert.ok(text.includes(MARKUP.output), text);
+    assert.doesNotMatch(text.replace(MARKUP.output, ""), /[<>\u202e]/);
+
+    await readme.getByRole("link", { name: "More" }).click();
+    const folded = readme.getByRole("heading", { name: "Details" });
+    assert.ok(await folded.evaluate((one) => one.checkVisibility() && one === document.activeElement));
+    assert.equal(page.url(), addresses[0]);
     await assertInert(page);
     await audit(page);
   });

@@ -20,6 +20,7 @@ const rendered = (...document) => outline(renderReadme(document));
 
 test("only listed elements, https links and inline pictures are built", () => {
   const picture = `data:image/png;base64,${base64(png(3, 2))}`;
+  const vector = `data:image/svg+xml;base64,${base64(SVG)}`;
   const link = (url) => element("a", { url }, text("x"));
   const image = (url) => ({ tag: "img", url, text: "alt" });
   for (const [source, expected] of [
@@ -31,9 +32,21 @@ test("only listed elements, https links and inline pictures are built", () => {
     [link("https://good.org@example.org"), "x"],
     [image(picture), `img@${picture}()`],
     [image("https://example.org/a.png"), "alt"],
-    [image(`data:image/svg+xml;base64,${base64(SVG)}`), "alt"],
+    [image(vector), `img@${vector}()`],
+    [image(`data:text/html;base64,${base64(SVG)}`), "alt"],
+    [element("em", { variant: "sup" }, text("2")), "sup(2)"],
+    [element("em", { variant: "script" }, text("2")), "em(2)"],
   ])
     assert.equal(rendered(source), expected);
+});
+
+test("an author's anchors cannot take the ids or the routes of the explorer", () => {
+  const [heading, anchor, link] = renderReadme([
+    element("h1", { id: "main" }),
+    element("a", { id: "app" }),
+    element("a", { target: "/playground" }, text("x")),
+  ]);
+  assert.deepEqual([heading.props.id, anchor.props.id, link.props.href], ["readme-main", "readme-app", "#/"]);
 });
 
 test("headings stay below the page's own, and skip no level", () => {

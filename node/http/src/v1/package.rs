@@ -80,10 +80,11 @@ pub(crate) async fn get(
 pub(crate) async fn readme(
     State(app): Shared,
     path: Result<Path<String>, PathRejection>,
-) -> Result<Json<PackageReadme>, ApiError> {
+) -> Result<impl IntoResponse, ApiError> {
     let digest = digest(&path?.0)?;
     let readme = app.read(move |app| Ok(store(app)?.readme(digest))).await?;
-    readme.map(Json).ok_or_else(|| ApiError::not_found("this node does not hold that package"))
+    let json = readme.ok_or_else(|| ApiError::not_found("this node does not hold that package"))?;
+    Ok(([(header::CONTENT_TYPE, "application/json")], json))
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

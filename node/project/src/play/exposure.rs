@@ -9,8 +9,8 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use ganglion_base::internal::{counted, lock};
-use ganglion_config::internal::{SAMPLE_FILE, local_paths};
-use ganglion_worker::internal::{EPISODES, Enforcement, track_input};
+use ganglion_config::internal::local_paths;
+use ganglion_worker::internal::{EPISODES, Enforcement};
 use ganglion_worker::protocol::LIVE_DATA;
 use ganglion_worker::{MadeTask, WorkerHandle};
 
@@ -18,8 +18,9 @@ use self::opens::Opens;
 use super::distinct::{DistinctTasks, telling_secret};
 use super::plan::Plan;
 use crate::conditions::pack_of;
-use crate::install::{FILES, sample};
+use crate::install::FILES;
 use crate::programs::Installed;
+use crate::readme::warnings::unusable_sample;
 
 /// The extensions of programs, their settings and their manuals.
 const NOT_DATA: [&str; 10] = ["py", "pyc", "so", "sh", "js", "mjs", "ts", "wasm", "toml", "md"];
@@ -149,20 +150,10 @@ impl Exposure {
         }
         if is_private {
             warnings.extend(leaks(plan, installed));
-            warnings.extend(unusable_sample(plan, installed));
+            warnings.extend(unusable_sample(&installed.dir, plan.track.as_deref()));
         }
         warnings
     }
-}
-
-fn unusable_sample(plan: &Plan, installed: &Installed) -> Option<String> {
-    installed.dir.join(FILES).join(SAMPLE_FILE).metadata().ok()?;
-    let fault = match sample(&installed.dir).map(|all| track_input(all, plan.track.as_deref())) {
-        Some(Some(_)) => return None,
-        Some(None) => "lacks this track: it must be an object with one input per track",
-        None => "is not one JSON value of under 2 MiB",
-    };
-    Some(format!("{SAMPLE_FILE} {fault}. Nodes will serve no sample."))
 }
 
 /// Names the ways in which this subnet or machine would give a private test set away.

@@ -110,7 +110,7 @@ pub struct Standings {
     pub warnings: Vec<String>,
     /// Further warnings, which do not fail `--strict`. They may be harmless: metrics never affect
     /// pay, cross-marking tolerates some noise, and a cheat should be disqualified.
-    pub(super) notes: Vec<String>,
+    pub notes: Vec<String>,
 }
 
 impl Standings {

@@ -1,7 +1,7 @@
 //! Gives the HTTP server access to packages: their status, downloads and uploads.
 
+use bytes::Bytes;
 use futures::future::BoxFuture;
-use ganglion_api::internal::PackageReadme;
 use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade, SubnetPackages};
 use ganglion_api::submissions::Holding;
 use ganglion_http::{PackageStore, UploadError};
@@ -64,7 +64,7 @@ impl PackageStore for Packages {
         is_unpacked && self.held_bytes(id) == id.size
     }
 
-    fn readme(&self, digest: Digest) -> Option<PackageReadme> {
+    fn readme(&self, digest: Digest) -> Option<Bytes> {
         lock(&self.0.local).progress.get(&digest)?.readme.clone()
     }
 

@@ -251,10 +251,11 @@ impl Packages {
                 Arc::new(blocking(move || unpack(entry.reader(), entry.index.size(), &dir)).await?);
             tracing::info!(target: LOG, digest = %id.digest, bytes = id.size, "holding a package");
             let dir = self.dir_of(id);
-            let (readme, sample) = blocking(move || (readme(&dir), sample(&dir))).await;
+            let (readme, sample) =
+                blocking(move || (serde_json::to_vec(&readme(&dir)).ok(), sample(&dir))).await;
             self.note(&id.digest, |progress| {
                 progress.project = Some(project);
-                progress.readme = Some(readme);
+                progress.readme = readme.map(|json| json.into_boxed_slice().into());
                 progress.sample = sample;
                 progress.failure = None;
             });

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use comfy_table::Cell;
+use ganglion_base::text::line;
 use ganglion_project::internal::{
-    Entry, Host, Installed, Lineup, Packed, Reader, Standings, Workspace, note_stand_in, scratch,
+    Entry, Host, Installed, Lineup, Packed, Reader, Standings, Workspace, front_page_warnings,
+    note_stand_in, scratch,
 };
 use ganglion_runtime::internal::stored_package;
 use ganglion_testnet::internal as testnet;
@@ -93,14 +95,34 @@ impl Project {
         lineup.reader = reader;
         let Some(Tested { mut spec, parts, .. }) = self.tested.clone() else {
             adjust(&mut lineup)?;
-            return play(&lineup).await;
+            return self.play_with_front_page(&lineup).await;
         };
 
         let _services = testnet::start_services(&mut spec, &Layout::new(&installed.dir)?).await?;
         let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
         testnet::line_up(&mut lineup, &spec, &parts, &self.dir, &ganglion);
         adjust(&mut lineup)?;
-        play(&lineup).await
+        // A contestant who tests an entry cannot change the page.
+        if !lineup.is_whole {
+            return play(&lineup).await;
+        }
+        self.play_with_front_page(&lineup).await
+    }
+
+    /// Plays, and adds what the front page would drop to the notes, which do not fail `--strict`.
+    async fn play_with_front_page(&self, lineup: &Lineup<'_>) -> Result<Vec<Standings>, Failure> {
+        let mut dropped = front_page_warnings(&self.dir, &lineup.installed.dir, &lineup.tracks());
+        let mut tables = play(lineup).await?;
+
+        // With private data, a table already warns of an unusable sample.
+        dropped.retain(|text| !tables.iter().any(|table| table.warnings.contains(text)));
+        match tables.last_mut() {
+            Some(table) => table.notes.extend(dropped),
+            None => {
+                dropped.iter().for_each(|text| output::note(&format!("Warning: {}", line(text))));
+            }
+        }
+        Ok(tables)
     }
 
     /// Plays the project, prints the tables to standard error, and fails if the subnet would not

@@ -59,7 +59,8 @@ too slow or scores 0, or if make_task is not deterministic. With --json, each pl
 
 With [marking], a second validator process scores some answers again, and a warning says if its
 scores differ. That warning, and those about metrics and lost rounds, may be harmless. They do not
-fail --strict, and --json has them in each track's `notes`.
+fail --strict, and --json has them in each track's `notes`. The same holds for the warnings that
+name what the explorer's front page would drop of README.md and sample.json.
 
 Examples:
   ganglion dev

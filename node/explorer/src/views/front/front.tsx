@@ -1,6 +1,7 @@
 // The subnet's front page: its task, how good its models are, and how to join.
 import { useMemo } from "preact/hooks";
-import { useApi, useBoard, useOptional, useSubnet } from "../../api/hooks.ts";
+import { getLarge } from "../../api/client.ts";
+import { useBoard, useLoad, useOptional, useSubnet } from "../../api/hooks.ts";
 import type { InvitationReport, PackageReadme, PackageStatus } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
 import { Card, Facts, useTitle } from "../../ui/index.ts";
@@ -28,7 +29,7 @@ const MINERS_SHOWN = 10;
 
 function About({ current }: { current: PackageStatus | null | undefined }) {
   const path = current && current.state !== "fetching" ? `v1/package/${current.digest}/readme` : null;
-  const readme = useApi<PackageReadme>(path, { live: false }).data;
+  const readme = useLoad(path, (signal) => getLarge<PackageReadme>(path ?? "", signal), { live: false }).data;
   const content = useMemo(() => renderReadme(readme?.document ?? []), [readme]);
   const how = mechanism(useSubnet(), useBoard());
   const hasReadme = content.length > 0;

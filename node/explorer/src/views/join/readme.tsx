@@ -7,6 +7,25 @@ import { httpsUrl } from "./text.ts";
 
 const MAX_DEPTH = 16;
 const PLAIN = new Set(["p", "blockquote", "code", "ul", "li", "tr", "td", "em", "strong", "del"]);
+/** The more exact elements for which a plain one can stand. */
+const VARIANTS = new Set(["details", "summary", "kbd", "sub", "sup", "th"]);
+/** The node wraps an SVG so that it runs no script and loads nothing, even if it is opened as a page. */
+const SVG = "data:image/svg+xml;base64,";
+
+/** The prefix keeps an author's names apart from the explorer's own ids. */
+const anchorId = (name: string | null | undefined) => (name == null ? undefined : `readme-${name}`);
+
+/** Scrolls to a place in the README. An ordinary link cannot, because the URL's fragment is the route. */
+function jump(event: MouseEvent, target: string): void {
+  event.preventDefault();
+  const place =
+    document.getElementById(anchorId(target) ?? "") ?? (event.target as Element).closest(".readme");
+  if (!(place instanceof HTMLElement)) return;
+  for (let folded; (folded = place.closest("details:not([open])"));) folded.setAttribute("open", "");
+  place.tabIndex = -1;
+  place.focus({ preventScroll: true });
+  place.scrollIntoView();
+}
 
 /** The README's headings go below the card's `h2`, and skip no level, whichever its author chose. */
 function headingLevels(): (level: number) => number {
@@ -17,15 +36,19 @@ function headingLevels(): (level: number) => number {
   };
 }
 
-export function renderReadme(document: readonly ReadmeElement[]): ComponentChild[] {
+export function renderReadme(elements: readonly ReadmeElement[]): ComponentChild[] {
   const levelFor = headingLevels();
 
   // The node omits empty fields.
-  function render({ tag, text, url, children = [] }: ReadmeElement, depth: number): ComponentChild {
+  function render(element: ReadmeElement, depth: number): ComponentChild {
     if (depth > MAX_DEPTH) return null;
-    const inner = (elements = children) => elements.map((child) => render(child, depth + 1));
-    if (PLAIN.has(tag)) return h(tag, null, inner());
-    if (/^h[1-6]$/.test(tag)) return h(`h${levelFor(Number(tag[1]))}`, null, inner());
+    const { tag, variant, text, url, target, children = [] } = element;
+    const id = anchorId(element.id);
+    const layout = { id, "data-align": element.align, colSpan: element.columns, rowSpan: element.rows };
+    const inner = (some = children) => some.map((child) => render(child, depth + 1));
+    if (variant && VARIANTS.has(variant)) return h(variant, { ...layout, open: element.open }, inner());
+    if (PLAIN.has(tag)) return h(tag, layout, inner());
+    if (/^h[1-6]$/.test(tag)) return h(`h${levelFor(Number(tag[1]))}`, layout, inner());
     switch (tag) {
       case "text":
         return clean(text ?? "");
@@ -49,13 +72,18 @@ export function renderReadme(document: readonly ReadmeElement[]): ComponentChild
         return (
           <thead>
             <tr>
-              {children.map((cell) =>
-                h(cell.children?.length ? "th" : "td", null, inner(cell.children ?? [])),
-              )}
+              {inner(children.map((cell) => ({ ...cell, variant: cell.children?.length ? "th" : null })))}
             </tr>
           </thead>
         );
       case "a": {
+        if (id) return <span id={id} />;
+        if (target != null)
+          return (
+            <a href="#/" onClick={(event) => jump(event, target)}>
+              {inner()}
+            </a>
+          );
         const address = httpsUrl(url ?? "");
         if (!address) return inner();
         return (
@@ -65,8 +93,13 @@ export function renderReadme(document: readonly ReadmeElement[]): ComponentChild
         );
       }
       case "img":
-        return url && pictureAt(url) ? (
-          <img src={url} alt={clean(text ?? "")} loading="lazy" />
+        return url && (url.startsWith(SVG) || pictureAt(url)) ? (
+          <img
+            src={url}
+            alt={clean(text ?? "")}
+            width={element.width ?? undefined}
+            height={element.height ?? undefined}
+          />
         ) : (
           clean(text ?? "")
         );
@@ -75,5 +108,5 @@ export function renderReadme(document: readonly ReadmeElement[]): ComponentChild
     }
   }
 
-  return document.map((element) => render(element, 0));
+  return elements.map((element) => render(element, 0));
 }

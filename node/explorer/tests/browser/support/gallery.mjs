@@ -4,12 +4,18 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { base64, png, SVG, wav } from "../../unit/support/files.mjs";
+import { base64, png, wav } from "../../unit/support/files.mjs";
 import { MARKUP } from "./markup.mjs";
 
 export const DESCRIPTION = "Return each picture and sound unchanged.";
 
-const README = `# Gallery
+const VECTOR = `<svg xmlns="http://www.w3.org/2000/svg" width="60" height="30" onload="window.ran=1">
+<rect width="60" height="30" fill="teal"/><image href="https://pictures.test/b.png" width="9" height="9"/>
+</svg>`;
+
+const README = `<h1 align="center">Gallery</h1>
+<!-- omit in toc -->
+<p align="center"><img src="/gradient.png?raw=true" alt="Logo" width="60"><br><a href="#details">More</a></p>
 
 Miners are **scored** by their \`error\`. See [the rules](https://example.org/rules).
 
@@ -29,6 +35,12 @@ ${MARKUP.output}
 \`\`\`
 
 ${"x".repeat(2_000)}
+
+<details><summary>Folded</summary>
+
+## Details
+
+</details>
 `;
 
 /** Writes the project into a new temporary directory, and returns that. */
@@ -38,7 +50,7 @@ export function writeGallery() {
     "ganglion.toml": `description = "${DESCRIPTION}"\ninclude = ["README.md", "*.json", "*.png", "*.svg"]\n`,
     "README.md": README,
     "gradient.png": png(120, 20),
-    "vector.svg": SVG,
+    "vector.svg": VECTOR,
     "sample.json": JSON.stringify({ image: base64(png(32, 16)), audio: base64(wav(0.25)) }),
   };
   for (const [name, contents] of Object.entries(files)) writeFileSync(join(directory, name), contents);

@@ -27,7 +27,8 @@ const BEING_FETCHED: &str = "the subnet's package is being fetched";
 pub(super) struct Progress {
     /// The parsed `ganglion.toml`, set once the package is unpacked.
     pub(super) project: Option<Arc<Project>>,
-    pub(super) readme: Option<ganglion_api::internal::PackageReadme>,
+    /// The README as the API sends it.
+    pub(super) readme: Option<bytes::Bytes>,
     pub(super) sample: Option<Vec<u8>>,
     /// The package's programs, set once they can run.
     pub(super) installed: Option<Arc<Installed>>,
