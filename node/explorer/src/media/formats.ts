@@ -34,6 +34,21 @@ function jpegSize(file: DataView): Size | null {
   return null;
 }
 
+/** A decoder enlarges the picture if the first frame does not fit into the declared size. */
+function gifSize(file: DataView): Size | null {
+  const flags = file.getUint8(10);
+  // The frame follows the colour table and any extensions, which consist of blocks with a length.
+  let at = 13 + (flags & 0x80 ? 6 << (flags & 7) : 0);
+  while (file.getUint8(at) === 0x21) {
+    at += 2;
+    while (file.getUint8(at) > 0) at += 1 + file.getUint8(at);
+    at++;
+  }
+  const word = (at: number) => file.getUint16(at, true);
+  const side = (axis: number) => Math.max(word(6 + axis), word(at + 1 + axis) + word(at + 5 + axis));
+  return file.getUint8(at) === 0x2c ? [side(0), side(2)] : null;
+}
+
 function webpSize(file: DataView): Size | null {
   const bits = (at: number, shift: number, count: number) =>
     (file.getUint32(at, true) >>> shift) & (2 ** count - 1);
@@ -58,23 +73,28 @@ const picture = (name: string, extension: string, start: RegExp, size: Signature
   size,
 });
 
-function sound(name: string, start: RegExp): Signature {
+function sound(name: string, start: RegExp, subtype?: string): Signature {
   const extension = name.toLowerCase();
-  return { name, kind: "sound", type: `audio/${extension}`, extension, start };
+  return { name, kind: "sound", type: `audio/${subtype ?? extension}`, extension, start };
 }
 
-/** The patterns match hex. */
+/** The patterns match hex. `node/base/src/media.rs` has the same table, and explains it. */
 const SIGNATURES = [
   picture("PNG", "png", /^89504e470d0a1a0a/, pngSize),
   picture("JPEG", "jpg", /^ffd8ff/, jpegSize),
+  picture("GIF", "gif", /^474946383[79]61/, gifSize),
   picture("WebP", "webp", /^52494646.{8}57454250/, webpSize),
-  sound("WAV", /^52494646.{8}57415645/),
+  sound("WAV", /^(52494646|52463634).{8}57415645/),
   sound("FLAC", /^664c6143/),
   sound("Ogg", /^4f67675300/),
+  sound("MP3", /^(4944330[2-4]|ff(e[23]|f[23ab])[1-9a-e])/, "mpeg"),
+  sound("M4A", /^.{8}667479704d3441/, "mp4"),
+  sound("MP4", /^.{8}66747970(69736f|6d7034)/),
+  sound("WebM", /^1a45dfa3(..)*7765626d/),
 ];
 
 /** The number of bytes that decide the format. */
-export const SIGNATURE_BYTES = 12;
+export const SIGNATURE_BYTES = 48;
 
 export const formatsOf = (kind: Format["kind"]): Format[] => SIGNATURES.filter((one) => one.kind === kind);
 

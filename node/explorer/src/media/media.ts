@@ -1,11 +1,13 @@
-// Finds pictures and sound in JSON, where they are base64 strings. It works on the text, because
-// parsing and writing JSON again would change numbers, and receipts cover exact bytes.
+// Finds pictures and sound in JSON, where they are base64 strings or `data:` addresses. It works on the
+// text, because parsing and writing JSON again would change numbers, and receipts cover exact bytes.
 import { formatBytes } from "../ui/format.ts";
 import { STRING } from "../verify/text.ts";
 import { formatOf, SIGNATURE_BYTES, sizeOf, type Format } from "./formats.ts";
 
 const MAX_DEPTH = 16;
 export const MAX_FILES = 8;
+/** A shorter file holds nothing beside its signature. */
+const MIN_BYTES = 12;
 /** For all pictures of one value. A small file can declare a picture that fills the memory. */
 const MAX_PIXELS = 4_096 ** 2;
 
@@ -79,13 +81,19 @@ function fromBase64(text: string): Uint8Array<ArrayBuffer> | null {
   return bytes;
 }
 
-export function toBase64(bytes: Uint8Array): string {
+const addressStart = ({ type }: Format) => `data:${type};base64,`;
+
+function toBase64(bytes: Uint8Array): string {
   const CHUNK = 8_192;
   let binary = "";
   for (let at = 0; at < bytes.length; at += CHUNK)
     binary += String.fromCharCode(...bytes.subarray(at, at + CHUNK));
   return btoa(binary);
 }
+
+/** Writes a file in the form of `model`: as a `data:` address if that is one, and else as base64. */
+export const encodeLike = (model: string, { format, bytes }: Media): string =>
+  (model.startsWith("data:") ? addressStart(format) : "") + toBase64(bytes);
 
 const pixelsOf = ({ size }: Pick<Media, "size">) => (size ? size[0] * size[1] : 0);
 
@@ -97,10 +105,11 @@ export function readMedia(bytes: Uint8Array<ArrayBuffer>, maxPixels = MAX_PIXELS
   return { format, bytes, size, isShown: format.kind === "sound" || (pixels > 0 && pixels <= maxPixels) };
 }
 
-/** Decodes all of a string only if its start is that of a known format. */
-export function decodeMedia(base64: string, maxPixels?: number): Media | null {
+/** Decodes all of a string only if its start is that of a known format, whatever type it declares. */
+export function decodeMedia(text: string, maxPixels?: number): Media | null {
+  const base64 = text.replace(/^data:.*?;base64,|[\r\n]/g, "");
   const start = fromBase64(base64.slice(0, (SIGNATURE_BYTES / 3) * 4));
-  const bytes = start?.length === SIGNATURE_BYTES && formatOf(start) && fromBase64(base64);
+  const bytes = start && start.length >= MIN_BYTES && formatOf(start) && fromBase64(base64);
   return bytes ? readMedia(bytes, maxPixels) : null;
 }
 
@@ -126,7 +135,6 @@ export const withoutMedia = (json: string, found: readonly FoundMedia[]): string
 
 /** The picture in a `data:` address, if its bytes are of the declared format and it may be shown. */
 export function pictureAt(url: string): Media | null {
-  const [start = "", type] = /^data:(image\/\w+);base64,/.exec(url) ?? [];
-  const media = type ? decodeMedia(url.slice(start.length)) : null;
-  return media?.isShown && media.format.type === type ? media : null;
+  const media = decodeMedia(url);
+  return media?.size && media.isShown && url.startsWith(addressStart(media.format)) ? media : null;
 }

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { before, describe, test } from "node:test";
 
 import { miner, ranking } from "../unit/support/boards.mjs";
-import { png, SVG, wav } from "../unit/support/files.mjs";
+import { gif, mp3, png, SVG, wav } from "../unit/support/files.mjs";
 import { audit } from "./support/audit.mjs";
 import { defer } from "./support/cleanup.mjs";
 import { gallery } from "./support/fixtures.mjs";
@@ -205,7 +205,7 @@ describe("a subnet's front page", () => {
     await choose(page, "sound", Buffer.concat([wav(1), Buffer.alloc(max_input_bytes)]));
     await page.getByRole("alert").getByText("This file is too large").waitFor();
     await choose(page, "picture", SVG);
-    await page.getByRole("alert").getByText("This file is not PNG, JPEG or WebP.").waitFor();
+    await page.getByRole("alert").getByText("This file is not PNG, JPEG, GIF or WebP.").waitFor();
 
     const [picture, sound] = [png(200, 50), wav(1.5)];
     await choose(page, "picture", picture);
@@ -223,6 +223,14 @@ describe("a subnet's front page", () => {
     await answer.getByRole("button", { name: "Open in Verify" }).click();
     assert.deepEqual(await readVerdict(page), { verdict: "valid", code: null });
     assert.deepEqual(await decoded(card(page, "Signed answer")), [200, 1.5]);
+  });
+
+  test("a chosen GIF and MP3 are shown and played", async (t) => {
+    const page = await openPage(t, observer, "/playground?timeout=600");
+    await choose(page, "picture", gif());
+    await choose(page, "sound", mp3(125));
+    for (const caption of ["GIF, 1 × 1", "MP3, 11.7 KiB"]) await page.getByText(caption).waitFor();
+    assert.deepEqual(await decoded(card(page, "Task")), [1, 3]);
   });
 
   test("a hostile answer runs no script, contacts no host and names no file", async (t) => {

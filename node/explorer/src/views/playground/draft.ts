@@ -2,11 +2,11 @@
 import { Store } from "../../api/store.ts";
 import { formatsOf } from "../../media/formats.ts";
 import {
+  encodeLike,
   findMedia,
   jsonStrings,
   readMedia,
   replaceStrings,
-  toBase64,
   type JsonString,
   type Media,
 } from "../../media/media.ts";
@@ -15,9 +15,12 @@ import { utf8 } from "../../verify/bytes.ts";
 import { compactJson, indentJson } from "../../verify/text.ts";
 import { inputLimit } from "./json-text.ts";
 
+/** A file, and the string that is sent for it. */
+type DraftFile = Media & { value: string };
+
 export interface Draft {
   text: string;
-  files: readonly Media[];
+  files: readonly DraftFile[];
 }
 
 const EMPTY: Draft = { text: "", files: [] };
@@ -35,7 +38,7 @@ export function withText({ files }: Draft, text: string): Draft {
 
 export const fromSample = (json: string): Draft => withText(EMPTY, indentJson(json));
 
-export type Slot = JsonString & { index: number; media: Media };
+export type Slot = JsonString & { index: number; media: DraftFile };
 
 /** The places in the text that stand for a file. */
 export function slotsOf({ text, files }: Draft): Slot[] {
@@ -48,17 +51,25 @@ export function slotsOf({ text, files }: Draft): Slot[] {
 
 /** The text with each file in its place. */
 export const toJson = (draft: Draft): string =>
-  replaceStrings(draft.text, slotsOf(draft), ({ media }) => toBase64(media.bytes));
+  replaceStrings(draft.text, slotsOf(draft), ({ media }) => media.value);
+
+/** Another file for the place of `old`. It keeps that form, because the task expects it. */
+const inPlaceOf = (old: DraftFile, media: Media): DraftFile => ({
+  ...media,
+  value: encodeLike(old.value, media),
+});
 
 /** The size of the largest file that fits into a slot, given the rest of the input. */
 export function roomFor(draft: Draft, index: number, maxBytes: number): number {
-  const files = draft.files.map((file, at) => (at === index ? { ...file, bytes: new Uint8Array() } : file));
+  const files = draft.files.map((file, at) =>
+    at === index ? inPlaceOf(file, { ...file, bytes: new Uint8Array() }) : file,
+  );
   const rest = utf8(compactJson(toJson({ ...draft, files }))).length;
   return Math.max(0, Math.floor((inputLimit(maxBytes) - rest) / 4) * 3);
 }
 
 /** Reads a file that the user chose for a slot, or says why it cannot take that place. */
-export async function readChosen(file: Blob, { media }: Slot, room: number): Promise<Media | string> {
+export async function readChosen(file: Blob, { media }: Slot, room: number): Promise<DraftFile | string> {
   if (file.size > room) {
     const sizes = `It has ${formatBytes(file.size)}, and at most ${formatBytes(room)} fit`;
     return `This file is too large. ${sizes} within the subnet’s input limit.`;
@@ -67,7 +78,7 @@ export async function readChosen(file: Blob, { media }: Slot, room: number): Pro
   if (!contents) return "This file could not be read.";
   const { kind } = media.format;
   const chosen = readMedia(new Uint8Array(contents));
-  if (chosen?.format.kind === kind) return chosen;
+  if (chosen?.format.kind === kind) return inPlaceOf(media, chosen);
   const names = new Intl.ListFormat("en-GB", { type: "disjunction" });
   return `This file is not ${names.format(formatsOf(kind).map(({ name }) => name))}.`;
 }

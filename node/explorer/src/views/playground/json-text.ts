@@ -4,7 +4,7 @@ import { utf8 } from "../../verify/bytes.ts";
 import { compactJson, plainSpaces } from "../../verify/text.ts";
 
 /** The node's limit for the input of an external task, whatever the manifest allows. */
-const INPUT_BYTES_MAX = 2 << 20;
+const INPUT_BYTES_MAX = (2 << 20) - 4_096;
 
 export const inputLimit = (maxBytes: number): number => Math.min(maxBytes, INPUT_BYTES_MAX);
 

@@ -23,6 +23,21 @@ export function png(width, height, rows = height) {
   return Buffer.concat([Buffer.from("89504e470d0a1a0a", "hex"), ...chunks]);
 }
 
+/** A black pixel. Other sizes of the picture and of its frame are only declared. */
+export function gif(side = 1, frameSide = side) {
+  const [header, colours, extension] = ["47494638396101000100800000", "000000ffffff", "21f9040000000000"];
+  const file = Buffer.from(`${header}${colours}${extension}2c00000000010001000002024401003b`, "hex");
+  for (const at of [6, 8]) file.writeUInt16LE(side, at);
+  for (const at of [32, 34]) file.writeUInt16LE(frameSide, at);
+  return file;
+}
+
+/** Silence, in mono frames of 32 kbit/s at 48 kHz that last 24 ms each. */
+export function mp3(frames) {
+  const frame = Buffer.concat([Buffer.from("fffb14c0", "hex"), Buffer.alloc(92)]);
+  return Buffer.concat(Array(frames).fill(frame));
+}
+
 const RATE = 8_000;
 
 /** A tone in 8-bit mono. */
