@@ -290,8 +290,14 @@ impl Client {
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
+        if !headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("content-type")) {
+            request = request.content_type("application/json");
+        }
+
+        // ureq's `send_json` indents, which can make a body several times as large as its limit.
+        let json = serde_json::to_vec(body).map_err(|error| self.unreachable(error.into()))?;
         let timeout = Some(timeout.unwrap_or(TIMEOUT));
-        self.read(request.config().timeout_global(timeout).build().send_json(body))
+        self.read(request.config().timeout_global(timeout).build().send(json))
     }
 
     /// Like [`post_value`](Self::post_value), but deserializes the response into `T`.

@@ -5,3 +5,4 @@ pub(crate) mod chat;
 pub(crate) mod gateway;
 pub(crate) mod receipt;
 pub(crate) mod task;
+mod task_input;

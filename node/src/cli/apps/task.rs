@@ -5,11 +5,13 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
-use ganglion_base::footprint::{self, JsonCosts};
-use ganglion_base::internal::{Media, MediaFiles, attach, describe_media};
+use ganglion_base::internal::{Media, MediaFiles, describe_media};
 use ganglion_base::text;
+use serde::Serialize;
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
+use super::task_input;
 use crate::api::Client;
 use crate::api::types::{Status, TaskAnswers, TaskSample};
 use crate::cli::common::api::{ApiArgs, Rows, short, with_hint};
@@ -17,13 +19,10 @@ use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::files::{self, FileError};
+use crate::files::FileError;
 use crate::models::{self, Pack, Sample};
-use crate::tasks::INPUT_BYTES;
 use crate::units::{parse_ms, show_bytes};
 
-/// The largest input that any subnet accepts. The node enforces its own subnet's limit.
-const INPUT_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
 /// Characters of a task or an answer that are shown without `--json`.
 const SHOWN_CHARS: usize = 400;
 /// Time added to the miners' timeout, to let the node respond.
@@ -102,7 +101,8 @@ pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> 
     match args.sample {
         Some(number) => submit_sample(global, &client, &args, number),
         None => {
-            let input = with_attachments(input(&args)?, &args.attach)?;
+            let input =
+                task_input::read(args.input.as_deref(), args.file.as_deref(), &args.attach)?;
             let answers = call(&client, &args, &input)?;
             if global.json {
                 return output::print_json(&answers);
@@ -110,44 +110,6 @@ pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> 
             show(&client, answers, None)
         }
     }
-}
-
-fn input(args: &SubmitArgs) -> Result<Value, Failure> {
-    let task = match (&args.input, &args.file) {
-        (Some(task), _) => task.clone(),
-        (None, Some(file)) if file.as_os_str() == "-" => files::read_stdin(INPUT_BYTES_MAX)?,
-        (None, Some(file)) => read_task(file)?,
-        (None, None) if !args.attach.is_empty() => return Ok(json!({})),
-        (None, None) => {
-            return Err(Failure::input(Code::TASK_MISSING, "no task was given"));
-        }
-    };
-    if text::trim(&task).is_empty() {
-        return Err(Failure::input(Code::TASK_FORM, "the task is empty"));
-    }
-    footprint::require("the task".as_ref(), JsonCosts::TREE.of(task.as_bytes()))?;
-    serde_json::from_str(&text::plain_spaces(&task))
-        .map_err(|error| Failure::input(Code::TASK_FORM, format!("the task is not JSON: {error}")))
-}
-
-fn read_task(file: &Path) -> Result<String, Failure> {
-    files::read_text(file, INPUT_BYTES_MAX).map_err(|error| {
-        let bytes = files::read_bytes(file, INPUT_BYTES_MAX).unwrap_or_default();
-        let Some(media) = Media::of(&bytes) else { return error.into() };
-        Failure::input(Code::TASK_FORM, format!("the task is not JSON, but a {} file", media.name))
-            .with_hint("Send it with --attach FIELD=FILE. --sample shows the task's fields.")
-    })
-}
-
-fn with_attachments(mut input: Value, all: &[(String, PathBuf)]) -> Result<Value, Failure> {
-    for (field, file) in all {
-        let bytes = files::read_bytes(file, INPUT_BYTES_MAX)?;
-        attach(&mut input, field, &bytes).ok_or_else(|| {
-            Failure::input(Code::TASK_FORM, format!("the task cannot have a field {field:?}"))
-                .with_hint("Name a field of an object, or an existing position in an array.")
-        })?;
-    }
-    Ok(input)
 }
 
 /// Saves the pictures and sounds in `value`, and returns how many there were.
@@ -164,25 +126,27 @@ fn save_answers(answers: &Value, dir: &Path) -> Result<(), Failure> {
         saved += save(answer["output"].clone(), dir, &uid.to_string())?;
     }
     if saved == 0 {
-        output::note("no answer has a picture or a sound to save");
+        output::note(&format!(
+            "no answer has a picture or a sound to save; --save looks for {} files, as base64 or \
+             in a data: address",
+            Media::NAMES
+        ));
     }
     Ok(())
 }
 
-fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Failure> {
-    let bytes = input.to_string().len();
-    if bytes > INPUT_BYTES {
-        let message =
-            format!("the task has {bytes} bytes; the limit for an external task is {INPUT_BYTES}");
-        return Err(Failure::input(Code::TASK_FORM, message).with_hint("Send a smaller task."));
-    }
+/// The body of `POST /v1/tasks`, whose input is sent exactly as it was measured.
+#[derive(Serialize)]
+struct Call<'a> {
+    input: &'a RawValue,
+    miners: u16,
+    timeout_ms: u64,
+    track: Option<&'a str>,
+}
 
-    let call = json!({
-        "input": input,
-        "miners": args.miners,
-        "timeout_ms": args.timeout,
-        "track": args.track,
-    });
+fn call(client: &Client, args: &SubmitArgs, input: &RawValue) -> Result<Value, Failure> {
+    let track = args.track.as_deref();
+    let call = Call { input, miners: args.miners, timeout_ms: args.timeout, track };
     let timeout = Duration::from_millis(args.timeout) + TIMEOUT_MARGIN;
     let began = Instant::now();
     let answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
@@ -273,7 +237,7 @@ fn send_sample(
     if let Some(dir) = &args.save {
         save(sample["input"].clone(), dir, "input")?;
     }
-    let answers = call(client, args, &sample["input"])?;
+    let answers = call(client, args, &task_input::compact(&sample["input"])?)?;
     if global.json {
         return output::print_json(&json!({
             "sample": sample,

@@ -1,0 +1,121 @@
+//! Builds the input of `task submit` from its text and its attached files, within the limits.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_base::footprint::{self, JsonCosts};
+use ganglion_base::internal::{Media, attach};
+use ganglion_base::text;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+
+use crate::cli::exit::Failure;
+use crate::diagnostics::Code;
+use crate::files;
+use crate::tasks::INPUT_BYTES;
+
+/// The largest file that is read. It is above the limit of an input, because the file may be
+/// indented.
+const FILE_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
+/// The deepest nesting that the JSON parser reads. Writing a much deeper value overflows the stack.
+const DEPTH_MAX: usize = 127;
+
+/// Returns the JSON to send for `--input` or `--file`, and `--attach`.
+pub(super) fn read(
+    input: Option<&str>,
+    file: Option<&Path>,
+    attachments: &[(String, PathBuf)],
+) -> Result<Box<RawValue>, Failure> {
+    let given = match (input, file) {
+        (Some(task), _) => task.to_owned(),
+        (None, Some(file)) if file.as_os_str() == "-" => files::read_stdin(FILE_BYTES_MAX)?,
+        (None, Some(file)) => read_file(file)?,
+        (None, None) if attachments.is_empty() => {
+            return Err(Failure::input(Code::TASK_MISSING, "no task was given"));
+        }
+        (None, None) => return compact(&with_attachments(json!({}), attachments)?),
+    };
+
+    let given = text::plain_spaces(&given);
+    let task = parse(&given)?;
+    if !attachments.is_empty() {
+        return compact(&with_attachments(task, attachments)?);
+    }
+
+    // Rewriting removes spaces, but it can lengthen numbers: 1e9 becomes 1000000000.0.
+    let (given, rewritten) = (given.trim(), task.to_string());
+    within_limit(if given.len() < rewritten.len() { given.to_owned() } else { rewritten })
+}
+
+/// Returns the JSON to send for `task`.
+pub(super) fn compact(task: &Value) -> Result<Box<RawValue>, Failure> {
+    within_limit(task.to_string())
+}
+
+/// Checks the limit that all subnets share. The node enforces its own subnet's limit.
+fn within_limit(json: String) -> Result<Box<RawValue>, Failure> {
+    if json.len() > INPUT_BYTES {
+        return Err(too_large(&format!("the task has {} bytes", json.len())));
+    }
+    RawValue::from_string(json).map_err(|error| not_json(&error))
+}
+
+fn read_file(file: &Path) -> Result<String, Failure> {
+    files::read_text(file, FILE_BYTES_MAX).map_err(|error| {
+        let bytes = files::read_bytes(file, FILE_BYTES_MAX).unwrap_or_default();
+        let Some(media) = Media::of(&bytes) else { return error.into() };
+        Failure::input(Code::TASK_FORM, format!("the task is not JSON, but a {} file", media.name))
+            .with_hint("Send it with --attach FIELD=FILE. --sample shows the task's fields.")
+    })
+}
+
+fn parse(task: &str) -> Result<Value, Failure> {
+    if text::trim(task).is_empty() {
+        return Err(Failure::input(Code::TASK_FORM, "the task is empty"));
+    }
+    footprint::require("the task".as_ref(), JsonCosts::TREE.of(task.as_bytes()))?;
+
+    serde_json::from_str(task).map_err(|error| {
+        // The parser's error has no kind of its own for this.
+        let is_deep = error.to_string().starts_with("recursion limit exceeded");
+        if is_deep { too_deep("the task") } else { not_json(&error) }
+    })
+}
+
+fn with_attachments(mut task: Value, all: &[(String, PathBuf)]) -> Result<Value, Failure> {
+    let mut attached_bytes = 0;
+    for (field, file) in all {
+        if field.split('.').count() > DEPTH_MAX {
+            return Err(too_deep("the field of --attach"));
+        }
+
+        // Checking after each file keeps many large ones from filling the memory.
+        let bytes = files::read_bytes(file, FILE_BYTES_MAX)?;
+        attached_bytes += bytes.len().div_ceil(3) * 4;
+        if attached_bytes > INPUT_BYTES {
+            let file = file.display();
+            return Err(too_large(&format!(
+                "with {file}, the attached files have {attached_bytes} bytes as base64"
+            )));
+        }
+
+        attach(&mut task, field, &bytes).ok_or_else(|| {
+            Failure::input(Code::TASK_FORM, format!("the task cannot have a field {field:?}"))
+                .with_hint("Name a field of an object, or an existing position in an array.")
+        })?;
+    }
+    Ok(task)
+}
+
+fn not_json(error: &serde_json::Error) -> Failure {
+    Failure::input(Code::TASK_FORM, format!("the task is not JSON: {error}"))
+}
+
+fn too_large(size: &str) -> Failure {
+    let message = format!("{size}; the limit for an external task is {INPUT_BYTES}");
+    Failure::input(Code::TASK_FORM, message).with_hint("Send a smaller task.")
+}
+
+fn too_deep(what: &str) -> Failure {
+    Failure::input(Code::TASK_FORM, format!("{what} is nested more than {DEPTH_MAX} levels deep"))
+        .with_hint("Send a task with fewer objects and arrays inside one another.")
+}
