@@ -180,3 +180,11 @@ step_sdk() {
     venv "$TOOLS"
     limited 1800 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
 }
+
+# A client that is generated from a node's OpenAPI document can call that node.
+step_openapi() {
+    need_binary
+    venv "$OUT/python-openapi"
+    run "$OUT/python-openapi/bin/pip" install --quiet -r tests/openapi/requirements.txt
+    limited 900 "$OUT/python-openapi/bin/python" tests/openapi/check.py "$binary"
+}

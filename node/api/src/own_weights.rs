@@ -14,19 +14,23 @@ use utoipa::ToSchema;
 pub struct SetWeights {
     /// A value for each hotkey, or linked hotkey, in SS58.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 0)]
     pub weights: Option<BTreeMap<String, Option<f64>>>,
     /// The uids that `values` are for.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 65_535)]
     pub uids: Option<Vec<u16>>,
     /// A value for each of `uids`.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 0)]
     pub values: Option<Vec<Option<f64>>>,
     /// The `epoch` of the metagraph that `uids` are from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub epoch: Option<u64>,
-    /// Number of epochs after the current one in which the vector is still published: at most
+    /// Number of epochs after the current one in which the vector is still published: 1 to
     /// 1,000,000, and by default 24 hours' worth.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, maximum = 1_000_000)]
     pub valid_for: Option<u64>,
 }
 

@@ -439,6 +439,7 @@ pub const OUTCOME_SUPERSEDED: &str = "superseded by";
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SubmitOp {
     /// Wire bytes of the signed item, hex. For a check, the signature may be 64 zero bytes.
+    #[schema(pattern = "^(0x)?([0-9a-fA-F]{2})+$")]
     pub item: String,
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_types::{Canonical as _, Operation, Rao, ids::hex};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::http::{get, post, subnet_with_history};
 use crate::support::openapi::Document;
@@ -100,4 +100,60 @@ fn documented_security_matches_token_checks() {
         };
         assert_eq!(documented, enforced, "{method} {path}");
     }
+}
+
+/// Whatever number fits a parameter's schema must be read, and the next one beyond a bound must not.
+#[test]
+fn documented_bounds_of_parameters_are_those_that_the_node_enforces() {
+    let world = subnet_with_history();
+    let document = document(&world);
+    let mut bounded = 0;
+    for (method, path) in document.operations().into_iter().filter(|(method, _)| method == "get") {
+        let parameters = document.0["paths"][&path][&method]["parameters"].as_array();
+        for parameter in parameters.into_iter().flatten() {
+            let (name, schema) = (parameter["name"].as_str().unwrap(), &parameter["schema"]);
+            if schema["type"] != "integer" {
+                continue;
+            }
+            let is_refused = |value: i128| {
+                let path = if parameter["in"] == "path" {
+                    path.replace(&format!("{{{name}}}"), &value.to_string())
+                } else {
+                    format!("{path}?{name}={value}")
+                };
+                get(&world, &filled(&path, &"0".repeat(64))).0 == 400
+            };
+
+            let least = i128::from(schema["minimum"].as_u64().unwrap());
+            assert!(is_refused(least - 1), "{path}: {name} below its minimum");
+            let Some(most) = schema["maximum"].as_u64().map(i128::from) else {
+                assert_ne!(schema["format"], "int32", "{path}: {name} is narrow, but unbounded");
+                continue;
+            };
+            assert!(!is_refused(least) && !is_refused(most), "{path}: {name} at its bounds");
+            assert!(is_refused(most + 1), "{path}: {name} above its maximum");
+            bounded += 1;
+        }
+    }
+    assert!(bounded >= 10, "{bounded}");
+}
+
+#[test]
+fn the_document_has_the_forms_that_generators_need() {
+    fn check(schema: &Value) {
+        assert_ne!(schema["items"], false, "{schema}");
+        if let Some(tuple) = schema["prefixItems"].as_array() {
+            assert_eq!(schema["minItems"], tuple.len(), "{schema}");
+            assert_eq!(schema["maxItems"], tuple.len(), "{schema}");
+        }
+        if let Some(bytes) = schema.get("application/octet-stream") {
+            assert_eq!(bytes["schema"]["format"], "binary", "{schema}");
+        }
+        schema.as_object().into_iter().flat_map(|fields| fields.values()).for_each(check);
+        schema.as_array().into_iter().flatten().for_each(check);
+    }
+
+    let document = document(&World::new(&[50], 1));
+    check(&document.0);
+    assert_ne!(document.0["paths"]["/v1/anchors/retry"]["post"]["requestBody"]["required"], true);
 }

@@ -35,7 +35,7 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<AnchorStatus>, ApiErr
 /// Retries all pending anchoring work now.
 #[utoipa::path(
     post, path = "/anchors/retry", operation_id = "retry_anchors", tag = "anchors",
-    request_body = Value,
+    request_body(content = Option<Value>, description = "Not needed, and ignored."),
     responses((
         status = 200,
         description = "Anchoring status after the retry was queued.",

@@ -189,6 +189,7 @@ impl Series<'_> {
 #[into_params(parameter_in = Query)]
 pub(crate) struct Selection {
     /// 1 to 256 uids, separated by commas; the first 128 uids by default.
+    #[param(pattern = "^[0-9]{1,5}(,[0-9]{1,5}){0,255}$")]
     uids: Option<String>,
     /// Number of epochs, 1 to 64; 24 by default. Multiplied by the number of uids, at most 8,192.
     #[param(minimum = 1, maximum = 64)]

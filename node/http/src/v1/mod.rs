@@ -19,6 +19,7 @@ pub(super) mod ledger;
 pub(super) mod links;
 pub(super) mod metagraph;
 pub(crate) mod openapi;
+mod openapi_forms;
 pub(super) mod ops;
 pub(super) mod outcomes;
 pub(super) mod package;

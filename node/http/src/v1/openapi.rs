@@ -15,6 +15,7 @@ use utoipa::{PartialSchema as _, ToSchema as _};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::openapi_forms::{bound_tuples, mark_binary_bodies};
 use crate::health;
 
 /// Name of the bearer token's security scheme, as used in the routes' annotations.
@@ -62,7 +63,10 @@ pub(crate) fn document() -> OpenApi {
     let components = document.components.get_or_insert_default();
     components.add_security_scheme(TOKEN, SecurityScheme::Http(scheme));
     components.schemas.insert(ErrorBody::name().into(), ErrorBody::schema());
+    components.schemas.values_mut().for_each(bound_tuples);
+
     for (path, item) in &mut document.paths.paths {
+        operations(item).for_each(mark_binary_bodies);
         // The health and metrics routes have their own response formats.
         if path.starts_with("/v1/") {
             operations(item).for_each(add_error_response);

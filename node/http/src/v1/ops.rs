@@ -82,11 +82,12 @@ fn invalid_signature() -> ApiError {
     request_body = SubmitOp,
     params(
         (
-            "idempotency-key" = Option<String>, Header,
+            "idempotency-key" = Option<String>, Header, nullable = false,
+            min_length = 1, max_length = 128,
             description = "Random text that a sender reuses when it repeats the request. The same operation with another key gets 409."
         ),
         (
-            "ganglion-exclusive-nonce" = Option<bool>, Header,
+            "ganglion-exclusive-nonce" = Option<bool>, Header, nullable = false,
             description = "If true, the answer is 409 when another operation that is pending at this node has the nonce."
         ),
     ),

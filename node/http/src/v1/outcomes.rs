@@ -74,7 +74,13 @@ enum Found {
 /// Status and outcome of an operation.
 #[utoipa::path(
     get, path = "/ops/{id}", operation_id = "operation", tag = "operations",
-    params(("id" = String, Path, description = "Item id, 64 hexadecimal digits."), Search),
+    params(
+        (
+            "id" = String, Path, pattern = "^(0x)?[0-9a-fA-F]{64}$",
+            description = "Item id, 64 hexadecimal digits."
+        ),
+        Search,
+    ),
     responses((
         status = 200,
         description = "`pending`, `decided` with its outcome, `unknown`, or with `since` also `absent`.",

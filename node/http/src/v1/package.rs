@@ -74,7 +74,12 @@ pub(crate) async fn get(
 /// The README of a package that this node holds.
 #[utoipa::path(
     get, path = "/package/{digest}/readme", operation_id = "package_readme", tag = "subnet",
-    params(("digest" = String, Path, description = "The package's digest.")),
+    params(
+        (
+            "digest" = String, Path, pattern = "^(0x)?[0-9a-fA-F]{64}$",
+            description = "The package's digest."
+        ),
+    ),
     responses((status = 200, description = "Its text.", body = PackageReadme))
 )]
 pub(crate) async fn readme(
@@ -98,7 +103,13 @@ pub(crate) struct TrackQuery {
 /// The input in a package's `sample.json`. Unlike `/v1/tasks/sample`, this asks no other node.
 #[utoipa::path(
     get, path = "/package/{digest}/sample", operation_id = "package_sample", tag = "subnet",
-    params(("digest" = String, Path, description = "The package's digest."), TrackQuery),
+    params(
+        (
+            "digest" = String, Path, pattern = "^(0x)?[0-9a-fA-F]{64}$",
+            description = "The package's digest."
+        ),
+        TrackQuery,
+    ),
     responses((status = 200, description = "The input.", body = TaskSample))
 )]
 pub(crate) async fn sample(
@@ -123,7 +134,12 @@ pub(crate) async fn sample(
 /// The index of a package that this node holds: its size and the hashes of its parts.
 #[utoipa::path(
     get, path = "/package/{digest}/index", operation_id = "package_index", tag = "subnet",
-    params(("digest" = String, Path, description = "The package's digest.")),
+    params(
+        (
+            "digest" = String, Path, pattern = "^(0x)?[0-9a-fA-F]{64}$",
+            description = "The package's digest."
+        ),
+    ),
     responses((
         status = 200, description = "See docs/spec/packages.md.",
         body = String, content_type = "application/octet-stream"
@@ -141,8 +157,11 @@ pub(crate) async fn index(
 #[utoipa::path(
     get, path = "/package/{digest}/parts/{part}", operation_id = "package_part", tag = "subnet",
     params(
-        ("digest" = String, Path, description = "The package's digest."),
-        ("part" = u32, Path, description = "The part's number, from 0.")
+        (
+            "digest" = String, Path, pattern = "^(0x)?[0-9a-fA-F]{64}$",
+            description = "The package's digest."
+        ),
+        ("part" = u32, Path, maximum = 4_294_967_295u32, description = "The part's number, from 0.")
     ),
     responses((
         status = 200, description = "At most 512 KiB.",
@@ -187,8 +206,11 @@ pub(crate) async fn begin_upload(
     post, path = "/uploads/package/{digest}/parts/{part}", operation_id = "upload_package_part",
     tag = "subnet", security(("token" = [])),
     params(
-        ("digest" = String, Path, description = "The package's digest."),
-        ("part" = u32, Path, description = "The part's number, from 0.")
+        (
+            "digest" = String, Path, pattern = "^(0x)?[0-9a-fA-F]{64}$",
+            description = "The package's digest."
+        ),
+        ("part" = u32, Path, maximum = 4_294_967_295u32, description = "The part's number, from 0.")
     ),
     request_body(
         content = String, content_type = "application/octet-stream",

@@ -38,6 +38,7 @@ pub(crate) struct MinerSelection {
     /// The miner's coldkey. Give this or `uid`.
     coldkey: Option<String>,
     /// A participant. Its coldkey's pay is shown, but only its own track and entry count as waiting.
+    #[param(maximum = 65_535)]
     uid: Option<u16>,
 }
 

@@ -29,6 +29,7 @@ pub(crate) struct ProofQuery {
     from: Option<u64>,
     /// Proves backwards from this cut instead: `latest`, `anchored` or an epoch. Needs rules 3
     /// or later.
+    #[param(pattern = "^(latest|anchored|[0-9]+)$")]
     at: Option<String>,
     /// Proves a coldkey's pay in the epoch's era, backwards. The path then has the coldkey.
     era: Option<bool>,

@@ -20,6 +20,7 @@ pub(crate) struct Selection {
     /// Only the records of this uid or hotkey.
     participant: Option<String>,
     /// The first uid of the page.
+    #[param(maximum = 65_535)]
     from: Option<u16>,
 }
 

@@ -26,6 +26,7 @@ const LIMIT_DEFAULT: usize = 100;
 #[into_params(parameter_in = Query)]
 pub(crate) struct Page {
     /// Return rows after this key, hex.
+    #[param(pattern = "^([0-9a-fA-F]{2})*$")]
     after: Option<String>,
     /// Page size, 1 to 1000; 100 by default.
     #[param(minimum = 1, maximum = 1_000)]

@@ -189,7 +189,7 @@ pub(crate) async fn index(
     tag = "competition",
     params(
         ("participant" = String, Path, description = "A uid, a hotkey, `leader[:TRACK]` or a winner's commitment."),
-        ("part" = u32, Path, description = "The part's number, from 0.")
+        ("part" = u32, Path, maximum = 4_294_967_295u32, description = "The part's number, from 0.")
     ),
     responses((
         status = 200, description = "At most 512 KiB.",

@@ -331,6 +331,7 @@ fn explain_empty_list(failures: Vec<TaskFailure>, timeout_ms: u64) -> NoAnswer {
 #[into_params(parameter_in = Query)]
 pub(crate) struct SampleQuery {
     /// Task number, modulo the task count; 0 by default.
+    #[param(maximum = 4_294_967_295u32)]
     number: Option<u32>,
     /// The task's track; by default the first that is not retired.
     track: Option<String>,

@@ -46,8 +46,11 @@ pub(crate) async fn begin(
     post, path = "/uploads/{commitment}/parts/{part}", operation_id = "upload_part",
     tag = "competition", security(("token" = [])),
     params(
-        ("commitment" = String, Path, description = "From the response that began the upload."),
-        ("part" = u32, Path, description = "The part's number, from 0.")
+        (
+            "commitment" = String, Path, pattern = "^(0x)?[0-9a-fA-F]{64}$",
+            description = "From the response that began the upload."
+        ),
+        ("part" = u32, Path, maximum = 4_294_967_295u32, description = "The part's number, from 0.")
     ),
     request_body(
         content = String, content_type = "application/octet-stream",

@@ -57,6 +57,27 @@ fn with_released_bases(release: &Value, today: &Value) -> Value {
     text.parse().unwrap()
 }
 
+/// Removes the statements of a release's document that were corrected for generated clients. The
+/// routes accept and send the same as before.
+fn without_mistakes(mut release: Value) -> Value {
+    for (parent, key) in [
+        // The route never read its body.
+        ("/paths/~1v1~1anchors~1retry/post/requestBody", "required"),
+        // An optional header is absent, and never null.
+        ("/paths/~1v1~1ops/post/parameters/0/schema", "type"),
+        ("/paths/~1v1~1ops/post/parameters/1/schema", "type"),
+        // A pair has a fixed length in place of `"items": false`.
+        ("/components/schemas/Board/properties/queued", "items"),
+        ("/components/schemas/DumpStage/properties/rows/items", "items"),
+        ("/components/schemas/WeightsRow/properties/weights/items", "items"),
+    ] {
+        if let Some(Value::Object(fields)) = release.pointer_mut(parent) {
+            fields.remove(key);
+        }
+    }
+    release
+}
+
 /// Lists request fields that have become required, which released clients would not send.
 fn newly_required(release: &Value, today: &Value) -> Vec<String> {
     let bodies = release["paths"].as_object().unwrap().values().filter_map(|path| {
@@ -88,8 +109,8 @@ fn nodes_continue_and_keep_their_api_metrics_and_worker_calls(release: Release) 
     miner.until_epoch(next);
     assert_eq!(validator.cut(next).expect("a cut"), miner.cut(next).expect("a cut"));
 
-    let (api, today) =
-        (release.recorded("openapi.json"), validator.get("/v1/openapi.json").unwrap());
+    let api = without_mistakes(release.recorded("openapi.json"));
+    let today = validator.get("/v1/openapi.json").unwrap();
     assert_none(&differences("openapi", &api, &with_released_bases(&api, &today)));
     assert_none(&newly_required(&api, &today));
     for step in release.steps("running") {

@@ -23,7 +23,7 @@ use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
 use ganglion_types::internal::Rules;
 use ganglion_types::{Epoch, Hyperparameters, Rao, Role, Uid};
 use serde::Deserialize;
-use utoipa::IntoParams;
+use utoipa::{IntoParams, ToSchema};
 
 use self::marking::Factors;
 use self::payout::Contest;
@@ -36,13 +36,22 @@ const FULL_SHARE: u64 = 65_535;
 /// Maximum number of uids named in one sentence.
 const NAMED_MAX: usize = 3;
 
+#[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+enum Format {
+    Json,
+    Text,
+}
+
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ExplainQuery {
     /// `json` or `text`; defaults to the `Accept` header.
-    format: Option<String>,
+    #[param(inline)]
+    format: Option<Format>,
     /// Explain only this uid.
+    #[param(maximum = 65_535)]
     uid: Option<u16>,
 }
 
@@ -68,10 +77,9 @@ pub(crate) async fn get(
     let epoch = epoch_of(&path?.0)?;
     let accepted = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok());
     let Query(ExplainQuery { format, uid }) = query?;
-    let as_text = match format.as_deref() {
-        Some("text") => true,
-        Some("json") => false,
-        Some(_) => return Err(ApiError::bad_request("`format` must be json or text")),
+    let as_text = match format {
+        Some(Format::Text) => true,
+        Some(Format::Json) => false,
         None => accepted.is_some_and(|kinds| kinds.starts_with("text/plain")),
     };
     let explanation = app.read(move |app| explanation(app, epoch, uid.map(Uid::new))).await?;
