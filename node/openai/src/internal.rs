@@ -1,5 +1,6 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
+pub use crate::compact::compact_json;
 pub use crate::request::generation::IMAGES;
 
 /// The advice in the error about a server with several models. Commands substitute their own flag.

@@ -8,6 +8,7 @@
 //! The crate is independent of subnets. `docs/spec/gateway.md` has the rules.
 
 pub mod canonical;
+mod compact;
 #[doc(hidden)]
 pub mod internal;
 mod output;

@@ -25,8 +25,9 @@ fn an_input_is_sent_up_to_the_limit_however_it_is_written() {
     // With its brackets, this list has exactly the limit's size.
     let zeros = format!("10{}", ",0".repeat(INPUT_BYTES / 2 - 2));
     let spaced = zeros.replace(',', ", ");
-    let short_numbers = format!("0{}", ",1e9".repeat(INPUT_BYTES / 4 - 1));
-    for list in [&zeros, &spaced, &short_numbers] {
+    let short_numbers = format!("0{}", ", 1e9".repeat(INPUT_BYTES / 4 - 1));
+    let escaped = format!(r#""{}""#, r"\u00e9".repeat(INPUT_BYTES / 2 - 2));
+    for list in [&zeros, &spaced, &short_numbers, &escaped] {
         fs::write(ganglion.path("task.json"), format!("[{list}]\n")).unwrap();
         ok(&ganglion, &world, &["task", "submit", "--file", "task.json"]);
     }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use ganglion_base::footprint::{self, JsonCosts};
 use ganglion_base::internal::{Media, attach};
 use ganglion_base::text;
+use ganglion_openai::internal::compact_json;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
@@ -41,9 +42,9 @@ pub(super) fn read(
         return compact(&with_attachments(task, attachments)?);
     }
 
-    // Rewriting removes spaces, but it can lengthen numbers: 1e9 becomes 1000000000.0.
-    let (given, rewritten) = (given.trim(), task.to_string());
-    within_limit(if given.len() < rewritten.len() { given.to_owned() } else { rewritten })
+    // Writing the parsed task would change numbers: 1e9 would grow to 1000000000.0, and an integer
+    // above 64 bits would lose digits.
+    within_limit(compact_json(&given).unwrap_or_else(|| task.to_string()))
 }
 
 /// Returns the JSON to send for `task`.

@@ -5,6 +5,7 @@ use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
+use crate::compact::compact_json;
 use crate::request::message::Content;
 use crate::request::{Ignored, Invalid, require};
 
@@ -86,20 +87,6 @@ fn content(parts: Vec<Part>) -> Value {
     parts.into_iter().map(part).collect()
 }
 
-/// Removes white space and optional escapes from JSON text, keeping the model's key order.
-fn compact(json: &str) -> Option<String> {
-    let mut out = String::with_capacity(json.len());
-    let mut rest = json;
-    loop {
-        let (plain, quoted) = rest.split_at(rest.find('"').unwrap_or(rest.len()));
-        out.extend(plain.split_ascii_whitespace());
-        let mut strings = serde_json::Deserializer::from_str(quoted).into_iter::<String>();
-        let Some(text) = strings.next() else { return Some(out) };
-        out.push_str(&Value::from(text.ok()?).to_string());
-        rest = &quoted[strings.byte_offset()..];
-    }
-}
-
 /// Consecutive turns of one speaker, which many chat templates accept only as one message.
 #[derive(Debug, Default)]
 struct Merged {
@@ -168,7 +155,7 @@ impl Conversation {
                 to.reasoning.extend(block.thinking.filter(|text| !text.is_empty()));
             }
             ("tool_use", Speaker::Assistant) => {
-                let arguments = block.input.and_then(|input| compact(input.get()));
+                let arguments = block.input.and_then(|input| compact_json(input.get()));
                 let arguments = arguments.filter(|text| text.starts_with('{')).ok_or_else(lacks)?;
                 let (id, name) = block.id.zip(block.name).ok_or_else(lacks)?;
                 let function = json!({"name": name, "arguments": arguments});
