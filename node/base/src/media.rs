@@ -58,8 +58,9 @@ impl Media {
                 ("WAV", "wav", "audio/wav")
             }
             _ if has_brand(&["M4A"]) => ("M4A", "m4a", "audio/mp4"),
-            // Browsers and some phones record sound under the general brands, which videos have too.
-            _ if has_brand(&["iso", "mp4"]) => ("MP4", "mp4", "audio/mp4"),
+            // Browsers, Android phones and streaming sites store sound under the general brands,
+            // which videos have too.
+            _ if has_brand(&["iso", "mp4", "3gp", "dash"]) => ("MP4", "mp4", "audio/mp4"),
             _ => return None,
         };
         Some(Self { name, extension, mime })
@@ -186,7 +187,7 @@ mod tests {
 
     #[test]
     fn each_type_is_saved_from_plain_or_wrapped_base64_and_from_an_address() {
-        let beginnings: [(&[u8], &str); 9] = [
+        let beginnings: [(&[u8], &str); 11] = [
             (b"GIF87a", "gif"),
             (b"GIF89a", "gif"),
             (b"ID3\x04\0", "mp3"),
@@ -194,6 +195,8 @@ mod tests {
             (b"\xff\xf3\x48\xc4", "mp3"),
             (b"\0\0\0\x1cftypM4A ", "m4a"),
             (b"\0\0\0\x1cftypiso5", "mp4"),
+            (b"\0\0\0\x18ftyp3gp4", "mp4"),
+            (b"\0\0\0\x18ftypdash", "mp4"),
             (b"\x1a\x45\xdf\xa3\x9f\x42\x86\x81\x01\x42\x82\x84webm", "webm"),
             (b"RF64\xff\xff\xff\xffWAVE", "wav"),
         ];

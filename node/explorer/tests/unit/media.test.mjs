@@ -39,6 +39,8 @@ test("each format is recognised by its first bytes, and a picture's size by its 
     [Buffer.from(`ID3\x04${padding}`), "MP3", null],
     [Buffer.from(`\0\0\0\x1cftypM4A ${padding}`), "M4A", null],
     [Buffer.from(`\0\0\0\x1cftypiso5${padding}`), "MP4", null],
+    [Buffer.from(`\0\0\0\x18ftyp3gp4${padding}`), "MP4", null],
+    [Buffer.from(`\0\0\0\x18ftypdash${padding}`), "MP4", null],
     [hex("1a45dfa3 9f 42868101 428284 7765626d"), "WebM", null],
   ]) {
     const media = only(bytes);
