@@ -75,6 +75,12 @@ fn without_mistakes(mut release: Value) -> Value {
             fields.remove(key);
         }
     }
+
+    // An answer lacks `output` only if the request asks for that with `omit_output`.
+    if let Value::Array(required) = &mut release["components"]["schemas"]["TaskAnswer"]["required"]
+    {
+        required.retain(|field| field != "output");
+    }
     release
 }
 
