@@ -116,12 +116,14 @@ fn documented_bounds_of_parameters_are_those_that_the_node_enforces() {
                 continue;
             }
             let is_refused = |value: i128| {
-                let path = if parameter["in"] == "path" {
-                    path.replace(&format!("{{{name}}}"), &value.to_string())
-                } else {
-                    format!("{path}?{name}={value}")
-                };
-                get(&world, &filled(&path, &"0".repeat(64))).0 == 400
+                let path = path.replace(&format!("{{{name}}}"), &value.to_string());
+                let mut address = filled(&path, &"0".repeat(64));
+                if parameter["in"] == "query" {
+                    // The parameter under test replaces any query that `filled` has added.
+                    let route = address.split('?').next().unwrap();
+                    address = format!("{route}?{name}={value}");
+                }
+                get(&world, &address).0 == 400
             };
 
             let least = i128::from(schema["minimum"].as_u64().unwrap());
