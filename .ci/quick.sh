@@ -157,12 +157,9 @@ step_quickstart() {
     local user=(env --chdir "$scratch/empty" -u PYTHONPATH GANGLION_HOME="$scratch/ganglion"
         PATH="$scratch/venv/bin:$(path_without_rust)")
     limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
-    require_in_readme ganglion create demo
-    require_in_readme ganglion dev
-    limited 600 "${user[@]}" ganglion create demo
-    without_deadlines demo
-    limited 600 "${user[@]}" env --chdir demo ganglion dev --once
-    # The same workers without the scenario of `create`, which needs more epochs: step "authoring" runs it.
+    run python3 -m unittest --quiet tests.manual.test_transcript
+    limited 1800 "${user[@]}" python3 "$PWD/tests/manual/run.py" "$scratch/venv/bin/ganglion" readme quickstart
+    # The workers of `create` without its scenario, which needs more epochs: step "authoring" runs it.
     limited 600 "${user[@]}" ganglion new --rules 4 plain
     limited 600 "${user[@]}" ganglion testnet up plain/testnet.toml --epochs 3 ||
         testnet_failed "$scratch/empty/testnet"
