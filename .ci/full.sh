@@ -380,6 +380,13 @@ step_authoring() {
     limited 5400 env GANGLION_MODELS="$MODELS" python3 tests/authoring/run.py "$binary"
 }
 
+# The guides print what their transcripts show. Step "quickstart" checks the README and the quickstart.
+step_guides() {
+    need bwrap bubblewrap
+    need_binary
+    limited 3600 python3 tests/manual/run.py "$binary" create mine compete app
+}
+
 # python_subnet PREFIX: creates and runs a subnet with PREFIX/bin/ganglion, outside the checkout and
 # without Rust. Its workers need a library that only their own environment has.
 python_subnet() {

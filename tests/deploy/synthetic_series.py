@@ -94,10 +94,12 @@ def inputs(node: Node, timing: Timing, end: int, instance: str = "n") -> list[di
     for selector, curve in ({'subnet_info{subnet="s"}': 1} | node).items():
         name, _, labels = selector.partition("{")
         values = (curve(time) if callable(curve) else curve for time in times)
-        series.append({
-            "series": f"ganglion_{name}{{{target},{labels or '}'}",
-            "values": " ".join(map(str, values)),
-        })
+        series.append(
+            {
+                "series": f"ganglion_{name}{{{target},{labels or '}'}",
+                "values": " ".join(map(str, values)),
+            }
+        )
     return series
 
 
@@ -207,7 +209,7 @@ def rates(timing: Timing) -> None:
         for truths, error in ((exact, 0.001), (averaged, 0.12))
         for path, truth in truths.items()
     ]
-    late = f'group by (problem) ({panel("overview/Problems/A", timing)})'
+    late = f"group by (problem) ({panel('overview/Problems/A', timing)})"
     late += ' and on (problem) label_replace(vector(1), "problem", "Round: late", "", "")'
     cases.append(stays("a late miner's problem stays listed", late, 1, 0, start, end))
     claim = f"panels are right with epochs of {timing.epoch} s"

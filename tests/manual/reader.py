@@ -15,6 +15,8 @@ from tests.harness.processes import environment
 
 from .transcript import Command, File, first_missing, parse
 
+CONSENT = {"Allow this package on this node? [y/N]": "y"}
+
 
 class How(enum.Flag):
     """What a page's prose tells the reader about a command."""
@@ -27,6 +29,8 @@ class How(enum.Flag):
     AFTER_A_WAIT = enum.auto()
     # It keeps running in a terminal of its own.
     KEEPS_RUNNING = enum.auto()
+    # `dev` watches files, and then runs fewer rounds on a slow machine, which changes its scores.
+    WITH_ONCE = enum.auto()
     # It needs something that the test lacks, such as another machine.
     SKIPPED = enum.auto()
 
@@ -37,7 +41,9 @@ class Plan:
     # By the start of the command, of which the first match applies. Other commands run once.
     commands: dict[str, How] = field(default_factory=dict)
     # Commands that the page gives only in its prose, by the start of the command that they precede.
-    before: dict[str, list[str]] = field(default_factory=dict)
+    before: dict[str, list[str | Command]] = field(default_factory=dict)
+    # The start of the first command that needs a real subnet. The test ends before it.
+    until: str | None = None
 
     def how(self, line: str) -> How:
         matches = (how for start, how in self.commands.items() if line.startswith(start))
@@ -45,19 +51,22 @@ class Plan:
 
     def steps(self) -> list[Command | File]:
         steps = parse((REPOSITORY / self.page).read_text())
-        for start, lines in self.before.items():
-            places = [i for i, step in enumerate(steps) if starts_with(step, start)]
-            require(places, f"{self.page} has no command `{start}`")
-            steps[places[0] : places[0]] = map(Command, lines)
+        if self.until:
+            del steps[self.position(steps, self.until) :]
+        for start, added in self.before.items():
+            at = self.position(steps, start)
+            steps[at:at] = [Command(step) if isinstance(step, str) else step for step in added]
 
+        # A rule for a command that the page has lost would hide that the test checks less.
         for start in self.commands:
-            is_used = any(starts_with(step, start) for step in steps)
-            require(is_used, f"{self.page} has no command `{start}`")
+            self.position(steps, start)
         return steps
 
-
-def starts_with(step: Command | File, start: str) -> bool:
-    return isinstance(step, Command) and step.line.startswith(start)
+    def position(self, steps: list[Command | File], start: str) -> int:
+        for index, step in enumerate(steps):
+            if isinstance(step, Command) and step.line.startswith(start):
+                return index
+        raise CheckError(f"{self.page} has no command `{start}`")
 
 
 class Reader:
@@ -85,12 +94,13 @@ class Reader:
         return checked
 
     def check(self, command: Command, how: How) -> None:
-        running = self.start(f"exec {command.line}") if How.KEEPS_RUNNING in how else None
+        line = f"{command.line} --once" if How.WITH_ONCE in how else command.line
+        running = self.start(f"exec {line}") if How.KEEPS_RUNNING in how else None
         problem = ""
 
         def matches() -> bool:
             nonlocal problem
-            code, printed = (0, running.text) if running else self.run(command.line)
+            code, printed = (0, running.text) if running else self.run(line)
             missing = first_missing(command.output, printed, How.LIVE_FIGURES in how)
             problem = f"did not print `{missing}`" if missing else f"exited with {code}"
             problem = f"`{command.line}` {problem}. It printed:\n{printed[-4000:]}"
@@ -107,7 +117,8 @@ class Reader:
     def run(self, line: str) -> tuple[int, str]:
         """Runs a line in a shell, and keeps the directory and the variables that it leaves."""
         saved = self.root / "variables"
-        terminal = self.start(f"set -a\n{line}\ncode=$?\nenv -0 >{shlex.quote(str(saved))}\nexit $code")
+        save = f"env -0 >{shlex.quote(str(saved))}"
+        terminal = self.start(f"set -a\n{line}\ncode=$?\n{save}\nexit $code")
         code = terminal.wait(WATCHDOG_SECONDS)
         entries = saved.read_text().split("\0")[:-1]
         self.variables = dict(entry.split("=", 1) for entry in entries)
@@ -116,6 +127,8 @@ class Reader:
     def start(self, script: str) -> Terminal:
         variables = [f"{name}={value}" for name, value in self.variables.items()]
         shell = ["env", "-i", "-C", self.variables["PWD"], *variables, "bash", "-c", script]
-        terminal = Terminal([*shell], self.root / f"{next(self.numbers)}.log", {**ANSWERS})
+        terminal = Terminal(
+            [*shell], self.root / f"{next(self.numbers)}.log", {**ANSWERS, **CONSENT}
+        )
         self.stack.callback(terminal.stop)
         return terminal

@@ -95,11 +95,7 @@ fn links_between_documents_resolve() {
                 "" => name.clone(),
                 path => normalised(&name.parent().unwrap_or(Path::new("")).join(path)),
             };
-            let full = root.join(&target);
-            let resolves = full.exists()
-                && (anchor.is_empty()
-                    || fs::read_to_string(&full).is_ok_and(|text| anchors(&text).contains(anchor)));
-            if !resolves {
+            if !resolves(&root.join(target), anchor) {
                 broken.push(format!("{}: {link}", name.display()));
             }
         }
@@ -132,6 +128,25 @@ fn mentioned_pages_exist() {
     }
     assert!(missing.is_empty(), "pages that do not exist:\n{}", missing.join("\n"));
     assert!(seen > 20, "only {seen} mentions found; the parser may be broken");
+}
+
+#[test]
+fn pages_that_releases_name_still_exist() {
+    let named = include_str!("release/named_pages.txt").lines();
+    let mut missing = Vec::new();
+    for name in named.filter(|line| !line.starts_with('#')) {
+        let (page, anchor) = name.split_once('#').unwrap_or((name, ""));
+        if !resolves(&root().join(page), anchor) {
+            missing.push(name);
+        }
+    }
+    assert!(missing.is_empty(), "restore these pages or headings: {missing:#?}");
+}
+
+/// Returns whether the file exists, and has the anchor unless that is empty.
+fn resolves(file: &Path, anchor: &str) -> bool {
+    let has_anchor = |text: String| anchors(&text).contains(anchor);
+    file.exists() && (anchor.is_empty() || fs::read_to_string(file).is_ok_and(has_anchor))
 }
 
 fn is_markdown(name: &Path) -> bool {
