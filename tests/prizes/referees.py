@@ -79,10 +79,12 @@ def final_dues(net: Subnet) -> Counter[str]:
     return +net.prize.dues(statement)
 
 
-def check_fee_cap(net: Subnet, one: Neighbour, provider: Provider) -> None:
+def check_fee_cap(net: Subnet, one: Neighbour, provider: Provider, miner: str) -> None:
+    # `create` needs a sponsor that holds the token, and the treasury has deposited all of its own.
+    creation = [miner if word == net.treasury else word for word in net.creation(SLICE)]
     provider.tip = 250 * GWEI
     says("`referee` names the fee cap", one.type("prize", "referee").finish(), "--fee-cap 50")
-    refuses("so does `create`", one, "--fee-cap 50", *net.creation(SLICE), "-y")
+    refuses("so does `create`", one, "--fee-cap 50", *creation, "-y")
     refuses("and `accept`", one, "--fee-cap 50", "prize", "accept", net.prize.address, "-y")
     until("and the node", lambda: "--fee-cap 50" in one.notices().get("prize_stalled", ""), 60)
     provider.tip = None
@@ -198,7 +200,7 @@ def releases(root: Path, binary: Path) -> None:
         net.settle(dues, {coldkey: [account] for coldkey in dues})
 
         provider.late_share = 0
-        check_fee_cap(net, author, provider)
+        check_fee_cap(net, author, provider, account)
         check_outage(author, provider)
         # The refund is left to the referee behind the provider.
         for one in (sponsor, second):
