@@ -39,7 +39,9 @@ pub(crate) struct Pace {
 
 impl Default for Pace {
     fn default() -> Self {
-        Self { usual: None, answered_at: None, silent_at: None, credits: PRICE, is_watched: false }
+        // A full account protects the first burst of calls to a miner, whose pace is still unknown.
+        let credits = CREDITS_MAX;
+        Self { usual: None, answered_at: None, silent_at: None, credits, is_watched: false }
     }
 }
 

@@ -144,6 +144,12 @@ async fn a_silent_best_miner_fails_no_task() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_first_burst_at_a_silent_miner_is_answered_by_a_slow_second() {
+    let market = Market::new(&[(100, SILENT), (50, 2_000)], 100);
+    assert_eq!(answered(&market.load(8, 0).await), 8);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_second_request_avoids_miners_that_were_silent() {
     let market = Market::new(&[(100, SILENT), (100, SILENT), (100, SILENT), (50, 10)], 100);
     let mut uids = Vec::new();
@@ -169,10 +175,11 @@ async fn second_requests_that_do_not_help_add_at_most_a_tenth() {
     for millis in [3_000, SILENT] {
         let market = Market::new(&[(100, millis), (100, millis)], 1_000);
         market.load(500, 100).await;
-        // Each miner starts with the price of one request. The 7 that are paid for before the
-        // first timeout are refunded, because they revealed a silent miner.
+        // Each miner starts with the price of 16 requests. Those that are paid for before the first
+        // timeout are refunded, because they revealed a silent miner.
         let begun: usize = market.begun().iter().sum();
-        assert!(begun <= 550 + 2 + 7, "{begun} requests for models that take {millis} ms");
+        let refunded = if millis == SILENT { 2 * 16 + 7 } else { 0 };
+        assert!(begun <= 550 + 2 * 16 + refunded, "{begun} requests that take {millis} ms");
     }
 }
 
