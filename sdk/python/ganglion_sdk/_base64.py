@@ -2,6 +2,7 @@
 
 import binascii
 import functools
+import importlib
 import string
 import sys
 from typing import Any
@@ -15,9 +16,12 @@ _PAIR_MAX = 0xFFF
 def decode(text: Any) -> bytes:
     """Returns what `binascii.a2b_base64` returns, and raises what it raises."""
     # Importing numpy would cost more than it saves.
-    numpy = sys.modules.get("numpy")
-    if not (numpy and type(text) is str and len(text) > _BLOCK and text.isascii()):
+    has_numpy = sys.modules.get("numpy") is not None
+    if not (has_numpy and type(text) is str and len(text) > _BLOCK and text.isascii()):
         return binascii.a2b_base64(text)
+
+    # Another thread may still be importing it, and this waits for that thread.
+    numpy = importlib.import_module("numpy")
 
     # The last block is left to `binascii`, because it may have padding.
     end = (len(text) - 1) // _BLOCK * _BLOCK

@@ -6,6 +6,8 @@ import gc
 import io
 import platform
 import random
+import subprocess
+import sys
 import weakref
 from collections.abc import Callable
 from functools import partial
@@ -35,6 +37,19 @@ def test_lines_are_those_of_readline(limit: int, end: bytes) -> None:
 def test_long_base64_is_decoded(blocks: int, extra: int) -> None:
     data = random.Random(extra).randbytes(blocks * BLOCK // 4 * 3 + extra)
     assert _base64.decode(base64.b64encode(data).decode()) == data
+
+
+def test_long_base64_is_decoded_while_another_thread_imports_numpy() -> None:
+    script = """
+import base64, sys, threading
+from ganglion_sdk import _base64
+threading.Thread(target=__import__, args=["numpy"]).start()
+while "numpy" not in sys.modules:
+    pass
+assert _base64.decode(base64.b64encode(bytes(200_000)).decode()) == bytes(200_000)
+"""
+    path = f"import sys; sys.path[:] = {sys.path!r}"
+    subprocess.run([sys.executable, "-c", path + script], check=True)
 
 
 def outcome(decode: Callable[[str], bytes], text: str) -> bytes | type:
