@@ -5,8 +5,11 @@ The public index is never reached: a proxy on loopback records each attempt, and
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
+import subprocess
+import sys
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -237,3 +240,15 @@ def test_check_says_that_it_did_not_try_pip_without_uvs_index(machine: Machine) 
     machine.configure(FOR_UV["UV_DEFAULT_INDEX"])
     assert "pip was not tried" in machine.warnings()
     assert machine.asked == {"uv"}
+
+
+def test_pips_settings_are_found_where_macos_keeps_them(tmp_path: Path) -> None:
+    settings = tmp_path / "Library/Application Support/pip/pip.conf"
+    settings.parent.mkdir(parents=True)
+    settings.write_text("[global]\nindex-url = https://private.test/simple\n")
+    script = Path(__file__).parents[3] / "node/project/src/indexes/pip_settings.py"
+    on_macos = f"import sys; sys.platform = 'darwin'; exec(open({str(script)!r}).read())"
+
+    printed = subprocess.check_output([sys.executable, "-c", on_macos], env={"HOME": str(tmp_path)})
+
+    assert json.loads(printed)["options"]["index-url"]["origin"] == str(settings)

@@ -15,13 +15,16 @@ from pathlib import Path
 INDEX_OPTIONS = ("index-url", "extra-index-url", "find-links", "no-index")
 # An index may be out of reach without these.
 ACCESS_OPTIONS = ("trusted-host", "cert", "client-cert", "proxy")
+# On macOS, pip also reads this file, both below the root and below the user's home.
+MACOS_FILES = ["Library/Application Support/pip/pip.conf"] if sys.platform == "darwin" else []
 
 
 def user_files() -> list[str]:
     if os.path.exists(os.getenv("PIP_CONFIG_FILE", "")):
         return []
     config_home = os.getenv("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
-    return [os.path.expanduser("~/.pip/pip.conf"), f"{config_home}/pip/pip.conf"]
+    macos = [os.path.expanduser(f"~/{file}") for file in MACOS_FILES]
+    return [os.path.expanduser("~/.pip/pip.conf"), f"{config_home}/pip/pip.conf", *macos]
 
 
 def all_files() -> list[str]:
@@ -31,6 +34,7 @@ def all_files() -> list[str]:
         return []
     shared = (os.getenv("XDG_CONFIG_DIRS") or "/etc/xdg").split(os.pathsep)
     system = [*(f"{above}/pip/pip.conf" for above in shared), "/etc/pip.conf"]
+    system += [f"/{file}" for file in MACOS_FILES]
     return [*system, *user_files(), f"{sys.prefix}/pip.conf", named]
 
 
