@@ -81,13 +81,13 @@ impl Value {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HistoryError {
     /// The file is malformed.
-    #[error("invalid signing history file: {0}")]
+    #[error("invalid slashing-protection file: {0}")]
     Form(String),
     /// The file was written by a newer release.
-    #[error("unsupported signing history format {0:?}: this release cannot read it")]
+    #[error("unsupported slashing-protection format {0:?}: this release cannot read it")]
     Newer(String),
     /// The checksum does not match the contents.
-    #[error("the checksum of the signing history does not match its contents")]
+    #[error("the checksum of the slashing-protection file does not match its contents")]
     Checksum,
     /// The signature is not from the file's hotkey.
     #[error("the file is not signed by its hotkey")]

@@ -81,7 +81,7 @@
       summary: >-
         {{ $labels.instance }} has reached agreement round {{ $value }} without a decision
   runbook: |
-    Four consecutive rounds failed. Over 1/3 of stake is offline, partitioned or disagreeing. Compare `ganglion status` across
+    Four voting rounds in a row failed. Over 1/3 of stake is offline, partitioned or disagreeing. Compare `ganglion status` across
     validators, as for [a halt](recovery/halt.md). If one exited with code 4, see [GanglionResultsDiffer](#ganglionresultsdiffer).
 
 - alert: GanglionCertifySlow
@@ -410,7 +410,7 @@
     status` gives the cause. Check disk space and access to the package index.
 
     On a validator, it can also mean that a decided revision failed its [test round](guides/upgrade.md#test-rounds). That revision
-    still takes effect. Repeat the round with `ganglion review --try NUMBER`, and if the fault is the upgrade's, vote to cancel it
+    still takes effect. Repeat the test with `ganglion review --try NUMBER`, and if the fault is the upgrade's, vote to cancel it
     with `ganglion review --undo NUMBER`.
 
 - alert: GanglionScoredZero
@@ -512,7 +512,7 @@
       summary: >-
         An approved revision will change the rules of the subnet of {{ $labels.instance }}
   runbook: |
-    A revision of the parameters or task params is approved, or a return from an upgrade is decided. `ganglion status` shows what
+    A revision of the parameters or task params is approved, or a rollback of an upgrade is decided. `ganglion status` shows what
     changes and when. Check that your node and worker suit the new values. The alert ends when the revision takes effect.
 
 - alert: GanglionUpgradePending
@@ -522,7 +522,7 @@
       summary: >-
         An approved upgrade will change the package of the subnet of {{ $labels.instance }}
   runbook: |
-    An upgrade of the subnet's package, or a return to the former one, is decided. `ganglion package show` gives its digest and
+    An upgrade of the subnet's package, or a rollback to the former one, is decided. `ganglion package show` gives its digest and
     first epoch. Miners with their own code must adapt it by then. The alert ends when the upgrade takes effect.
 
 - alert: GanglionPrizeMismatch

@@ -258,7 +258,7 @@
     with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node,
     because it does not reload the model.
 
-    On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default`
+    On a validator, `ganglion dev --once --node NAME` runs the subnet's own scorer on this machine, where NAME is `default`
     unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and
     restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows
     whether the other validators score. If it fails for every validator since an upgrade, vote to [undo the upgrade](guides/repair-an-upgrade.md)

@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has reached agreement round {{ $value }} without a decision"
           runbook: |-
-            Four consecutive rounds failed. Over 1/3 of stake is offline, partitioned or disagreeing. Compare `ganglion status` across validators, as for a halt. If one exited with code 4, see GanglionResultsDiffer.
+            Four voting rounds in a row failed. Over 1/3 of stake is offline, partitioned or disagreeing. Compare `ganglion status` across validators, as for a halt. If one exited with code 4, see GanglionResultsDiffer.
           explain: "ganglion explain GanglionRoundStuck"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionroundstuck{{ end }}
@@ -401,7 +401,7 @@ groups:
           runbook: |-
             The subnet's package cannot be fetched, unpacked or installed, so the node cannot run that version of the task. `ganglion status` gives the cause. Check disk space and access to the package index.
 
-            On a validator, it can also mean that a decided revision failed its test round. That revision still takes effect. Repeat the round with `ganglion review --try NUMBER`, and if the fault is the upgrade's, vote to cancel it with `ganglion review --undo NUMBER`.
+            On a validator, it can also mean that a decided revision failed its test round. That revision still takes effect. Repeat the test with `ganglion review --try NUMBER`, and if the fault is the upgrade's, vote to cancel it with `ganglion review --undo NUMBER`.
           explain: "ganglion explain GanglionPackageFailed"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionpackagefailed{{ end }}
@@ -516,7 +516,7 @@ groups:
         annotations:
           summary: "An approved revision will change the rules of the subnet of {{ $labels.instance }}"
           runbook: |-
-            A revision of the parameters or task params is approved, or a return from an upgrade is decided. `ganglion status` shows what changes and when. Check that your node and worker suit the new values. The alert ends when the revision takes effect.
+            A revision of the parameters or task params is approved, or a rollback of an upgrade is decided. `ganglion status` shows what changes and when. Check that your node and worker suit the new values. The alert ends when the revision takes effect.
           explain: "ganglion explain GanglionRevisionPending"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionrevisionpending{{ end }}
@@ -528,7 +528,7 @@ groups:
         annotations:
           summary: "An approved upgrade will change the package of the subnet of {{ $labels.instance }}"
           runbook: |-
-            An upgrade of the subnet's package, or a return to the former one, is decided. `ganglion package show` gives its digest and first epoch. Miners with their own code must adapt it by then. The alert ends when the upgrade takes effect.
+            An upgrade of the subnet's package, or a rollback to the former one, is decided. `ganglion package show` gives its digest and first epoch. Miners with their own code must adapt it by then. The alert ends when the upgrade takes effect.
           explain: "ganglion explain GanglionUpgradePending"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionupgradepending{{ end }}

@@ -151,7 +151,10 @@ fn describe_challenge(
     let show_margin = |margin: u32| match score_power {
         _ if !is_in_score => show_percent(margin),
         Some(power) => show_percent(margin / power.max(1)),
-        None => format!("{} divided by score_power", show_percent(margin)),
+        None => format!(
+            "{} / N (where N is the power to which the subnet raises scores)",
+            show_percent(margin)
+        ),
     };
     let margin = show_margin(rules.margin);
     let hold = epochs(rules.hold);

@@ -91,7 +91,7 @@ impl Global {
 enum Command {
     /// Create a subnet project, with the newest rules and recommended values
     Create(create::CreateArgs),
-    /// Play a project's rounds without a network, and again after each edit
+    /// Run a project locally, without a network, and again after each edit
     Dev(dev::DevArgs),
     /// Become one of a new subnet's founding validators
     Founder(Box<founder::FounderArgs>),
@@ -173,7 +173,7 @@ enum Command {
     Restake(wallet::seats::RestakeArgs),
     /// Approve the admission of a validator
     Admit(wallet::seats::AdmitArgs),
-    /// Show whether a signed operation took effect
+    /// Show whether a signed operation (a transaction) took effect
     Operation(wallet::operation::OperationArgs),
     /// Send tasks to the subnet's miners
     #[command(subcommand)]
@@ -188,7 +188,7 @@ enum Command {
     Receipt(apps::receipt::ReceiptCommand),
     /// Show the state of a node and its subnet
     Status(inspect::status::StatusArgs),
-    /// Show a node's recent task rounds, and why it lost score
+    /// Show a node's recent scoring rounds, and why it lost score
     Rounds(inspect::rounds::RoundsArgs),
     /// Show all participants and their rewards in the last epoch
     Metagraph(inspect::metagraph::MetagraphArgs),
@@ -220,7 +220,7 @@ enum Command {
     Explain(help::explain::ExplainArgs),
     /// List a node's peers
     Peers(inspect::peers::PeersArgs),
-    /// Show the validators' seats, heartbeats and admission
+    /// Show the seats in the validator set, with heartbeats and admission
     Seats(inspect::seats::SeatsArgs),
     Earnings(inspect::earnings::EarningsArgs),
     /// Show the weights that counted in an epoch

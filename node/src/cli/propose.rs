@@ -28,8 +28,9 @@ use crate::units::show_ms;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Packs the project, and takes the task params from its testnet.toml, or else keeps those in force.
-It plays exactly these as nodes will run them, with the subnet's limits, times and tracks. If that
-fails, nothing is signed. Your node must run. It gets the package, and your consent to run it.
+It tries exactly these in a local run, as nodes will run them, with the subnet's limits, times and
+tracks. If that fails, nothing is signed. Your node must run. It gets the package, and your consent
+to run it.
 
 The other validators then run `ganglion review`. Tracks that differ in testnet.toml are named, and
 --tracks proposes them too. `ganglion subnet revise` changes everything else, such as the times.
@@ -187,7 +188,7 @@ fn tracks_of(
     let text = tracks::describe(&decided, &own);
     if !args.tracks {
         let heading =
-            "testnet.toml has other tracks, which are NOT played or proposed without --tracks:";
+            "testnet.toml has other tracks, which are NOT tried or proposed without --tracks:";
         return Ok((decided, format!("\ntracks   {heading}\n{}", text.trim_end())));
     }
     let revived = (!own.follows(&decided)).then_some("that are retired cannot return");

@@ -70,7 +70,7 @@ fn extra_hotkeys(manifest: &Manifest) -> String {
         text += " Each track pays separately, so one model can earn on several.";
     }
     if tables.competition.is_none() {
-        text += " Extra hotkeys also help a dishonest validator to choose the leader. ";
+        text += " Several registrations also help a dishonest validator to choose the leader. ";
         text += USE_A_COMPETITION;
     }
     text

@@ -97,7 +97,7 @@ pub(crate) fn too_short(manifest: &Manifest) -> Vec<String> {
     let mut short: Vec<String> = PERIODS.iter().filter_map(short).collect();
     let decides_alone = manifest.owner.is_some() && rules.extensions.leader_rule().is_none();
     if decides_alone && rules.extensions.rules < Rules::V2 {
-        short.push("the owner's notice 2 epochs (rules = 1)".into());
+        short.push("the owner's revision delay of 2 epochs (rules = 1)".into());
     }
     short
 }

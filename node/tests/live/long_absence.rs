@@ -56,7 +56,10 @@ fn check_statements(node: &Node, peer: &Node) {
     for path in [(1, LAST), (1, LEFT + 1), (20, 30), (SNAPSHOT - 1, LAST)].map(path) {
         let (status, body) = node.page(&path).unwrap();
         let body = body.to_string();
-        assert!(status == 410 && body.contains("6 to 64") && body.contains("jumped"), "{body}");
+        assert!(
+            status == 410 && body.contains("6 to 64") && body.contains("snapshot sync"),
+            "{body}"
+        );
     }
 }
 

@@ -105,7 +105,7 @@ fn the_report_says_that_an_upgrade_stays_in_force() {
     let home = Ganglion::new();
     for (name, epochs, change) in [
         ("open", 3, "Revision 1 can no longer be undone."),
-        ("decided", 4, "The decided return from revision 1 is dropped"),
+        ("decided", 4, "The decided rollback of revision 1 is dropped"),
     ] {
         let dir = empty_node(&home, name, &manifest);
         write_history_with(&dir, &manifest, epochs, false, &operations);

@@ -290,7 +290,7 @@ spec:
 
               On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node, because it does not reload the model.
 
-              On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows whether the other validators score. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
+              On a validator, `ganglion dev --once --node NAME` runs the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows whether the other validators score. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
             explain: "ganglion explain GanglionWorkerFailing"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}
@@ -315,7 +315,7 @@ spec:
 
               On a miner, correct the model, or make it faster if its answers are late. While the node runs, test it on this subnet's tasks with `ganglion dev --once -- COMMAND`, where COMMAND starts your model, such as `python3 my_miner.py`. Then restart the node, because it does not reload the model.
 
-              On a validator, `ganglion dev --once --node NAME` plays the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows whether the other validators score. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
+              On a validator, `ganglion dev --once --node NAME` runs the subnet's own scorer on this machine, where NAME is `default` unless you named the node. If that passes, correct your own `worker_command`, or the files and memory that it needs, and restart the node. If it fails only on your machine, restore the file or setting that the error names. `ganglion status` shows whether the other validators score. If it fails for every validator since an upgrade, vote to undo the upgrade with `ganglion review --undo REVISION`.
             explain: "ganglion explain GanglionWorkerFailing"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}

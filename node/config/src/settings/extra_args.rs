@@ -27,7 +27,7 @@ pub struct ExtraConfigArgs {
     /// A validator's private test set, which only the scorer reads
     #[arg(long, value_name = "PATH", help_heading = "Settings")]
     test_data: Option<String>,
-    /// Whether a validator plays a round of each upgrade before it takes effect [default: true]
+    /// Whether a validator runs a test round of each upgrade before it takes effect [default: true]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     trial_rounds: Option<String>,
@@ -66,7 +66,7 @@ pub struct ExtraConfigArgs {
     /// Whether users' calls are sampled to judge miners [default: true]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     pub audit_calls: Option<String>,
-    /// Whether skipping epochs after a long absence needs a checkpoint [default: false]
+    /// Whether snapshot sync after a long absence needs a checkpoint [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     require_checkpoint: Option<String>,

@@ -49,8 +49,9 @@ pub(super) const TRIAL_ROUNDS: Setting = setting!(
     "word",
     "true or false",
     "\"true\"",
-    "Whether a validator plays one round of an approved upgrade that it may run, before that takes \
-     effect. The new validator and miner then run beside the worker, and need memory of their own."
+    "Whether a validator runs a test round of an approved upgrade before it takes effect, if the \
+     node may run its code. The new validator and miner then run beside the worker, and need \
+     memory of their own."
 );
 
 pub(super) const TEST_DATA: Setting = setting!(

@@ -200,7 +200,7 @@ pub(super) const CHECKPOINT: Setting = setting!(
     "EPOCH:CUTID or genesis",
     "a cut that you trust",
     "",
-    "Trusted cut for joining from the peers' latest snapshot instead of syncing every epoch. \
+    "Trusted cut (block) for joining from the peers' latest snapshot instead of syncing every epoch. \
      It also decides which history the node follows: a node that has another cut for that epoch \
      stops, and drops its history once a peer shows this one. A mistyped checkpoint stops it too. \
      Get it from a trusted source; it should be younger than half the unbonding period."
@@ -436,7 +436,7 @@ pub struct ConfigArgs {
     /// Maximum number of uids with per-uid metrics [default: 256]
     #[arg(long, value_name = "COUNT", help_heading = "Settings")]
     pub metrics_uids: Option<String>,
-    /// Trusted cut for joining from a peer's snapshot
+    /// Trusted cut (block) for joining from a peer's snapshot
     #[arg(long, value_name = "EPOCH:CUTID", help_heading = "Settings")]
     pub checkpoint: Option<String>,
     /// Whether to keep the items of every epoch: true or false [default: false]

@@ -130,7 +130,7 @@ describe("a subnet's front page", () => {
   test("without scores or miners, it says why and shows what is known", async (t) => {
     const paid = [miner(2, null)];
     for (const [state, message, columns] of [
-      [ranking(paid, { reporting_stake_ppm: 200_000 }), "must report them to this node, and 20% does", 2],
+      [ranking(paid, { reporting_stake_ppm: 200_000 }), "a third of the stake, and has them from 20%", 2],
       [ranking(paid, { has_scores: false }), "so only pay is known", 2],
       [ranking([]), "No miner has joined yet", 0],
     ]) {

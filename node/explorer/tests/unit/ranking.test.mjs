@@ -16,9 +16,9 @@ test("the leaderboard says what is certified, and how much stake reported the re
     [[measured(reported)], {}, /^Pay is certified\. Scores and metrics are reported by .* 94% of the stake/],
     [[measured(certified)], {}, /^Scores and pay are certified\. Metrics are reported by .* 94%/],
     [[certified], {}, /^Scores and pay are certified\.$/],
-    [[certified], { reporting_stake_ppm: 0 }, /certified\. Metrics are unknown: .* 0% does/],
+    [[certified], { reporting_stake_ppm: 0 }, /certified\. Metrics are unknown: .* from 0%/],
     [[reported, certified], {}, /^Pay and the marked scores are certified\. Other scores are reported/],
-    [[unscored], { reporting_stake_ppm: 250_000 }, /Scores are unknown: over a third .* 25% does/],
+    [[unscored], { reporting_stake_ppm: 250_000 }, /Scores are unknown: .* over a third .* from 25%/],
     [[unscored], {}, /94% of the stake report, and have published no scores yet/],
     [[unscored], { has_scores: false }, /only pay is known/],
   ])

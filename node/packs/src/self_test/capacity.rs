@@ -123,7 +123,7 @@ pub(super) async fn speed(
     let remedy =
         "Use faster hardware or more parallel slots, and set worker_concurrency to their number.";
     while done < tasks {
-        progress(&format!("playing a round: {done} of {tasks} tasks within {allowed}"));
+        progress(&format!("running a test round: {done} of {tasks} tasks within {allowed}"));
         match timeout_at(began + time, answers.next()).await {
             Ok(Some(Ok(_))) => done += 1,
             Ok(Some(Err(error))) => {

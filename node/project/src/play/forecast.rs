@@ -117,7 +117,7 @@ impl Forecast {
                 let floor =
                     shortest.iter().map(|time| format!("A clear gain needs {time} or more."));
                 let why = format!(
-                    "The play had only {tasks}, too few to measure the noise. Use a larger \
+                    "The local run had only {tasks}, too few to measure the noise. Use a larger \
                      stand-in or batch_size."
                 );
                 return floor.chain([why]).collect();

@@ -178,7 +178,7 @@ impl<'a> Lineup<'a> {
             if scorer.command.is_empty() {
                 let hint = "Set `validator` in ganglion.toml, or a validator's `url` in testnet.toml. \
                             A miner names one with `ganglion worker check --node NAME --validator`.";
-                let message = "there is no validator to play with";
+                let message = "there is no validator for a local run";
                 return Err(Failure::input(Code::PACKAGE_PROJECT, message).with_hint(hint));
             }
 
@@ -214,7 +214,7 @@ impl<'a> Lineup<'a> {
         let players: Vec<&Player> = self.players.iter().filter(is_on_track).collect();
         if players.is_empty() {
             check_track(&plan, None, self.installed.sandbox.as_ref(), progress).await?;
-            progress.note("No miner played, so no answer was scored.");
+            progress.note("No miner ran, so no answer was scored.");
             return Ok(None);
         }
 

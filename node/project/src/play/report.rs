@@ -378,7 +378,7 @@ impl Outcome {
         let Self { rounds, late, tasks, .. } = self;
         let validators = plan.validators;
         let batch = plan.task.batch_size;
-        line("played", format!("{rounds} x {validators} x {batch} (rounds, validators, tasks)"));
+        line("ran", format!("{rounds} x {validators} x {batch} (rounds, validators, tasks)"));
         let answered = self.latencies.len();
         let failed = self.miner_errors.count;
         line("answers", format!("{answered} of {tasks}; {late} late, {failed} failed"));

@@ -94,7 +94,7 @@ impl JobContext {
     fn report_track(&self, track: ScoredTrack, result: &RoundResult) {
         let ScoredTrack { id, tasks, responses, mut batch } = track;
         if batch.tally.handled() == 0 && batch.has_only_excluded(&responses) {
-            let message = "no answer was scored: only miners that are barred or paused answered";
+            let message = "no answer was scored: only suspended (barred) or paused miners answered";
             self.track_problem(id, Cause::NoAnswers, message.into());
         }
 

@@ -35,7 +35,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     {
         let id = upgrade.revision;
         let when = estimate_start(state, epoch, wall);
-        parts.push(format!("return from revision {id} takes effect in epoch {epoch}, {when}"));
+        parts.push(format!("rollback of revision {id} takes effect in epoch {epoch}, {when}"));
         ids.push(id);
         params = Some(&upgrade.former);
     }

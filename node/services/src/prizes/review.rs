@@ -151,9 +151,10 @@ pub const fn can_stop(terms: &Terms, ends_at: u64, now: u64) -> bool {
 pub const fn unfit_text(fit: &PrizeFit) -> &'static str {
     if fit.has_leader_rule {
         "the subnet is not a competition under rules 5 with shares = [1], so a leader can gain by \
-         delay or luck, and clones share any pay that the leader leaves"
+         delay or luck, and copies of one model share any pay that does not go to the leader"
     } else {
-        "the leader rule is off, so extra hotkeys multiply a miner's pay"
+        "the leader rule is off, so a miner can multiply its pay by registering one model \
+         several times"
     }
 }
 

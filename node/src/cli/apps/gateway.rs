@@ -24,8 +24,9 @@ pub(crate) enum GatewayCommand {
         alias = "authorize",
         after_help = "\
 Under [serving], miners serve only validators with enough stake and the gateways that these have
-authorised. Authorise only nodes that need API keys: whoever can use one can have miners work.
-`ganglion status` shows a node's hotkey. The list is public, and can change once per epoch.
+authorised. Authorise only gateways that require API keys, because anyone who can call a gateway can
+make the miners work. `ganglion status` shows a node's hotkey. The list is public, and can change
+once per epoch.
 
 Example:
   ganglion gateway authorise my-gateway"

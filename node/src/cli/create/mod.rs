@@ -24,9 +24,10 @@ const NAME_CHARS_MAX: usize = 57;
 Always writes the newest rules and the recommended values, so another release may write other
 files. The other commands read them from the project. It never overwrites a file.
 
-The project works as it is. Its testnet.toml has a scenario and a useless miner, and launch.toml
-the values of a public launch. README.md becomes the subnet's public page; NOTES.md is for you.
-The workers need only Python 3.10 or later. Competitions also need bubblewrap.
+The project works as it is. Its testnet.toml has a scenario, and a miner without a model that shows
+what guessing earns. Its launch.toml has the public preset: the settings for a launch that is open
+to strangers. README.md becomes the subnet's public page; NOTES.md is for you. The workers need only
+Python 3.10 or later. Competitions also need bubblewrap.
 
 Examples:
   ganglion create wine

@@ -66,7 +66,7 @@ impl Project {
         if tested.as_ref().is_some_and(|it| it.manifest.hyperparameters.extensions.external_weights)
         {
             let message =
-                "this project's validators set their own weights, so it has no rounds to play";
+                "this project's validators set their own weights, so it has no scoring rounds";
             return Err(Failure::input(Code::PACKAGE_PROJECT, message).with_hint(
                 "Test it with `ganglion testnet up testnet.toml`; docs/guides/bittensor.md has the launch.",
             ));
@@ -133,7 +133,7 @@ impl Project {
         subnet: (&Manifest, Reader),
         uses_data: bool,
     ) -> Result<(), Failure> {
-        output::note("Playing the project as nodes will run it.");
+        output::note("Running the project locally, as nodes will run it.");
         let mut data = None;
         if uses_data {
             data = host.data_for_play(&self.packed.project, &mut ProgressLine::new())?;

@@ -37,25 +37,27 @@ use crate::files::FileError;
 const EDIT_TIME: Duration = Duration::from_millis(700);
 const WORST_TASK: &str = "worst-task";
 
-/// Play a project's rounds without a network, and again after each edit.
+/// Run a project locally, without a network, and again after each edit.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Installs the package as nodes will run it, and plays its validator against the miners of
-testnet.toml. It shows their scores, metrics, times and shares of pay, and warns if pay would not
-follow the quality of the models. A miner whose name begins with `useless` shows what needs no
-model. The worst task is saved with its pictures and sounds, in `worst-task` of the base directory.
-In a competition, it also estimates how long a better entry would take to win under launch.toml.
+Installs the package as nodes will run it, and runs scoring rounds between its validator and the
+miners of testnet.toml. It shows their scores, metrics, times and shares of pay, and warns if pay
+would not follow the quality of the models. A miner whose name begins with `useless` shows what can
+be earned without a model. The worst task is saved with its pictures and sounds, in `worst-task` of
+the base directory. In a competition, it also estimates how long a better entry would take to win
+under launch.toml.
 
 In a downloaded package, without a testnet.toml, or with --node, it uses the package and params in
 force on your running node, under that node's consent and confinement. It compares the package's
 miner with yours: the one in DIR/ganglion.toml, a command, or a submission.
 
-With --leader or --against, it plays another entry on the same tasks as your submission, in the
+With --leader or --against, it runs another entry on the same tasks as your submission, in the
 sandbox. It gives the difference with a 95 % confidence interval, and says whether that exceeds the
 margin. In a project, --submission and --against also work before any node has joined a subnet.
 
 With --once, the exit code is 1 if the validator, the package's miner or the best miner fails, is
-too slow or scores 0, or if make_task is not deterministic. With --json, each play is one line.
+too slow or scores 0, or if make_task is not deterministic. With --json, each local run prints one
+line.
 
 With [marking], a second validator process scores some answers again, and a warning says if its
 scores differ. That warning, and those about metrics and lost rounds, may be harmless. They do not
@@ -75,7 +77,7 @@ pub(crate) struct DevArgs {
     /// The project
     #[arg(value_name = "DIR", default_value = ".")]
     dir: PathBuf,
-    /// Play once and exit
+    /// Run once and exit
     #[arg(long)]
     once: bool,
     /// Also fail on a warning
@@ -140,15 +142,20 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
         return Err(no_node(&dir));
     }
     if dir.is_file() {
-        output::note("Warning: DIR is a file, and is not played. An entry needs --submission.");
+        output::note(
+            "Warning: DIR is a file, so it is ignored. To run an entry, use --submission.",
+        );
     }
     if uses_node && args.score_power.is_some() {
         return Err(Failure::input(Code::USAGE, "a running subnet's score power cannot change")
             .with_hint("Omit --score-power, or use it in a project with a testnet.toml."));
     }
     if uses_node && args.host.test_data.is_some() {
-        return Err(Failure::input(Code::USAGE, "a node's package is played on its public data")
-            .with_hint("Omit --test-data, or use it in a project with a testnet.toml."));
+        return Err(Failure::input(
+            Code::USAGE,
+            "a node's package runs locally only on its public data",
+        )
+        .with_hint("Omit --test-data, or use it in a project with a testnet.toml."));
     }
 
     let node = if uses_node { args.api.local_config(global) } else { None };
@@ -185,7 +192,7 @@ fn no_node(dir: &Path) -> Failure {
         )
     } else {
         (
-            "there is neither a testnet.toml to play nor a node that has joined a subnet",
+            "there is neither a testnet.toml to run nor a node that has joined a subnet",
             "Run `ganglion create DIR` for a new project, or `ganglion join` to mine.",
         )
     };
@@ -388,7 +395,7 @@ fn report(
     let verdict = tables.as_ref().map_err(Clone::clone).and_then(|tables| {
         tables.iter().try_for_each(Standings::check)?;
         if args.strict && tables.iter().any(|table| !table.warnings.is_empty()) {
-            return Err(Failure::check(Code::DEV_WARNING, "the play drew a warning"));
+            return Err(Failure::check(Code::DEV_WARNING, "the local run gave a warning"));
         }
         Ok(())
     });

@@ -10,11 +10,12 @@ use crate::cli::common::api::{ApiArgs, Rows, short, short_units};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 
-/// Show the validators' seats, heartbeats and admission.
+/// Show the seats in the validator set, with heartbeats and admission.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A validator whose node sends no heartbeat for committee.absence_epochs loses its seat, and regains
-it with the next one. ROOM is what may still be staked on a validator before the rest is refunded.
+A validator whose node sends no heartbeat for committee.absence_epochs loses its seat (it is
+jailed), and regains it with its next heartbeat. ROOM is what may still be staked on a validator
+before the rest is refunded.
 
 Examples:
   ganglion seats

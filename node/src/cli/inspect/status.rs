@@ -180,7 +180,7 @@ fn phase(status: &Status, now: u64) -> String {
             std::time::Duration::from_millis(ms).as_secs_f64()
         ),
     };
-    let voting = status.round.map_or_else(String::new, |round| format!(", round {round}"));
+    let voting = status.round.map_or_else(String::new, |round| format!(", voting round {round}"));
     format!("{}{voting}{timing}; epochs of {}", status.phase, show_ms(status.epoch_ms))
 }
 

@@ -87,7 +87,7 @@ pub(crate) struct JoinArgs {
     /// Threads for the proof of work [default: all cores]
     #[arg(long, value_name = "COUNT", conflicts_with = "burn")]
     pub(crate) threads: Option<NonZeroUsize>,
-    /// Register even if the model server fails `ganglion worker self-test --quick`, and play no
+    /// Register even if the model server fails `ganglion worker self-test --quick`, and run no
     /// test round for --submit
     #[arg(long)]
     pub(crate) skip_self_test: bool,

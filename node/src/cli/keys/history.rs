@@ -22,10 +22,10 @@ use crate::keys::{KeyFile, KeyKind};
 use crate::node::NodeError;
 use crate::stopped::hotkey;
 
-/// Export, import, reinstate or overrule a hotkey's signing history.
+/// Export, import, reinstate or overrule a hotkey's slashing-protection data.
 #[derive(Debug, Subcommand)]
 pub(crate) enum HistoryCommand {
-    /// Export a stopped node's signing history, and disable signing on that node
+    /// Export a stopped node's slashing-protection data, and disable signing on that node
     #[command(after_help = "\
 The file records everything that the hotkey signed in its subnet's open epoch, and the item
 numbers it reserved. It is signed by the hotkey. After the export this node refuses to run, so that
@@ -39,17 +39,17 @@ Moving a node:
   ganglion restore v1.backup --node v1 --wait-for-peer      new machine, with the key files in place
   ganglion keys history import --node v1 v1.history         new machine, before the first start")]
     Export(ExportArgs),
-    /// Import a signing history; the node continues where the old one stopped
+    /// Import slashing-protection data; the node continues where the old one stopped
     #[command(after_help = "\
 The node must be stopped and use the same hotkey. It syncs as soon as it starts, and then goes on as
 after a restart. A file of release 0.3.0 or earlier lacks the votes of its epoch, so the node signs
-only from the next one, or after `ganglion keys history resume`. A history older than this key's
-local history is refused. Each key used in a data directory has its own history.
+only from the next one, or after `ganglion keys history resume`. A file that is older than this
+key's local slashing-protection data is refused. Each key used in a data directory has its own data.
 
 Example:
   ganglion keys history import --node v1 v1.history")]
     Import(ImportArgs),
-    /// Re-enable signing on a node whose history was exported
+    /// Re-enable signing on a node whose slashing-protection data was exported
     #[command(after_help = "\
 Use this only if the key was never started elsewhere: two machines that sign with one key
 equivocate, and the validator is slashed. With `wait_if_empty`, the node then waits until a peer
@@ -69,7 +69,7 @@ pub(crate) struct ExportArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ImportArgs {
-    /// The exported signing history
+    /// The file that `ganglion keys history export` wrote
     file: PathBuf,
     #[command(flatten)]
     node: NodeArgs,
@@ -260,7 +260,7 @@ fn report(
         }));
     }
     output::print(&format!(
-        "The key may have signed up to epoch {}, round {}. {meaning}\n",
+        "The key may have signed up to epoch {}, voting round {}. {meaning}\n",
         watermark.epoch, watermark.round
     ))
 }

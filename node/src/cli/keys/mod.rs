@@ -68,7 +68,7 @@ A running validator replaces the chain by itself before it runs out.")]
     /// Print a key's secret seed, to back it up or to use it as an ed25519 key in Substrate's tools
     #[command(after_help = "With --json, the seed is printed as a JSON string.")]
     Export(ExportArgs),
-    /// Move a hotkey's signing history (slashing-protection data) to another machine
+    /// Move a hotkey's slashing-protection data (its signing history) to another machine
     #[command(subcommand)]
     History(HistoryCommand),
     Use(select::UseArgs),

@@ -17,7 +17,7 @@ use crate::keys::{KeyFile, KeyKind, PasswordSource};
 /// Make a node use another hotkey from its next start, as after `ganglion rotate`
 #[derive(Debug, Args)]
 #[command(after_help = "\
-If the node has a service, this also gives that the key's password, through sudo.
+If the node runs as a service, this also gives the key's password to the service, through sudo.
 
 Example:
   ganglion keys use v2 --node v1 --password-file v2.password")]

@@ -35,7 +35,7 @@ use crate::{manifest, models, units};
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Run it in the project, with the line that `ganglion founder` printed for each other founder. It
-creates your keys, plays the project as nodes will run it, shows a summary, and asks once. It
+creates your keys, runs the project locally as nodes will run it, shows a summary, and asks once. It
 then prints the invitation, and runs your validator until Ctrl-C. The subnet starts when founders
 with over 2/3 of the stake run theirs, however late that is.
 

@@ -27,7 +27,7 @@ pub(crate) enum AnchorCommand {
     List(ApiArgs),
     /// Retry pending anchors now, and resume anchoring after a rejection
     Retry(ApiArgs),
-    /// Find an epoch's anchors and compare them with this node's cuts
+    /// Find an epoch's anchors and compare them with this node's cuts (blocks)
     Find {
         /// Epoch number
         epoch: u64,
@@ -36,7 +36,7 @@ pub(crate) enum AnchorCommand {
     },
     /// List this node's copies of other nodes' anchor logs
     Witnesses(ApiArgs),
-    /// Submit a conflicting certified cut; if the proof is valid, the node freezes
+    /// Submit a conflicting certified cut (block); if the proof is valid, the node freezes
     #[command(after_help = "\
 An anchor of cuts that differ from yours proves nothing without a certificate. Its publisher can
 write a proof with `ganglion epoch prove`. If the proof has a certificate from the committee that

@@ -99,7 +99,7 @@ fn require_unused(dir: &Path) -> Result<(), Failure> {
     if names.any(|entry| is_data(&entry.file_name().to_string_lossy())) {
         let message = format!("{} already has a node's data", dir.display());
         return Err(Failure::input(Code::RESTORE_REFUSED, message).with_hint(
-            "Run `ganglion recover` if it is damaged, which keeps its signing history. Otherwise move it away first.",
+            "Run `ganglion recover` if it is damaged, which keeps its slashing-protection data. Otherwise move it away first.",
         ));
     }
     Ok(())
@@ -312,13 +312,13 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         }));
     }
     let signing = if *waits_for_peer {
-        " It signs once a peer confirms the last epoch, or its signing history is imported. \
+        " It signs once a peer confirms the last epoch, or its slashing-protection data is imported. \
          If every node was restored, see `ganglion keys history resume --help`."
     } else {
         ""
     };
     output::print(&format!(
-        "Restored {} up to epoch {epoch}.{signing}\nIn a move, import the signing history first. Unless this is only a test of the backup, start the node as before, or with `ganglion run{}`.\n",
+        "Restored {} up to epoch {epoch}.{signing}\nIn a move, import the slashing-protection data first. Unless this is only a test of the backup, start the node as before, or with `ganglion run{}`.\n",
         config.data_dir.display(),
         node_flag(&config)
     ))

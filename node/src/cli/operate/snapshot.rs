@@ -29,7 +29,7 @@ pub(crate) enum SnapshotCommand {
     /// Write a snapshot to a file
     #[command(after_help = "\
 The node may be running. Share the file together with the printed checkpoint: importing the
-snapshot means trusting that cut.
+snapshot means trusting that cut (block).
 
 Examples:
   ganglion snapshot export --node v1 --out state.snapshot
@@ -38,8 +38,8 @@ Examples:
     /// Initialize a new node from a snapshot file
     #[command(after_help = "\
 The node must have no certified epochs: it is either new (`ganglion init`) or was reset by
-`ganglion recover`. The checkpoint identifies the snapshot's own cut: confirm it with a source that
-you trust.
+`ganglion recover`. The checkpoint identifies the snapshot's own cut (block): confirm it with a
+source that you trust.
 
 Example:
   ganglion snapshot import --node v2 state.snapshot --checkpoint 1280:9f0c...")]

@@ -20,8 +20,9 @@ use crate::cli::{Global, output};
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Packs DIR, unpacks the archive elsewhere, and installs its requirements into an empty environment.
-The validator then plays rounds against the miner, and a competition's runner starts in the sandbox.
-This runs the project's code, confined if it declares that. The exit code is 1 if a step fails.
+It then runs scoring rounds between the validator and the miner, and a competition's runner starts
+in the sandbox. This runs the project's code, confined if it declares that. The exit code is 1 if a
+step fails.
 
 Examples:
   ganglion package check demo
@@ -36,10 +37,10 @@ pub(crate) struct CheckArgs {
     /// Like --manifest, but for a testnet file [default: DIR/testnet.toml, if it exists]
     #[arg(long, value_name = "FILE")]
     testnet: Option<PathBuf>,
-    /// The track to play, in a subnet with tracks [default: each in turn]
+    /// The track to run, in a subnet with tracks [default: each in turn]
     #[arg(long, value_name = "NAME")]
     track: Option<String>,
-    /// Rounds to play
+    /// Scoring rounds to run
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000))]
     rounds: u32,

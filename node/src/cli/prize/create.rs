@@ -28,10 +28,10 @@ const GRACE_MIN: u64 = 7 * DAY;
 /// Commit ERC-20 tokens to the subnet's miners
 #[derive(Debug, Args)]
 #[command(after_help = format!("\
-Deploys an escrow that releases the prize evenly, and pays miners on the word of a quorum of
-referees. Run it on your own archive node, after `ganglion prize referee`: that key pays the gas.
-Your treasury's key is never needed. The command asks for the deposit once the contract is final
-and a quorum has accepted. If you interrupt it after it has named the address, go on with
+Deploys an escrow that releases the prize evenly, and pays miners what a quorum of
+referees reports. Run it on your own archive node, after `ganglion prize referee`: that key pays the
+gas. Your treasury's key is never needed. The command asks for the deposit once the contract is
+final and a quorum has accepted. If you interrupt it after it has named the address, go on with
 `ganglion prize accept` and `show`; repeating it would deploy another contract.
 
 {RISKS}
@@ -57,8 +57,8 @@ pub(crate) struct CreateArgs {
     /// Time between payments [default: an hour, or ten epochs if longer]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     slice: Option<u64>,
-    /// Time from a stop to the end [default: in a competition the whole period, so that the prize
-    /// cannot be stopped; otherwise 2d]
+    /// Stop delay: the time from a stop to the end [default: in a competition the whole period, so
+    /// that the prize cannot be stopped; otherwise 2d]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     notice: Option<u64>,
     /// Time from the end to the refund, in which trials can finish; at least 7d [default: 30d, or a

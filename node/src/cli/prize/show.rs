@@ -71,7 +71,7 @@ pub(crate) struct ShowArgs {
     reader: ReaderArgs,
 }
 
-/// Print the transaction that stops a prize, or that returns its rest
+/// Print the transaction that stops a prize, or that refunds what is left of it
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Sends nothing. Give the printed transaction to the sponsor's wallet. A prize can be stopped only if

@@ -79,11 +79,11 @@ fn with_stop(terms: &Terms, decimals: u8, now: u64) -> String {
         String::new()
     };
     format!(
-        "you can stop this prize with a notice of {notice}, so miners can count on only that much \
-         pay, however long their entries took to build.{early} If referees lie or validators score \
-         falsely, you lose at most {most} beyond what is released when you stop. The earliest \
-         refund, after a stop now, is at {refund}. Without --notice, miners could count on the \
-         whole period, and you could lose everything"
+        "you can stop this prize with a stop delay of {notice}, so miners can count on only that \
+         much pay, however long their entries took to build.{early} If referees lie or \
+         validators score falsely, you lose at most {most} beyond what is released when you stop. \
+         The earliest refund, after a stop now, is at {refund}. Without --notice, miners could \
+         count on the whole period, and you could lose everything"
     )
 }
 

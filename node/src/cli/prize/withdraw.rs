@@ -22,7 +22,7 @@ const PATIENCE: Duration = Duration::from_secs(10 * 60);
 /// How often more is left in the account because the chain asks for a data fee.
 const RESERVE_TRIES: u32 = 10;
 
-/// Take the coins that are left out of a referee's account
+/// Withdraw the unused coins from a referee's account
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Sends the referee's unused gas to your wallet, less the fee of that transfer. It is refused until

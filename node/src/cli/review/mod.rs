@@ -34,14 +34,16 @@ const DIFF_LINES: usize = 60;
 /// Read and vote on upgrades and new validators, or undo an upgrade.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Shows each pending revision with its diff, the last upgrade while it can be undone, and validators
-that ask to be admitted. On a terminal it asks about each; the flags give the same answers. It runs
-no code unless you try an upgrade, or allow your node to run it. Approving also allows it, unless it
-drops confinement.
+Shows each pending revision (governance proposal) with its diff, the last upgrade while it can be
+undone, and validators that ask to be admitted. On a terminal it asks about each; the flags give the
+same answers. It runs no code unless you try an upgrade, or allow your node to run it. Approving
+also allows it, unless it drops confinement.
 
-Under rules 4, over 2/3 of the stake can undo a revision. A decided one is cancelled. If it changed
-the code or params and is in force, the subnet returns to those before it, three epochs later. That
-is possible once, for as long after the upgrade as its notice was. A vote cannot be taken back.
+Under rules 4 or later, validators with over 2/3 of the stake can undo a revision. If it is decided
+but not yet in force, it is cancelled. If it is in force and changed the code or params, the subnet
+rolls back to the earlier ones, three epochs later. Only the latest upgrade can be rolled back, and
+only within one revision delay of taking effect. For example, with a delay of two days, an upgrade
+that takes effect on Monday can be rolled back until Wednesday. A vote cannot be taken back.
 
 Examples:
   ganglion review
@@ -54,10 +56,10 @@ pub(crate) struct ReviewArgs {
     /// Show this revision's whole diff
     #[arg(long, value_name = "REVISION")]
     diff: Option<u64>,
-    /// Install this revision's code, confined, and play it with its params and tracks
+    /// Install this revision's code, confined, and run it locally with its params and tracks
     #[arg(long = "try", value_name = "REVISION")]
     play: Option<u64>,
-    /// The entry with which --try plays a competition
+    /// The entry that --try evaluates, in a competition
     #[arg(long, value_name = "PATH")]
     submission: Option<PathBuf>,
     /// Vote for this revision, and let your node run its code
@@ -66,7 +68,7 @@ pub(crate) struct ReviewArgs {
     /// Let your node run this revision's code, without a vote
     #[arg(long, value_name = "REVISION")]
     allow: Option<u64>,
-    /// Vote to cancel this revision, or to return from it
+    /// Vote to cancel this revision, or to roll it back
     #[arg(long, value_name = "REVISION")]
     undo: Option<u64>,
     /// Vote to admit this validator
@@ -230,7 +232,7 @@ impl Review<'_> {
         let Some(config) = config else {
             output::note(&format!(
                 "No node here runs the package, so none was allowed to. To confirm that your own \
-                 worker fits it, or to let `dev` play it, run `ganglion package allow {}` on the \
+                 worker fits it, or to let `dev` run it, run `ganglion package allow {}` on the \
                  node's machine.",
                 digest.to_hex()
             ));
@@ -299,7 +301,7 @@ pub(super) fn last_upgrade(last: &LastUpgrade, clock: EpochClock) -> String {
     let LastUpgrade { id, since, until, .. } = last;
     match last.returns_at {
         Some(epoch) => format!(
-            "The subnet returns to the code and params before revision {id} from {}.",
+            "The subnet rolls back to the code and params before revision {id} from {}.",
             clock.from(epoch)
         ),
         None => format!(

@@ -24,7 +24,7 @@ use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;
 
-/// Show a submission's place or verdict, and what each validator says of it.
+/// Show a submission's place or verdict, and each validator's report on it.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Validators keep their reports until the miner submits again, so this also works after the node was

@@ -66,7 +66,7 @@ ledger. A hotkey that is not registered is registered as a miner first, with a n
 rewards if you have none. The command returns once validators with over 2/3 of the stake hold the
 bytes; the node may then go offline.
 
-If you have allowed the subnet's code and this machine has a sandbox, one round is played first.
+If you have allowed the subnet's code and this machine has a sandbox, a test round runs first.
 If the submission fails it, a terminal asks whether to go on; a script gets a warning and goes on.
 
 It is safe to interrupt and repeat: the same files keep their place in the queue. Other files
@@ -104,7 +104,7 @@ pub(crate) struct SubmitArgs {
     /// Replace a leading submission: its lead and its pay end at once (rules = 2 or later)
     #[arg(long)]
     give_up_lead: bool,
-    /// Do not play a test round first
+    /// Do not run a test round first
     #[arg(long)]
     skip_test: bool,
     /// Check the submission and show its files and cost, without sending or signing anything

@@ -28,7 +28,7 @@ pub(crate) struct InviteArgs {
     /// Where others dial this node (HOST:PORT), or any node (a multiaddr with /p2p/); can be repeated
     #[arg(long = "address", value_name = "ADDR")]
     addresses: Vec<String>,
-    /// Cut for newcomers to trust, no later than the peers' newest snapshot
+    /// Cut (block) for newcomers to trust, no later than the peers' newest snapshot
     #[arg(long, value_name = "EPOCH:CUTID")]
     checkpoint: Option<Checkpoint>,
     /// Leave the checkpoint out: newcomers verify every certificate since genesis

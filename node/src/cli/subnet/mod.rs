@@ -54,7 +54,8 @@ A task that is not built in gets round format 2, limits of 64 KiB and an empty [
 
 `ganglion launch` is the short way to a real launch. Here, that needs --public --rules 5: the other
 defaults are unsafe for strangers. Durations are rounded up to whole epochs, and to at least 2 for
-notice and voting, 8 for absence, 14 for immunity and, with --marking, 192 for unbonding.
+the revision delay (--notice) and voting, 8 for absence, 14 for immunity and, with --marking, 192
+for unbonding.
 
 Examples:
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m
@@ -97,7 +98,7 @@ Examples:
   ganglion subnet parameters
   ganglion subnet parameters --changed --json")]
     Parameters(revisions::ParametersArgs),
-    /// Propose new parameters for a running subnet
+    /// Propose new parameters for a running subnet, as a revision (governance proposal)
     #[command(after_help = "\
 The owner can change market parameters alone: kappa, bonds, weights, registrations. Changes to the
 committee, stake, emission or timing, and all changes in a subnet without an owner, need approval by
@@ -105,8 +106,8 @@ coldkeys whose validators hold more than 2/3 of the committee's stake. They take
 revision_delay epochs after that. Proposing counts as approving. `ganglion subnet parameters` shows
 who can change each parameter.
 
-From rules = 2 the owner also waits revision_delay epochs, except to close registration. rules can
-be raised but never lowered. Upgrade every node before you propose a higher version.
+Under rules 2 or later, the owner also waits revision_delay epochs, except to close registration.
+rules can be raised but never lowered. Upgrade every node before you propose a higher version.
 
 In a subnet with [registry] and rules >= 2, a validator can sign with its node key: --hotkey.
 
@@ -118,8 +119,8 @@ revision_delay epochs later at the earliest, and each node then passes the param
 the package before anything is signed, and must stay online until the validators have fetched it.
 Unlike `ganglion propose`, this does not try the code, and keeps the params in force.
 
---track and its companions add, change and retire tracks, under rules = 4. Other tracks stay as they
-are, and all shares must add up to 1. The committee decides.
+--track and its companions add, change and retire tracks, under rules 4 or later. Other tracks stay
+as they are, and all shares must add up to 1. The committee decides.
 
 marking.marks above 0 switches cross-marking on. In a subnet without [marking], upgrade every node
 before you propose any marking parameter.
@@ -140,24 +141,24 @@ Examples:
   ganglion subnet revise --params params.toml --effective 5000 --coldkey owner
   ganglion subnet revise max_validators=32 --coldkey treasury --dry-run")]
     Revise(Box<revise::ReviseArgs>),
-    /// Show pending revisions and the stake that has approved them
+    /// Show pending revisions (governance proposals) and the stake that has approved them
     #[command(after_help = "\
 Examples:
   ganglion subnet revisions
   ganglion subnet revisions --json")]
     Revisions(revisions::RevisionsArgs),
-    /// Approve a revision for a member of the committee
+    /// Approve a revision (governance proposal) for a member of the committee
     #[command(after_help = "\
 Examples:
   ganglion subnet approve 3 --coldkey treasury --dry-run
   ganglion subnet approve 3 --coldkey treasury
   ganglion subnet approve 3 --hotkey v1")]
     Approve(revise::PendingArgs),
-    /// Withdraw a revision with the key that proposed it
+    /// Withdraw a revision (governance proposal) with the key that proposed it
     #[command(after_help = "\
-From rules = 2, a revision can be withdrawn until the committee has approved it. One that the owner
-decided alone can be withdrawn until two epochs before it takes effect. From rules = 4, the
-committee can cancel a decided one with `ganglion review --undo`.
+Under rules 2 or later, a revision can be withdrawn until the committee has approved it. One that
+the owner decided alone can be withdrawn until two epochs before it takes effect. Under rules 4 or
+later, the committee can cancel a decided one with `ganglion review --undo`.
 
 Examples:
   ganglion subnet withdraw 3 --coldkey treasury")]

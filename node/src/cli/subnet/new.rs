@@ -63,7 +63,8 @@ pub(crate) struct NewArgs {
     #[arg(long)]
     scorer: Option<String>,
     /// Power to which scores are raised for pay, 1 to 8; it can never change. A higher one favours
-    /// the best model, and makes extra hotkeys of a weak one pay less [default: 2, or the pack's]
+    /// the best model, and lowers the gain from registering a weak one several times [default: 2,
+    /// or the pack's]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=8))]
     score_power: Option<u32>,
     /// Which consensus liquid alpha uses: current, previous or auto. Without this flag it is

@@ -309,8 +309,8 @@ fn remainder(rules: &PayoutRules) -> Option<String> {
     let rest = cheating::shared_part(rules);
     (rest > 0).then(|| {
         format!(
-            "payout.shares leaves {} to be split by incentive, and copies on more hotkeys can take \
-             most of that. Make the shares add up to 1.",
+            "payout.shares leaves {} to be split by incentive, and a model that is registered \
+             several times can take most of that. Make the shares add up to 1.",
             show_percent(rest)
         )
     })

@@ -28,7 +28,7 @@ pub(super) struct PeriodFlags {
     /// --public 2, with --track 4]
     #[arg(long, value_name = "VERSION", value_parser = parse_rules)]
     rules: Option<Rules>,
-    /// Time from a revision's approval to its effect [with --public: 2d]
+    /// Revision delay: the time from a revision's approval to its effect [with --public: 2d]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
     notice: Option<u64>,
     /// Time to vote on a revision; needs --rules 2 or later [with --public: 7d]

@@ -245,8 +245,8 @@ fn revision_summary(
             let epoch = revision.effective;
             let last = clock.end_of(epoch.saturating_sub(1));
             format!(
-                "Revision {id} is decided and takes effect in epoch {epoch}. The notice ends \
-                 with {last}."
+                "Revision {id} is decided and takes effect in epoch {epoch}. The revision delay \
+                 ends with {last}."
             )
         }
         None => format!(

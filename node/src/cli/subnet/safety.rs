@@ -80,7 +80,7 @@ pub(crate) fn note_changes(genesis: &Manifest, current: &Current) {
 
 /// Prints the verdict on a project's rules, before it has a manifest.
 pub(crate) fn note_rules(rules: Rules) {
-    output::note(&verdict(&Vec::from_iter(old_rules(rules)), rules, "with the public values"));
+    output::note(&verdict(&Vec::from_iter(old_rules(rules)), rules, "with the public preset"));
 }
 
 /// Returns every warning but those of concentrated stake, which [`tolerance`] sums up.

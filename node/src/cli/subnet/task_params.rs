@@ -151,7 +151,7 @@ pub(super) fn warn_of_untested(
     if tested != published {
         output::note(&format!(
             "Warning: testnet.toml (+) has other params than the subnet will (-), which may stop all \
-             scoring:\n{}Set them, or use `ganglion {command}`, which plays a round first.",
+             scoring:\n{}Set them, or use `ganglion {command}`, which tries them locally first.",
             difference(&published, &tested, "  ")
         ));
     }

@@ -33,7 +33,7 @@ fn has(dir: &Path, marker: &str) -> bool {
 /// Marks a package that was just unpacked into `dir` as a stranger's.
 pub(crate) fn mark_downloaded(dir: &Path) -> Result<(), Failure> {
     let (marker, effect) = if dir.join(FILE_NAME).exists() {
-        (DOWNLOADED, "no command plays the downloaded testnet.toml unasked")
+        (DOWNLOADED, "no command runs the downloaded testnet.toml unasked")
     } else {
         (DOWNLOADED_CODE, "`worker check` does not install this package's requirements")
     };

@@ -46,24 +46,24 @@ recognise digits with models of different strength, and 1 observer. Each is a se
 loopback. Every epoch the validators send the miners images, score their answers and certify the
 rewards.
 
-With FILE: your own task and workers; `ganglion new` writes such a file. Each distinct worker is
+With FILE: your own task and workers; `ganglion create` writes such a file. Each distinct worker is
 started once before the nodes, to find errors and to time genesis. For a built-in task, this also
 measures accuracy on held-out tasks. After editing a worker, run `ganglion testnet restart`.
 
 An [[event]] in FILE stops, pauses, isolates or slows nodes, adds one, or revises or upgrades the
 subnet; see docs/SCENARIOS.md. With --epochs, an event that could not happen fails the run.
 
-A [[node]] with a neuron runs an unmodified Bittensor script; `ganglion new --bittensor` writes such
-a file. Epochs before its first weights do not count towards --epochs.
+A [[node]] with a neuron runs an unmodified Bittensor script; `ganglion create --bittensor` writes
+such a file. Epochs before its first weights do not count towards --epochs.
 
 With --epochs N it stops after N certified epochs. The exit code is 0 only if no epoch was missed,
-all nodes have the same cuts and results, each epoch paid its budget, the supply is conserved,
-miners' rewards match the quality of their answers, and every [[assert]] in FILE passes.
+all nodes have the same cuts (blocks) and results, each epoch paid its budget, the supply is
+conserved, miners' rewards match the quality of their answers, and every [[assert]] in FILE passes.
 
 Examples:
   ganglion testnet up                          the default testnet
   ganglion testnet up --learner                plus a miner that learns from its rewards
-  ganglion testnet up demo/testnet.toml        the project that `ganglion new demo` writes
+  ganglion testnet up demo/testnet.toml        the project that `ganglion create demo` writes
   ganglion testnet up examples/testnet.toml    your own nodes and models
   ganglion testnet up examples/load.toml       50 random operations in each of 100 epochs
   ganglion testnet up --epochs 8 --html r.html a page with charts of scores and pay
@@ -99,7 +99,7 @@ Examples:
   ganglion testnet add-miner --command ./my-model --name mine
   ganglion testnet add-miner --command '-m neurons.miner --fast'")]
     AddMiner(AddArgs),
-    /// Keep a running testnet busy with random operations, signed with its own keys
+    /// Keep a running testnet busy with random operations (transactions), signed with its own keys
     #[command(after_help = "\
 Sends thirteen kinds of operation, including some that must fail, and counts the outcomes at
 the end. The subnet checks its invariants in every epoch. A [load] table in a testnet file does the

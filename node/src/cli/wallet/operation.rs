@@ -19,7 +19,7 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 
-/// Show whether a signed operation took effect.
+/// Show whether a signed operation (a transaction) took effect.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Exits with 0 only if the operation took effect.

@@ -44,12 +44,13 @@ const ATTEMPTS_MAX: u32 = 8;
 /// Register a hotkey in a running node's subnet, by proof of work or by paying from a balance.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Waits while the node is syncing, like every command that signs an operation.
+Waits while the node is syncing, like every command that signs an operation (a transaction).
 
-The work is bound to a recent cut, the hotkey, the coldkey and the role. If a newer cut arrives
-first, the search restarts; this does not lower the chance of success. The registration is gossiped,
-decided in the cut of the epoch being closed, and active from the next epoch. In a full subnet it
-replaces the replaceable participant that earned least, if there is one.
+The work is bound to a recent cut (block), the hotkey, the coldkey and the role. If a newer cut
+arrives first, the search restarts; this does not lower the chance of success. The registration is
+sent to the validators, who record it in the cut of the current epoch, and it is active from the
+next epoch. In a full subnet it replaces the participant that earned least among those that can be
+replaced, if there is one.
 
 With --burn the coldkey pays and signs, and the hotkey signs its consent, so both key files must be
 on this machine. The price rises with each registration and halves each epoch.

@@ -18,7 +18,7 @@ use crate::cli::exit::Failure;
 The new hotkey signs its consent to the coldkey, so its key file must be on this machine too.
 Evidence against the old hotkey can still slash the uid's stake. After unbonding_epochs
 (`ganglion subnet parameters`), the old hotkey can register again and the uid can rotate again.
-From rules = 2, a uid can rotate four times in that period.
+Under rules 2 or later, a uid can rotate four times in that period.
 
 Examples:
   ganglion keys new --role hotkey --name v1b

@@ -57,13 +57,15 @@ const BUSY_MAX: Duration = Duration::from_secs(20);
 pub(crate) struct SendArgs {
     #[command(flatten)]
     pub(crate) api: ApiArgs,
-    /// Check the operation without signing it; show which rule fails, if any, and when it will pass
+    /// Check the operation (transaction) without signing it; show which rule fails, if any, and
+    /// when it will pass
     #[arg(long)]
     pub(crate) dry_run: bool,
     /// Send the operation even if the check fails; this uses up its nonce
     #[arg(long, conflicts_with = "dry_run")]
     pub(crate) force: bool,
-    /// Print the operation's id and do not wait for the cut; `ganglion operation ID` shows the outcome
+    /// Print the operation's id and do not wait for the cut (block); `ganglion operation ID` shows
+    /// the outcome
     #[arg(long)]
     pub(crate) no_wait: bool,
     /// Nonce of the operation [default: the signer's next free nonce]

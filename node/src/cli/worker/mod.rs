@@ -81,10 +81,10 @@ enum WorkerCommand {
     List,
     /// Measure a miner or a submission: against a validator of any task, or on the built-in task
     #[command(after_help = "\
-With --validator it plays real rounds without a network. The exit code is 1 if a worker fails a
-call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
-schedule that a file or flag gives. Without --validator it measures the miner on held-out tasks
-of the built-in type. With --node, the task and its params are those in force on that node.
+With --validator it runs real scoring rounds without a network. The exit code is 1 if a worker fails
+a call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
+schedule that a file or flag gives. Without --validator it measures the miner on held-out tasks of
+the built-in type. With --node, the task and its params are those in force on that node.
 
 A validator with the feature live_data need not be deterministic. One with the feature weigh is
 asked for weights after each round, for up to 16 rounds until it gives some.
@@ -95,7 +95,7 @@ limits come from your node, and the validator and the runner from the subnet's p
 only with your consent. Otherwise give --testnet, or --validator and --runner with an optional
 --manifest. The exit code is 1 if the evaluation fails, a task gets no answer, or all score 0.
 
-With --leader or --against, it compares two entries as `ganglion dev` does: it plays new tasks until
+With --leader or --against, it compares two entries as `ganglion dev` does: it runs new tasks until
 the result is clear or the time is up, or else exactly --rounds rounds. With --testnet, the commands
 that the project names run with its requirements. Without --rounds, only the first round of a
 comparison decides the exit code. That round may take the subnet's whole time_limit for each entry.

@@ -22,8 +22,8 @@ use crate::{config, manifest};
 #[command(next_help_heading = "Rounds of any task")]
 #[group(skip)]
 pub(crate) struct RoundArgs {
-    /// Play rounds between this validator and the miner: a command quoted as for a shell, or a
-    /// built-in scorer
+    /// Run scoring rounds between this validator and the miner: a command quoted as for a shell, or
+    /// a built-in scorer
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["draws", "scorer"])]
     pub(super) validator: Option<String>,
     /// Take task, limits, parameters, validators and schedule from a manifest
@@ -35,13 +35,13 @@ pub(crate) struct RoundArgs {
     /// The task type [default: the one that the workers name]
     #[arg(long, value_name = "NAME")]
     task: Option<String>,
-    /// The track to play, in a subnet with tracks [default: the first]
+    /// The track to run, in a subnet with tracks [default: the first]
     #[arg(long, value_name = "NAME")]
     pub(crate) track: Option<String>,
     /// Validators that each send a batch in every round [default: 4]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=256))]
     validators: Option<u32>,
-    /// Rounds to play [default: 3, or fewer if they take more than 30 s]
+    /// Rounds to run [default: 3, or fewer if they take more than 30 s]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000))]
     #[arg(conflicts_with = "compare_time")]
     rounds: Option<u32>,

@@ -1,4 +1,4 @@
-# A submission to __NAME__ without a model. Keep it the best valid play that takes no work.
+# A submission to __NAME__ without a model. Keep it the best valid strategy that takes no work.
 
 
 class Agent:

@@ -209,7 +209,7 @@ area! { RULES "Ledger rules"
     RULE_NOT_PROPOSER "rule-not-proposer" "Another key proposed the revision."
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
-        "Run `ganglion review` to cancel it under rules = 4, or `ganglion subnet revise` to propose the earlier values again.";
+        "Run `ganglion review` to cancel it (under rules 4 or later), or `ganglion subnet revise` to propose the earlier values again.";
     RULE_NOT_REVOCABLE "rule-not-revocable" "The revision is not decided, or it is too late to revoke it."
         "Run `ganglion review` to see what can be undone, or propose the earlier values again.";
     RULE_REVOKE_NEEDS_RULES "rule-revoke-needs-rules" "Revoking a revision needs rules = 4."

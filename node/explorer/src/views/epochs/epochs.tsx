@@ -28,7 +28,7 @@ function State({ epoch, missed, round, slashed_rao }: EpochSummary) {
   if (epoch === 0) return <Badge>Genesis</Badge>;
   if (BigInt(slashed_rao) > 0n) return <Badge tone="bad">Stake slashed</Badge>;
   if (missed) return <Badge tone="warn">Received late</Badge>;
-  return <Badge tone="ok">{round > 0 ? `Certified in round ${round}` : "Certified"}</Badge>;
+  return <Badge tone="ok">{round > 0 ? `Certified in voting round ${round}` : "Certified"}</Badge>;
 }
 
 const COLUMNS: Column<EpochSummary>[] = [

@@ -35,7 +35,7 @@ export function provenance({ has_scores, miners, reporting_stake_ppm }: Ranking)
   const scored = miners.filter(({ score_ppm }) => score_ppm !== null);
   const stake = formatStake(reporting_stake_ppm);
   const lacksStake = 3 * reporting_stake_ppm <= 1e6;
-  const tooLittle = `over a third of the stake must report them to this node, and ${stake} does.`;
+  const tooLittle = `this node needs reports from validators with over a third of the stake, and has them from ${stake}.`;
   if (scored.length === 0) {
     return lacksStake
       ? `Pay is certified. Scores are unknown: ${tooLittle}`

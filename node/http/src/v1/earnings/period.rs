@@ -120,7 +120,7 @@ fn missing(reader: &Reader, epoch: u64) -> ApiError {
         _ if backfill(reader).lost().range_of(epoch).is_some() => {
             (epoch, epoch, "dropped a damaged cut in a repair")
         }
-        (Some(before), Some(start)) => (before + 1, start, "jumped to a snapshot after an absence"),
+        (Some(before), Some(start)) => (before + 1, start, "used snapshot sync after an absence"),
         (None, Some(start)) if is_log_pruned(reader) => {
             (1, start.max(kept_from) - 1, "pruned epochs older than history_epochs")
         }

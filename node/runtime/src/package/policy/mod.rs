@@ -338,7 +338,7 @@ impl PolicyInputs<'_> {
 
         let number = upgrade.revision;
         let change = if schedule.former == Some((number, upgrade.package)) {
-            format!("The subnet returns to the package before revision {number}")
+            format!("The subnet rolls back to the package before revision {number}")
         } else {
             format!("Revision {number} upgrades the subnet's package")
         };

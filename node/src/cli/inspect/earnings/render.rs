@@ -122,8 +122,8 @@ pub(super) fn warnings(statement: &Statement) -> Vec<String> {
     }
     if totals.epochs_without_leader_rule > 0 {
         warnings.push(format!(
-            "the leader rule was off in {} of {} epochs, so a miner could multiply its pay with \
-             extra hotkeys",
+            "the leader rule was off in {} of {} epochs, so a miner could multiply its pay by \
+             registering one model several times",
             totals.epochs_without_leader_rule, period.epochs
         ));
     }

@@ -28,7 +28,7 @@ use crate::units::show_time;
 pub(crate) enum EpochCommand {
     /// List recent epochs
     List(ListArgs),
-    /// Show one epoch: its cut, its certificate and its rewards
+    /// Show one epoch: its cut (block), its certificate and its rewards
     #[command(after_help = "\
 Examples:
   ganglion epoch show               the latest epoch
@@ -155,7 +155,8 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let listed = epochs.iter().filter(|entry| entry.summary.epoch >= first).count() as u64;
     if last.is_some_and(|last| last >= first.saturating_add(listed)) {
         text.push_str(
-            "Epochs without a result on this node are left out, such as those of a jump.\n",
+            "Epochs without a result on this node are left out, such as those that snapshot sync \
+             skipped.\n",
         );
     }
     freshness.print(&text)
@@ -260,7 +261,7 @@ fn detail_text(report: &EpochReport) -> String {
     let latency =
         head.latency_ms.map_or_else(String::new, |ms| format!(", {ms} ms after the deadline"));
     let missed = if head.missed { ", MISSED: too late" } else { "" };
-    line("decided", format!("in round {}{latency}{missed}", head.round));
+    line("decided", format!("in voting round {}{latency}{missed}", head.round));
     let signed = units(head.signed_rao);
     let when = if report.gaps.signed_stake_is_todays { " today" } else { "" };
     line("certificate", format!("{} signers with {signed} units of stake{when}", head.signers));

@@ -27,7 +27,7 @@ pub(crate) struct ProveArgs {
     epoch: u64,
     /// Hotkey of the row to prove, or with --era a coldkey: an address or a local key name
     hotkey: String,
-    /// Start from this epoch's cut, whose id the verifier must trust; 0 is genesis
+    /// Start from this epoch's cut (block), whose id the verifier must trust; 0 is genesis
     #[arg(long, value_name = "EPOCH", default_value_t = 0, conflicts_with_all = ["anchor_rpc", "anchor_publisher"])]
     from_checkpoint: u64,
     /// Prove backwards from a later cut: `latest`, `anchored` or an epoch. Needs rules 3 or later

@@ -55,7 +55,7 @@ Examples:
 pub(crate) struct VerifyArgs {
     /// Proof file
     file: PathBuf,
-    /// Trust this cut, given by its epoch and id
+    /// Trust this cut (block), given by its epoch and id
     #[arg(long, value_name = "EPOCH:CUTID", required_unless_present_any = ["genesis", "anchor_publisher"])]
     checkpoint: Option<String>,
     /// Trust the genesis of this manifest

@@ -32,8 +32,8 @@ use crate::units::show_bytes;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The file has the manifest, settings, history, known peers, package, submissions and the worker's
-saved state, and after a relaunch the parent's history. It has no keys and no signing history.
-Keep it private: settings can contain credentials.
+saved state, and after a relaunch the parent's history. It has no keys and no slashing-protection
+data. Keep it private: settings can contain credentials.
 
 The node's data is checked as it is copied. If it is damaged, this warns and still writes the
 backup; --force then keeps the last undamaged one as FILE.undamaged. It also warns of a worker's

@@ -38,7 +38,7 @@ pub(in crate::cli) struct ExportArgs {
 pub(in crate::cli) struct ImportArgs {
     /// Archive file; - for standard input
     file: PathBuf,
-    /// Trusted cut of the snapshot at the start of the archive
+    /// Trusted cut (block) of the snapshot at the start of the archive
     #[arg(long, value_name = "EPOCH:CUTID")]
     #[arg(value_parser = |word: &str| ganglion_base::text::trim(word).parse::<Checkpoint>())]
     checkpoint: Option<Checkpoint>,

@@ -237,7 +237,10 @@ fn text(
         Err(error) => line("certified", format!("DAMAGED: {error}")),
     }
     for gap in &log.gaps {
-        line("skipped", format!("epochs {} to {}, after a jump or damage", gap.start(), gap.end()));
+        line(
+            "skipped",
+            format!("epochs {} to {}, after snapshot sync or damage", gap.start(), gap.end()),
+        );
     }
     match (applied.epoch, &applied.problem) {
         (_, Some(problem)) => line("applied", format!("unknown: {problem}")),
@@ -249,7 +252,7 @@ fn text(
         Ok(Some(mark)) => line(
             "signed",
             format!(
-                "up to epoch {}, round {}; item numbers below {} are used",
+                "up to epoch {}, voting round {}; item numbers below {} are used",
                 mark.epoch, mark.round, mark.item_seq_reserved
             ),
         ),

@@ -140,7 +140,8 @@ impl Report<'_> {
             let number = upgrade.revision;
             changes.push(match upgrade.returns_at {
                 Some(_) => format!(
-                    "The decided return from revision {number} is dropped, so its code and params stay in force."
+                    "The decided rollback of revision {number} is dropped, so its code and params \
+                     stay in force."
                 ),
                 None => format!("Revision {number} can no longer be undone."),
             });

@@ -49,7 +49,7 @@ pub(crate) struct SwitchArgs {
     /// Move even if the parent does not look halted
     #[arg(long)]
     force: bool,
-    /// Move even if this node's last cut is not the one that the successor continues
+    /// Move even if this node's last cut (block) is not the one that the successor continues
     #[arg(long)]
     unverified: bool,
     #[command(flatten)]

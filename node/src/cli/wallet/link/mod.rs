@@ -83,7 +83,8 @@ pub(crate) struct LinkArgs {
     /// Check the link without signing it; show which rule fails, if any, and when it will pass
     #[arg(long, requires = "wallet")]
     dry_run: bool,
-    /// Print the operation's id and do not wait for the cut; repeat the command to set the role
+    /// Print the operation's id and do not wait for the cut (block); repeat the command to set the
+    /// role
     #[arg(long, requires = "wallet")]
     no_wait: bool,
     #[command(flatten)]

@@ -48,7 +48,7 @@ pub struct Conflict {
 #[derive(Debug, thiserror::Error)]
 pub enum JumpError {
     /// No credible peer is ahead without the items of the next epoch.
-    #[error("no jump is needed")]
+    #[error("no snapshot sync is needed")]
     NotNeeded,
     /// The settings allow a jump only from a checkpoint.
     #[error("its settings require a checkpoint to skip epochs")]
