@@ -1,4 +1,4 @@
-//! File format of a hotkey's signing history (slashing-protection data). It records how far the key has
+//! File format of a hotkey's slashing-protection data. It records how far the key has
 //! signed in one subnet, and the node's private state, so that another machine can continue safely.
 //!
 //! ```text
@@ -77,7 +77,7 @@ impl Value {
     }
 }
 
-/// An error in reading or validating a signing history file.
+/// An error in reading or validating a slashing-protection file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum HistoryError {
     /// The file is malformed.

@@ -60,8 +60,8 @@ pub fn mark_copied(store: &mut Store) -> Result<(), StoreError> {
     store.put_local(LOCAL_RESTORED, &Doubt::Copied.to_bytes())
 }
 
-/// Whether a node has no signing history and no epochs of its own, although the launch is over.
-/// Imported epochs do not count, since they may be old. `now` is in Unix milliseconds.
+/// Whether a node has no slashing-protection data and no epochs of its own, although the launch is
+/// over. Imported epochs do not count, since they may be old. `now` is in Unix milliseconds.
 ///
 /// # Errors
 /// Returns any error from the store.

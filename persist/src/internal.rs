@@ -23,7 +23,7 @@ use crate::snapshots::join::{Fetched, JoinError, Joiner, Surroundings};
 pub use crate::store_writer::{defer_writes, finish_writes};
 
 /// Joins from a snapshot near the checkpoint. `None` if the peers' snapshots are far from it, or
-/// they lack the cuts in between. The node then starts at genesis, and jumps.
+/// they lack the cuts in between. The node then starts at genesis, and uses snapshot sync.
 ///
 /// # Errors
 /// As [`Joiner::join`].

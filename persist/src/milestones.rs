@@ -175,7 +175,7 @@ pub(crate) fn serve(reader: &Reader, asked: &proto::CutsRequest) -> Response {
     Response::Cuts(proto::Cuts { cuts })
 }
 
-/// A damaged epoch is merely no candidate, so that it stops neither pruning nor a jump.
+/// A damaged epoch is merely no candidate, so that it stops neither pruning nor a snapshot sync.
 pub(crate) fn undamaged<T>(found: Result<Option<T>, StoreError>) -> Result<Option<T>, StoreError> {
     match found {
         Err(StoreError::Damaged { .. }) => Ok(None),

@@ -60,8 +60,8 @@ pub fn restore_snapshot_cuts(reader: &Reader, manifest: &Arc<Manifest>) -> Resul
     Ok(())
 }
 
-/// The epoch of the last jump or loss of items, before which a rebuild may be possible; 0 if there
-/// is none.
+/// The epoch of the last snapshot sync or loss of items, before which a rebuild may be possible; 0
+/// if there is none.
 #[must_use]
 pub fn last_break(reader: &Reader) -> u64 {
     let loss = backfill(reader).lost();

@@ -72,7 +72,7 @@ pub enum RestartError {
 }
 
 /// Loads the stored state, rebuilding it if the tables are empty, and applies any remaining
-/// certified epochs or the snapshot of an unfinished jump.
+/// certified epochs or the file of an unfinished snapshot sync.
 ///
 /// # Errors
 /// See [`RestartError`].

@@ -79,7 +79,7 @@ impl Compaction {
             }
         }
 
-        // Otherwise a node that runs only briefly between jumps would never prune.
+        // Otherwise a node that runs only briefly between snapshot syncs would never prune.
         match items_before_jump(&self.reader).map(|epochs| *epochs.end()) {
             Some(jumped) if self.has_valid_snapshot(jumped)? => {
                 Ok(Some(jumped.min(self.before.saturating_sub(1))))

@@ -9,7 +9,7 @@ use ganglion_types::SubnetId;
 use crate::history::LOCAL_MARK;
 
 /// Gives a directory that has neither stored nor signed an epoch the mark that its first start at
-/// `now` would write. Call it under the lock, before an imported signing history hides that.
+/// `now` would write. Call it under the lock, before imported slashing-protection data hides that.
 ///
 /// # Errors
 /// Returns any I/O error.

@@ -154,7 +154,7 @@ fn verify_epochs(
     let all = last.saturating_sub(first).saturating_add(1);
     let mut before = if first == 1 { genesis.and_then(State::genesis_cut) } else { None };
     for epoch in runs(reader).into_iter().flatten() {
-        // The first cut after a jump has no stored predecessor.
+        // The first cut after a snapshot sync has no stored predecessor.
         before.take_if(|before| before.epoch.next().get() != epoch);
         progress(Walk::Epochs, epoch.saturating_sub(first), all);
 

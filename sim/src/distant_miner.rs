@@ -100,7 +100,7 @@ impl Subnet {
         }
     }
 
-    /// Plays the remaining rounds, and returns those in which one of `validators` did not give
+    /// Runs the remaining rounds, and returns those in which one of `validators` did not give
     /// `miner` its full score.
     fn lost_rounds(&mut self, miner: usize, validators: &[usize]) -> Vec<u64> {
         self.run_to(ROUNDS.end() + 1, 0);

@@ -66,7 +66,8 @@ struct Arguments {
     /// Run subnets with tracks, by adding 1000000000 to each seed
     #[arg(long, conflicts_with_all = ["mode", "rules"])]
     tracks: bool,
-    /// Run without archives, and stop nodes until their peers have pruned. Fail if none jumps
+    /// Run without archives, and stop nodes until their peers have pruned. Fail if none uses
+    /// snapshot sync
     #[arg(long, conflicts_with = "planted")]
     long_absences: bool,
     /// Run only every N-th seed a second time to compare the traces

@@ -55,7 +55,7 @@ pub(crate) struct Node {
     /// The first epoch that the node executed after joining from a snapshot, or 0. It stores none
     /// before that.
     pub(crate) since: u64,
-    /// The time of the node's last join or jump, or 0.
+    /// The time of the node's last join or snapshot sync, or 0.
     pub(crate) joined: u64,
     /// Increases with every start, so that events for an earlier process are dropped.
     pub(crate) incarnation: u64,
@@ -226,7 +226,7 @@ impl Node {
         self.begin((store, found), None, manifest, keeping).map_err(StartError::Restart)
     }
 
-    /// Starts the participant from a fetched snapshot, or at genesis if it must jump.
+    /// Starts the participant from a fetched snapshot, or at genesis if it must use snapshot sync.
     pub(crate) fn start_from_snapshot(
         &mut self,
         opened: (Store, Recovered),

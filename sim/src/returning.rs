@@ -1,5 +1,5 @@
 //! Long absences in a subnet without archive nodes. A returning node runs the production code for
-//! jumping to a snapshot, concurrently with its participant.
+//! snapshot sync, concurrently with its participant.
 
 use ganglion_persist::internal::{Jump, adopt};
 use ganglion_storage::faulty::Crash;
@@ -8,12 +8,12 @@ use crate::node::Node;
 use crate::plan::{EPOCH_MS, Fault, Keeping, Plan};
 use crate::simulation::{Event, Simulation};
 
-/// The name of the event counter for honest nodes' jumps to a snapshot.
+/// The name of the event counter for honest nodes' snapshot syncs.
 pub const JUMPS: &str = "jumps to a snapshot";
 /// Epochs whose items a node keeps, unless a revision lengthens unbonding.
 pub(crate) const RETAINED: u64 = 3;
 /// Epoch lengths within which every node must catch up once the faults have stopped. Each step of a
-/// jump may time out on a Byzantine peer.
+/// snapshot sync may time out on a Byzantine peer.
 const RETURN_WITHIN: u64 = 40;
 
 impl Plan {

@@ -12,7 +12,7 @@ use crate::{
 
 impl Store {
     /// Durably writes the state after an epoch without the preceding epochs. A node calls this when
-    /// it joins from a snapshot, jumps to one or rebuilds its tables from one.
+    /// it joins from a snapshot, skips ahead to one or rebuilds its tables from one.
     ///
     /// `commit.state` contains every ledger row and replaces the genesis state. `commit.bundle`
     /// becomes the first record of the certificate log, without items. If the log already has this
@@ -100,7 +100,8 @@ impl Store {
     }
 
     /// Checks that the store can still start from a snapshot. That includes a store that has only
-    /// genesis, which a node writes at its first start, and one that is jumping to `epoch`.
+    /// genesis, which a node writes at its first start, and one that is syncing from the snapshot
+    /// of `epoch`.
     fn check_can_begin(&self, epoch: u64) -> Result<(), StoreError> {
         match self.applied {
             None => Ok(()),

@@ -5,7 +5,7 @@
 //!                  begin_jump                      Store::commit_snapshot
 //! ```
 //!
-//! The signing history is not touched. Skipped epochs read as `None`.
+//! The slashing-protection data is not touched. Skipped epochs read as `None`.
 
 use std::{ops::RangeInclusive, path::Path, sync::Arc};
 
@@ -43,8 +43,8 @@ pub fn unfinished_jump(reader: &Reader) -> Result<Option<u64>, StoreError> {
     Ok((applied < last && reader.complete_from() > Some(last)).then_some(last))
 }
 
-/// The runs of consecutive epochs whose cuts are stored, oldest first. A jump or damage starts one,
-/// until the gap is filled.
+/// The runs of consecutive epochs whose cuts are stored, oldest first. A snapshot sync or damage
+/// starts one, until the gap is filled.
 #[must_use]
 pub fn runs(reader: &Reader) -> Vec<RangeInclusive<u64>> {
     reader.backfill.merge(reader.certificates.runs())
@@ -56,7 +56,8 @@ pub fn items_logged_from(reader: &Reader) -> Option<u64> {
     reader.certificates.whole_from()
 }
 
-/// The epochs from the first that still has items to the last jump's, if that jump is later.
+/// The epochs from the first that still has items to the last snapshot sync's, if that snapshot
+/// sync is later.
 #[must_use]
 pub fn items_before_jump(reader: &Reader) -> Option<RangeInclusive<u64>> {
     let first = reader.certificates.uncompacted_from()?;
@@ -85,8 +86,8 @@ pub fn inspect_gaps(
     Ok((if has_jumped { FORMAT_WITH_JUMPS } else { FORMAT }, gaps))
 }
 
-/// The epochs that jumps have skipped, oldest first. A jump to the very next epoch leaves an empty
-/// range.
+/// The epochs that snapshot syncs have skipped, oldest first. A snapshot sync to the very next
+/// epoch leaves an empty range.
 #[must_use]
 pub fn gaps(reader: &Reader) -> Vec<RangeInclusive<u64>> {
     between(&reader.certificates.runs())

@@ -21,7 +21,7 @@ pub enum Backup {
 pub enum Move {
     /// In the backup, if that has it.
     Backup,
-    /// In the exported signing history, which disables the old machine.
+    /// In the exported slashing-protection data, which disables the old machine.
     Signing,
 }
 

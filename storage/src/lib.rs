@@ -26,7 +26,8 @@
 //! # Invariants
 //! - The unit of atomicity is the *step*: all table changes of one write call, whatever their size.
 //! - Data for which [`Store::commit_epoch`] or [`Store::persist`] returned `Ok` survives a power loss.
-//! - The log and the results are never behind the tables, and at most one epoch, group or jump ahead.
+//! - The log and the results are never behind the tables, and at most one epoch, group or snapshot
+//!   sync ahead.
 //! - After a failed write or sync nothing more is written ([`StoreError::Poisoned`]).
 //! - Corrupt data on disk causes an error, never a panic or a value that was not written.
 

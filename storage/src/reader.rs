@@ -423,7 +423,7 @@ impl Reader {
     }
 
     /// Turns missing data of an applied epoch into a damage error, unless the epoch precedes the
-    /// start of the log, a jump skipped it, or a repair has reported its loss.
+    /// start of the log, a snapshot sync skipped it, or a repair has reported its loss.
     fn required<K, T>(
         &self,
         table: &Table<K>,

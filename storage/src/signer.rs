@@ -80,8 +80,8 @@ pub(crate) fn preview(
     Ok(Some((copy_paths, copy)))
 }
 
-/// Whether the signing history of a key that used to sign in `dir` was exported before another key
-/// took its place.
+/// Whether the slashing-protection data of a key that used to sign in `dir` was exported before
+/// another key took its place.
 #[must_use]
 pub fn was_exported(dir: &Path, hotkey: &[u8; 32]) -> bool {
     dir.join(format!("retired{}", owner_suffix(hotkey))).exists()

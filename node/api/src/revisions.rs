@@ -80,7 +80,7 @@ pub struct RevisionsReport {
     /// The revisions that the next cut can cancel or return from; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub revocable: Vec<Revocable>,
-    /// The last change of the task params, while a return from it is possible or decided.
+    /// The last change of the task params, while a rollback of it is possible or decided.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_upgrade: Option<LastUpgrade>,
     /// The revisions that would restart trials or end a lead, or whose rollback would; omitted if
@@ -107,14 +107,14 @@ pub struct LastUpgrade {
     pub id: u64,
     /// Its first epoch.
     pub since: u64,
-    /// The last epoch in which a return can be decided.
+    /// The last epoch in which a rollback can be decided.
     pub until: u64,
-    /// The task params that a return restores.
+    /// The task params that a rollback restores.
     pub former_task_params: serde_json::Value,
-    /// The earlier tracks, whose params a return restores too; omitted if those did not change.
+    /// The earlier tracks, whose params a rollback restores too; omitted if those did not change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_tracks: Vec<crate::tracks::TrackRule>,
-    /// The epoch from which they apply again; `null` unless a return is decided.
+    /// The epoch from which they apply again; `null` unless a rollback is decided.
     pub returns_at: Option<u64>,
 }
 

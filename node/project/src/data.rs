@@ -194,7 +194,7 @@ pub fn note_hidden_files(data: &TestData, progress: &mut dyn Progress) {
     }
 }
 
-/// Says that a play's scores come from the stand-in, if the project has one.
+/// Says that a local run's scores come from the stand-in, if the project has one.
 pub fn note_stand_in(project: &Project, progress: &mut dyn Progress) {
     if let Some(path) = &project.public_data {
         progress.note(&format!("Test data: the public stand-in, from `{path}`."));
@@ -208,7 +208,7 @@ impl Host {
         path_for_scorer(self.test_data()?).ok().map(TestData::without_key)
     }
 
-    /// Returns the test set for a play of the user's own project, and says which one that is.
+    /// Returns the test set for a local run of the user's own project, and says which one that is.
     ///
     /// # Errors
     /// If the set is unusable, or does not fit the project.

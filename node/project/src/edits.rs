@@ -14,7 +14,7 @@ const POLL: Duration = Duration::from_millis(150);
 const PAUSE_FACTOR: u32 = 20;
 const ENTRIES_MAX: usize = 100_000;
 
-/// The files of a project at one moment. Others, such as a worker's log, start no play.
+/// The files of a project at one moment. Others, such as a worker's log, start no local run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Watched {
     dir: PathBuf,

@@ -21,7 +21,7 @@ pub struct Host {
     pub sandbox: Settings,
     /// Ganglion's base directory.
     pub home: PathBuf,
-    /// The test set, which plays hash only once.
+    /// The test set, which local runs hash only once.
     pub(crate) data: OnceLock<Result<Option<TestData>, DataError>>,
 }
 

@@ -112,7 +112,8 @@ pub fn sample(dir: &Path) -> Option<Vec<u8>> {
     is_json(&text).then(|| text.trim().into())
 }
 
-/// Copies the stand-in, so that a play can tell whether the scorer reads `ctx.data` or the package.
+/// Copies the stand-in, so that a local run can tell whether the scorer reads `ctx.data` or the
+/// package.
 pub(crate) fn copy_stand_in(project: &Project, dir: &Path) -> io::Result<()> {
     let Some(name) = &project.public_data else { return Ok(()) };
     let [from, to] = [FILES, STAND_IN].map(|part| dir.join(part).join(name));

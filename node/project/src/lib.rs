@@ -1,7 +1,7 @@
-//! The one way to start a project, for the node, testnets and the commands that play rounds.
+//! The one way to start a project, for the node, testnets and the commands that do local runs.
 //!
 //! ```text
-//! directory ──► Packed ──► unpack ──► Installed ──► Program ──► a node's worker, or a play
+//! directory ──► Packed ──► unpack ──► Installed ──► Program ──► a node's worker, or a local run
 //!                                      ▲     ▲
 //!                                   Host    Workspace
 //! ```

@@ -37,7 +37,7 @@ pub struct Installed {
     pub sandbox: Option<Sandbox>,
     /// The reason why the installation may fail on other machines.
     pub warning: Option<String>,
-    /// The directory below which it is unpacked. Plays keep their state there.
+    /// The directory below which it is unpacked. Local runs keep their state there.
     pub dir: PathBuf,
     pub(crate) environment: Environment,
     pub(crate) allowed: AllowList,

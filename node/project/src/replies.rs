@@ -1,4 +1,5 @@
-//! Reads the result of a scorer's `score` call into a [`Tally`], for the node and for plays alike.
+//! Reads the result of a scorer's `score` call into a [`Tally`], for the node and for local runs
+//! alike.
 
 use ganglion_subnet::Response;
 use ganglion_subnet::internal::scoring::{Reply, Tally};

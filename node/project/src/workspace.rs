@@ -84,7 +84,7 @@ impl Workspace {
         Self::open(home, dir, Purpose::Author)
     }
 
-    /// Opens the workspace for playing the package in force on a node.
+    /// Opens the workspace for running the package in force on a node.
     ///
     /// # Errors
     /// If it cannot be created.

@@ -91,7 +91,7 @@ pub struct Snapshot {
     pub scores: BTreeMap<Hotkey, ScoreView>,
     /// The storage error, while the disk is not writable.
     pub storage: Option<String>,
-    /// How many times the participant was suspended for an unwritable disk or a jump to a snapshot.
+    /// How many times the participant was suspended for an unwritable disk or a snapshot sync.
     pub suspensions: u32,
     /// Why the node stopped, if it did.
     pub halted: Option<String>,

@@ -1,4 +1,4 @@
-//! `ganglion propose`: plays a project's code and params, and then proposes exactly those.
+//! `ganglion propose`: runs a project's code and params, and then proposes exactly those.
 
 use std::path::PathBuf;
 
@@ -73,7 +73,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let current = node.manifest.task.params.clone().ok_or_else(task_params::no_task_params)?;
     let params = params_of(args, &project, &current)?;
 
-    // A missing key should fail now, and not after a long play.
+    // A missing key should fail now, and not after a long local run.
     let voter = Voter::new(global, &args.sign)?;
     let (tracks, tracks_text) = tracks_of(args, &project, &voter)?;
     let has_new_code = params != current;

@@ -20,7 +20,7 @@ pub(crate) fn live_leader(tables: &Extensions) -> Option<&'static str> {
     (tables.leader_rule().is_some() && tables.competition.is_none()).then_some(LIVE_LEADER)
 }
 
-/// Returns one statement about extra hotkeys, and one about copied weights.
+/// Returns one statement about registering one model several times, and one about copied weights.
 pub(crate) fn statements(manifest: &Manifest, members: &Members) -> [String; 2] {
     [
         format!("Registering one model several times {}", extra_hotkeys(manifest)),

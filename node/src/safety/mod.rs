@@ -119,7 +119,7 @@ pub(crate) fn flaws(manifest: &Manifest) -> Vec<Flaw> {
         flaws.push(("a founder's reserve gives it more power than its stake shows", ""));
     }
     if !periods::too_short(manifest).is_empty() {
-        // With approval, the manifest has the public values, and its author shortened these.
+        // With approval, the manifest has the public preset, and its author shortened these.
         let flag = if tables.committee.approval { "" } else { PUBLIC };
         flaws.push(("periods are too short for operators to react", flag));
     }

@@ -1,4 +1,4 @@
-//! Starts the commands of a testnet file as programs of its project, on nodes and in plays.
+//! Starts the commands of a testnet file as programs of its project, on nodes and in local runs.
 
 use std::path::{Path, PathBuf};
 
@@ -180,7 +180,8 @@ impl Programs {
     }
 }
 
-/// Adds a file's honest miners to a play of the project in `dir`. `ganglion` is this executable.
+/// Adds a file's honest miners to a local run of the project in `dir`. `ganglion` is this
+/// executable.
 pub fn line_up(
     lineup: &mut Lineup<'_>,
     spec: &Spec,

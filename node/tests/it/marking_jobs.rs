@@ -240,7 +240,7 @@ async fn an_answer_that_crashes_the_marker_bars_its_miner_from_the_markers_own_t
     let problem = validator.view.rounds().reports(1).remove(0).problems.remove(0).message;
     assert!(problem.starts_with("uid 4 is not scored before epoch 4"), "{problem}");
 
-    // A round that only the barred miner answers is no failure of the scorer.
+    // A round that only the suspended miner answers is no failure of the scorer.
     let view = &validator.view;
     view.rounds().open(Round::new(&view.state(), Some(Role::Validator)));
     let responses = vec![response(3, 2)];

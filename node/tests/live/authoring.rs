@@ -379,7 +379,7 @@ fn an_upgrade_is_played_before_it_is_signed_and_can_be_cancelled() {
     assert_eq!(json_of(&home, "review")["revisions"], json!([]));
     assert_fails(&home, "review --undo 1", "cannot be undone");
 
-    // A testnet file that the user adds to a download is played.
+    // A testnet file that the user adds to a download is run.
     json_of(&home, "package download -o own");
     fs::copy(home.path("wine/testnet.toml"), home.path("own/testnet.toml")).unwrap();
     let played = json_of(&home, "dev own --once").to_string();

@@ -422,7 +422,7 @@ fn private_state_survives_repair_and_moves_with_key() {
     assert_eq!(private_state(&target), expected);
 }
 
-/// When a data directory changes hotkey, each key keeps its own signing history.
+/// When a data directory changes hotkey, each key keeps its own slashing-protection data.
 #[test]
 fn signing_history_is_separate_per_key() {
     let (home, dir) = stopped_node(3);

@@ -33,7 +33,7 @@ pub(super) struct Wanted {
     pub(super) lacks_milestones: bool,
     /// The end of that chain; `None` for genesis.
     pub(super) linked: Option<Milestone>,
-    /// The first epoch after the last jump.
+    /// The first epoch after the last snapshot sync.
     pub(super) jumped_to: Option<u64>,
     /// The last epoch whose result has been looked for.
     scanned: u64,

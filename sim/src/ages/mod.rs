@@ -1,7 +1,8 @@
 //! A subnet whose committee is replaced again and again, while its nodes prune their logs.
 //!
 //! Agreement is left out, so that many committees fit into a run. The ledger, the stores and the
-//! jumps are the production code. Each node has other certificates, and so other milestones.
+//! snapshot syncs are the production code. Each node has other certificates, and so other
+//! milestones.
 
 mod history;
 mod peers;

@@ -1,5 +1,5 @@
 //! Checker: task params change only to those of an operation in a cut, not before the epoch that it
-//! names, and at least `revision_delay` epochs after that cut. The exception is one return to the
+//! names, and at least `revision_delay` epochs after that cut. The exception is one rollback to the
 //! params before the last change.
 
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ pub(crate) struct Params {
     /// The first epoch in which each proposed value may apply, keyed by its encoding.
     earliest: BTreeMap<Vec<u8>, u64>,
     current: Vec<u8>,
-    /// The params that a return would restore, and the last epoch in which it can take effect.
+    /// The params that a rollback would restore, and the last epoch in which it can take effect.
     former: Option<(Vec<u8>, u64)>,
     has_votes: bool,
     /// The number of revisions that took effect.

@@ -36,7 +36,7 @@ pub(super) enum Incident {
     /// The agreement log is lost with the tables, which are rebuilt.
     LostLog,
     LostWatermark,
-    /// The node starts from a backup, which has no signing history.
+    /// The node starts from a backup, which has no slashing-protection data.
     Restore,
     /// The disk is lost, and the node has the setting `wait_if_empty`.
     EmptyStart,

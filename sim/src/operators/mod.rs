@@ -13,7 +13,8 @@ use crate::plan::{EPOCH_MS, Mode, Plan};
 use crate::random::Random;
 use crate::simulation::Simulation;
 
-/// Epoch lengths within which the subnet must continue. A validator may have to jump first.
+/// Epoch lengths within which the subnet must continue. A validator may have to use snapshot sync
+/// first.
 const RESUME_WITHIN: u64 = 40;
 /// The most incidents that follow a run's first one.
 const FURTHER_INCIDENTS: u64 = 3;
@@ -72,7 +73,7 @@ impl Simulation {
     /// they do, within the fault bound.
     fn settle(&mut self) -> bool {
         for at in 0..self.nodes.len() {
-            // The last archive may be lost, so any node may have to jump.
+            // The last archive may be lost, so any node may have to use snapshot sync.
             self.nodes[at].is_guided = true;
             self.switch_on(at);
         }

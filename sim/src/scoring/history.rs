@@ -48,7 +48,7 @@ pub(super) struct History {
     pub(super) excused: BTreeSet<(usize, u64)>,
     /// The epochs around an incident, in which any validator may lose its round.
     pub(super) disturbed: BTreeSet<u64>,
-    /// The validator, epoch and miner of each bar.
+    /// The validator, epoch and miner of each suspension.
     pub(super) bars: Vec<(usize, u64, usize)>,
 }
 

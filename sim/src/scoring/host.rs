@@ -59,7 +59,7 @@ struct Kept {
 
 impl Kept {
     /// Silent zeros can be told from bad answers only by an answer that has earned before, which
-    /// is a stated limitation. So the search plays them only after a round since the node's start.
+    /// is a stated limitation. So the search runs them only after a round since the node's start.
     fn answer(&self, miner: usize, task: usize) -> Answer {
         match Answer::of(&self.responses[miner].outputs[task]) {
             Answer::ZeroesScores if !self.follows_a_round => Answer::Valid(10),

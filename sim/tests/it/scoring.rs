@@ -2,7 +2,7 @@
 
 use ganglion_sim::scoring::{check, trace};
 
-/// Runs every fourth seed, because the seeds take turns in what they play.
+/// Runs every fourth seed, because the seeds take turns in what they simulate.
 fn assert_seeds_pass(first: u64) {
     let seeds = (first..if crate::SLOW { 1_000 } else { 4 }).step_by(4);
     for seed in seeds {

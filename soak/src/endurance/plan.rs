@@ -47,7 +47,7 @@ pub(super) struct Plan {
     /// takes a socket.
     pub(super) measured: [RangeInclusive<u64>; 2],
     /// Whether the run is long enough for pruning and for resource use to level off. Only then are
-    /// jumps and bounded growth required.
+    /// snapshot syncs and bounded growth required.
     pub(super) is_full: bool,
 }
 

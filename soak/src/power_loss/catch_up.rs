@@ -44,7 +44,7 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
             trial.recorder.attach(command, &dir);
             command.env("GANGLION_HISTORY_EPOCHS", HISTORY.to_string());
             command.env("GANGLION_SNAPSHOT_EVERY", "64");
-            // A node that prunes its log would jump to a snapshot instead.
+            // A node that prunes its log would use snapshot sync instead.
             command.env("GANGLION_PRUNE_LOG", "false");
         })?;
         let reported = watch(&mut cluster, observer, EPOCHS)?;

@@ -1,4 +1,4 @@
-//! Power loss in an observer that returns after its peer has pruned, and so jumps to a snapshot.
+//! Power loss in an observer that returns after its peer has pruned, and so uses snapshot sync.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -65,8 +65,8 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
     Ok(())
 }
 
-/// Restarts the node, which must be entirely before or after the jump and keep all its earlier
-/// results.
+/// Restarts the node, which must be entirely before or after the snapshot sync and keep all its
+/// earlier results.
 fn restart(complete: &Specimen, dir: &Path) -> Result<Resumed, String> {
     let resumed = complete.identity.start(dir)?;
     if resumed.epoch != LEFT && resumed.epoch < SNAPSHOT {

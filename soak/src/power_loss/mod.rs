@@ -7,9 +7,9 @@
 //! 3. The node's startup code opens the result, which must contain everything that was reported,
 //!    served or signed by then.
 //!
-//! The processes are a validator in its subnet, an observer that catches up, one that jumps to a
-//! snapshot, one that prunes its log, a repair, an archive that fills its gaps, a writer that keeps
-//! rewriting its database, and migrations of the releases' directories.
+//! The processes are a validator in its subnet, an observer that catches up, one that uses
+//! snapshot sync, one that prunes its log, a repair, an archive that fills its gaps, a writer
+//! that keeps rewriting its database, and migrations of the releases' directories.
 
 mod catch_up;
 mod disk_model;

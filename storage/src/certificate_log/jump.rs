@@ -60,13 +60,13 @@ impl CertificateLog {
 }
 
 impl CertificateReader {
-    /// Whether a jump skipped this epoch.
+    /// Whether a snapshot sync skipped this epoch.
     pub(crate) fn is_skipped(&self, epoch: u64) -> bool {
         self.range().is_some_and(|(first, last)| (first..=last).contains(&epoch))
             && self.0.segment_of(epoch).is_none()
     }
 
-    /// The runs of epochs between jumps, oldest first.
+    /// The runs of epochs between snapshot syncs, oldest first.
     pub(crate) fn runs(&self) -> Vec<RangeInclusive<u64>> {
         let segments = self.0.segments.read().unwrap_or_else(PoisonError::into_inner);
         let runs = segments.chunk_by(|left, right| left.jumps == right.jumps).filter_map(|run| {

@@ -11,7 +11,7 @@
 //!                                                └ hash of the record before; of the file's header for the first
 //! ```
 //!
-//! Epochs are consecutive, except where the node jumped to a snapshot.
+//! Epochs are consecutive, except where the node used snapshot sync.
 //!
 //! Opening verifies the hash chain of the record headers (only in recent
 //! segments when a node starts) and the payloads near the end. Every record is also verified when
@@ -56,9 +56,9 @@ use crate::{
     lock::DirectoryLock,
 };
 
-/// The format that this release writes, until the node first jumps to a snapshot.
+/// The format that this release writes, until the node first uses snapshot sync.
 pub const FORMAT: u32 = 2;
-/// The format of the segments from the first jump on.
+/// The format of the segments from the first snapshot sync on.
 pub(crate) const FORMAT_WITH_JUMPS: u32 = 3;
 /// The format of the marker that replaces deleted segments, and the newest that this release reads.
 pub(crate) const FORMAT_PRUNED: u32 = 4;
@@ -125,7 +125,7 @@ struct Segment {
     range: Option<(u64, u64)>,
     /// The last epoch in this segment that is stored without items.
     last_cut: Option<u64>,
-    /// Number of jumps up to this segment.
+    /// Number of snapshot syncs up to this segment.
     jumps: u32,
 }
 
@@ -491,7 +491,7 @@ impl CertificateReader {
     }
 
     /// The first epoch that compaction has not reached. It precedes [`Self::whole_from`] while the
-    /// epochs before a jump still have their items.
+    /// epochs before a snapshot sync still have their items.
     pub(crate) fn uncompacted_from(&self) -> Option<u64> {
         let segments = self.0.segments.read().unwrap_or_else(PoisonError::into_inner);
         let first = segments.iter().find_map(|segment| {

@@ -89,7 +89,7 @@ fn with_placeholders(paths: &Paths, segment: &Planned) -> io::Result<Vec<(u64, L
     let mut intact = BTreeMap::from_iter(segment.remains.records(paths)?);
     let mut records = Vec::new();
     for epoch in segment.epochs.clone() {
-        // No rebuild may start before a jump, whatever is fetched for its first epoch.
+        // No rebuild may start before a snapshot sync, whatever is fetched for its first epoch.
         let has_items = segment.has_items && !(segment.is_jump && records.is_empty());
         let placeholder = if has_items { Logged::Whole } else { Logged::Cut };
         records.push((epoch, intact.remove(&epoch).unwrap_or(placeholder(Vec::new()))));

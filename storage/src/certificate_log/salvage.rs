@@ -164,7 +164,7 @@ pub(crate) fn rewrite(
     let mut previous = None;
     salvage_from(disk.as_ref(), from, subnet, first, |epoch, record| {
         let has_items = matches!(record, Logged::Whole(_));
-        // A jump to the very next epoch leaves no gap, but its record lacks items.
+        // A snapshot sync to the very next epoch leaves no gap, but its record lacks items.
         let is_jump = |(last, had_items)| epoch != last + 1 || (had_items && !has_items);
         if previous.replace((epoch, has_items)).is_some_and(is_jump) {
             log.jump(epoch, &record)

@@ -47,7 +47,7 @@ struct Sample {
 
 impl Sample {
     /// The segments between this one and `later`, if they must all be alike. Items are pruned
-    /// oldest first, and only a jump leaves a segment short.
+    /// oldest first, and only a snapshot sync leaves a segment short.
     fn infer(&self, later: &Self, segment_epochs: u64) -> Option<Vec<Segment>> {
         let ((_, ends), (begins, later_ends)) = self.segment.range.zip(later.segment.range)?;
         let between = self.segment.ordinal + 1..later.segment.ordinal;

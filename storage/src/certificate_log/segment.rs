@@ -35,8 +35,8 @@ pub(super) struct SegmentHeader {
     pub(super) link: [u8; 32],
     /// The original hash of this segment's last record if it has been compacted; zero otherwise.
     pub(super) end: [u8; 32],
-    /// Number of jumps up to this segment's first record. Epochs may be missing before a segment
-    /// that raises it.
+    /// Number of snapshot syncs up to this segment's first record. Epochs may be missing before a
+    /// segment that raises it.
     pub(super) jumps: u32,
 }
 

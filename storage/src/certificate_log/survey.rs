@@ -278,7 +278,7 @@ impl Plan {
         let next_header = next.and_then(|next| next.header);
         let block_start = |epoch: u64| epoch - epoch.saturating_sub(1) % paths.segment_epochs;
 
-        // Epochs may be missing only before a segment that raises the number of jumps.
+        // Epochs may be missing only before a segment that raises the number of snapshot syncs.
         let follows = previous.map_or(0, |previous| previous.epochs.end() + 1);
         let own_first = remains.exact_first().or(remains.first().map(block_start)).unwrap_or(0);
         let jumps = match (remains.header, previous) {
@@ -334,7 +334,7 @@ impl Plan {
         if remains.first().is_none() {
             has_items =
                 previous.is_some_and(|previous| previous.has_items) && is_followed && !is_jump;
-            // The jump that the next segment counts may have been in this one.
+            // The snapshot sync that the next segment counts may have been in this one.
             self.lost.insert(first..=next_first.unwrap_or(0).saturating_sub(1));
         }
         self.segments.push(Planned {

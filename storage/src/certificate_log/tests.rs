@@ -408,7 +408,8 @@ fn a_disk_failure_during_compaction_loses_no_epoch() {
     }
 }
 
-/// Some of these jumps make up for the segments that they shorten, so sizes alone would mislead.
+/// Some of these snapshot syncs make up for the segments that they shorten, so sizes alone would
+/// mislead.
 #[test]
 fn a_quick_open_and_a_repair_find_every_gap() {
     for (left, target) in [(30, 31), (30, 32), (30, 36), (32, 36), (29, 1_000), (1, 8)] {

@@ -129,7 +129,7 @@ impl ResultWriter {
         starts
     }
 
-    /// Whether `epoch` lies in a gap after a file, as a jump leaves it.
+    /// Whether `epoch` lies in a gap after a file, as a snapshot sync leaves it.
     fn ends_before(&self, first: u64, epoch: u64) -> bool {
         let has_later = lock(&self.files.0.files).range(epoch..).next().is_some();
         if !has_later || self.file_start(epoch) <= first {

@@ -20,7 +20,7 @@ fn stopped(seed: u64, stakes: &[u64]) -> Cluster {
     cluster
 }
 
-/// Starts a node with the epochs up to `last`, and without its signing history.
+/// Starts a node with the epochs up to `last`, and without its slashing-protection data.
 fn start_from(cluster: &mut Cluster, at: usize, last: u64, doubt: Option<Doubt>) {
     cluster.forget_signing(at);
     let disk = cluster.disk(at);

@@ -370,8 +370,8 @@ fn normal(seed: &mut u64) -> f64 {
     (0..12).map(|_| uniform()).sum::<f64>() - 6.0
 }
 
-/// Plays seeded duels for each gain and noise, over several holds and committees. Returns the share
-/// of each kind of estimate that was within a factor of two, among the duels that were won.
+/// Simulates seeded duels for each gain and noise, over several holds and committees. Returns the
+/// share of each kind of estimate that was within a factor of two, among the duels that were won.
 fn study(duels: &[(f64, f64)], seeds: u64) -> BTreeMap<&'static str, f64> {
     let mut hits = BTreeMap::new();
     let mut won = 0;

@@ -60,8 +60,8 @@ impl Project {
                 || needed.iter().any(|file| file == path))
     }
 
-    /// Lists what a play of the project depends on, even while it cannot be packed: the files that
-    /// would be, and the modules of unpacked miners. Returns `None` above `entries_max`.
+    /// Lists what a local run of the project depends on, even while it cannot be packed: the files
+    /// that would be, and the modules of unpacked miners. Returns `None` above `entries_max`.
     #[doc(hidden)]
     #[must_use]
     pub fn sources(&self, dir: &Path, entries_max: usize) -> Option<Vec<String>> {

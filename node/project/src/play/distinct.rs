@@ -1,6 +1,6 @@
 //! Says which tasks are the same, for the statistics of a comparison and of a forecast.
 //!
-//! Many seeds draw the same row of a small data set, and a row that is played again is no new
+//! Many seeds draw the same row of a small data set, and a row that is run again is no new
 //! evidence. That holds even if the validator shuffles its options or adds a nonce.
 
 use std::collections::{BTreeMap, BTreeSet};

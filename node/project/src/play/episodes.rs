@@ -1,4 +1,4 @@
-//! Support for episodes (multi-step tasks) in a play.
+//! Support for episodes (multi-step tasks) in a local run.
 
 use std::io;
 use std::time::Duration;

@@ -26,7 +26,7 @@ use crate::readme::warnings::unusable_sample;
 const NOT_DATA: [&str; 10] = ["py", "pyc", "so", "sh", "js", "mjs", "ts", "wasm", "toml", "md"];
 const CURE: &str = "Miners can look answers up: see docs/guides/data.md.";
 
-/// The observations of one play.
+/// The observations of one local run.
 #[derive(Debug, Default)]
 pub struct Exposure {
     /// The packaged data files.
@@ -102,7 +102,8 @@ impl Exposure {
 
     /// Counts tasks, each of which came from another seed or position.
     pub(super) fn count(&self, validator: &WorkerHandle, tasks: &[MadeTask]) {
-        // An episode only begins with its input, and live data changes more slowly than a play.
+        // An episode only begins with its input, and live data changes more slowly than a local
+        // run.
         if validator.has_feature(EPISODES) || validator.has_feature(LIVE_DATA) {
             return;
         }

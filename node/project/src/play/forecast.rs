@@ -28,7 +28,7 @@ const HELPS_PERCENT: u64 = 75;
 /// The time from submitting to leading for each of [`GAINS`]; `None` if the trial would end first.
 type Wins = [Option<Period>; 2];
 
-/// How long trials against a play's best submission would take.
+/// How long trials against a local run's best submission would take.
 #[derive(Debug)]
 pub(super) struct Forecast {
     measured: Measured,

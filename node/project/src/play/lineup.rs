@@ -1,4 +1,4 @@
-//! Plays a package's validator against a line-up of miners, on every track.
+//! Runs a package's validator against a line-up of miners, on every track.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -33,7 +33,7 @@ const ROUNDS: u32 = 8;
 /// Rounds of a competition, each of which loads every submission.
 const SUBMISSION_ROUNDS: u32 = 3;
 
-/// What a miner plays with.
+/// The program or submission that a miner runs.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Entry {
     /// A program that answers tasks.
@@ -47,9 +47,9 @@ pub enum Entry {
 pub struct Player {
     /// Its name in the table.
     pub name: String,
-    /// What it plays with.
+    /// The program or submission that it runs.
     pub entry: Entry,
-    /// `None` plays on every track.
+    /// `None` runs on every track.
     pub track: Option<String>,
     /// The number of miners that run it.
     pub copies: u32,
@@ -65,7 +65,7 @@ impl Player {
     }
 }
 
-/// Who plays, and in which subnet.
+/// The miners of a local run, and its subnet.
 #[derive(Debug)]
 pub struct Lineup<'a> {
     /// The task, schedule and rules. Its participants do not matter.
@@ -143,7 +143,7 @@ impl<'a> Lineup<'a> {
         }
     }
 
-    /// Returns the tracks that are played. A subnet without tracks has one without a name.
+    /// Returns the tracks that are run. A subnet without tracks has one without a name.
     #[must_use]
     pub fn tracks(&self) -> Vec<Option<String>> {
         self.scorers.iter().map(|(name, _)| name.clone()).collect()
@@ -166,10 +166,10 @@ impl<'a> Lineup<'a> {
         self.players.push(Player::new("yours", entry, true));
     }
 
-    /// Plays every track. One without players only makes tasks, and has no table.
+    /// Runs every track. One without miners only makes tasks, and has no table.
     ///
     /// # Errors
-    /// If a round cannot be played at all.
+    /// If a round cannot be run at all.
     pub async fn play(&self, progress: &mut dyn Progress) -> Result<Vec<Standings>, Failure> {
         check_marking(&self.installed.project, &self.manifest.hyperparameters)?;
         let is_marked = self.manifest.hyperparameters.active_marking().is_some();

@@ -1,7 +1,7 @@
-//! Plays rounds without a network, for the author's commands, reviews and a node's test rounds.
+//! Runs rounds without a network, for the author's commands, reviews and a node's test rounds.
 //!
-//! A `Plan` is the subnet that is imitated. `rounds` plays workers in it, and `evaluating` a
-//! competition's entries. A `Lineup` plays either on every track, and gives `Standings`.
+//! A `Plan` is the subnet that is imitated. `rounds` runs workers in it, and `evaluating` a
+//! competition's entries. A `Lineup` runs either on every track, and gives `Standings`.
 //! `comparison` says whether one entry is better than another.
 
 pub(crate) mod advice;

@@ -8,7 +8,7 @@ use super::standings::Standing;
 /// With fewer distinct tasks, a standard deviation is little more than a guess.
 const TASKS_MIN: usize = 30;
 
-/// What a play shows about trials against its best submission.
+/// What a local run shows about trials against its best submission.
 #[derive(Clone, Debug)]
 pub(super) struct Measured {
     /// The best submission.
@@ -17,7 +17,7 @@ pub(super) struct Measured {
     /// The size of its archive.
     pub(super) bytes: u64,
     pub(super) times: Vec<TimeUse>,
-    /// The submission that it was paired with, if the play had another working model.
+    /// The submission that it was paired with, if the local run had another working model.
     pub(super) rival: Option<String>,
     /// The number of distinct tasks.
     pub(super) tasks: usize,
@@ -26,8 +26,8 @@ pub(super) struct Measured {
 }
 
 impl Measured {
-    /// Measures the rows, of which the best is first. The play repeated `repeats` of its tasks.
-    /// Returns `None` unless the best one is a submission that works.
+    /// Measures the rows, of which the best is first. The local run repeated `repeats` of its
+    /// tasks. Returns `None` unless the best one is a submission that works.
     pub(super) fn of(rows: &[Standing], repeats: usize) -> Option<Self> {
         let best = rows.first().filter(|row| row.problems.is_empty() && row.score > 0.0)?;
         let own: Vec<f64> = best.task_scores.iter().flatten().map(|it| as_score(*it)).collect();
@@ -88,7 +88,7 @@ fn standard_deviation(values: &[f64]) -> f64 {
 mod tests {
     use super::*;
 
-    /// Returns a submission that has played two rounds of 50 tasks.
+    /// Returns a submission that has run two rounds of 50 tasks.
     fn row(name: &str, score_of: impl Fn(i64) -> i64) -> Standing {
         let round = |first: i64| (first..first + 50).map(&score_of).collect();
         let task_scores = vec![round(0), round(50)];

@@ -1,4 +1,4 @@
-//! The subnet that a play imitates.
+//! The subnet that a local run imitates.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -23,7 +23,7 @@ pub const PLAY_TIME: Duration = Duration::from_secs(30);
 /// It is long, so that slow workers are measured rather than cut off.
 pub(super) const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The validator, task and schedule of a play.
+/// The validator, task and schedule of a local run.
 #[derive(Debug)]
 pub struct Plan {
     /// The validator, whose command is empty until one is named.
@@ -34,7 +34,7 @@ pub struct Plan {
     pub subnet: String,
     /// The task. An empty `task_type` means that the workers' `hello` replies determine it.
     pub task: TaskSpec,
-    /// The track that is played. Its params are merged into those of `task`.
+    /// The track that is run. Its params are merged into those of `task`.
     pub track: Option<String>,
     /// All tracks of the subnet.
     pub tracks: Tracks,
@@ -46,11 +46,11 @@ pub struct Plan {
     pub epochs_before: u64,
     /// Number of rounds.
     pub rounds: Option<u32>,
-    /// Without `rounds`, play ends after this many rounds, or this long.
+    /// Without `rounds`, the run ends after this many rounds, or this long.
     pub enough: (u32, Duration),
     /// The schedule of a round.
     pub times: RoundTimes,
-    /// Whether exceeding `times` fails the play, or is only reported.
+    /// Whether exceeding `times` fails the local run, or is only reported.
     pub enforced: bool,
     /// The least time for each step of the validator, and for the answers unless `enforced`.
     pub patience: Duration,
@@ -127,7 +127,7 @@ impl Plan {
         }
     }
 
-    /// Plays a package's validator on `data`, or else on its stand-in, with all state below `dir`.
+    /// Runs a package's validator on `data`, or else on its stand-in, with all state below `dir`.
     /// Returns the package's miner.
     pub fn use_package(
         &mut self,

@@ -1,4 +1,4 @@
-//! Collects and formats the scorer's reasons for a play, as a miner would receive them.
+//! Collects and formats the scorer's reasons for a local run, as a miner would receive them.
 
 use ganglion_worker::Scored;
 use ganglion_worker::reasons::Reasons;

@@ -49,7 +49,7 @@ enum Obstacle {
     Difference([Option<i64>; 2]),
 }
 
-/// The check of one play. By default it is off, and keeps nothing.
+/// The check of one local run. By default it is off, and keeps nothing.
 #[derive(Debug, Default)]
 pub struct RepeatCheck(Option<Mutex<Record>>);
 

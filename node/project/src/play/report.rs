@@ -277,7 +277,7 @@ impl Outcome {
     /// Gives the verdict.
     ///
     /// # Errors
-    /// The first reason why the play failed.
+    /// The first reason why the local run failed.
     pub fn check(&self, plan: &Plan) -> Result<(), Failure> {
         let first = self.problems(plan).into_iter().next();
         first.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))

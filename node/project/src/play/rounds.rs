@@ -1,4 +1,4 @@
-//! Plays rounds between a validator's worker and some miners', without a network.
+//! Runs rounds between a validator's worker and some miners', without a network.
 
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use super::starting::{explain, failed, miner_hotkey, spawn, spawn_as, start};
 use super::weighing::{self, Weighing, check_features};
 use crate::progress::Progress;
 
-/// Without `--rounds`, the maximum number of rounds to play while waiting for `weigh` to return a
+/// Without `--rounds`, the maximum number of rounds to run while waiting for `weigh` to return a
 /// weight.
 const WEIGH_ROUNDS: u32 = 16;
 /// Maximum total size of one round's inputs and secrets, which are kept in memory.
@@ -34,7 +34,7 @@ struct Workers<'a> {
     miners: Vec<(&'a str, WorkerHandle)>,
 }
 
-/// Plays the rounds with one miner.
+/// Runs the rounds with one miner.
 ///
 /// # Errors
 /// If a worker does not start, or no tasks are made.
@@ -46,7 +46,7 @@ pub async fn play(
     Ok(play_all(plan, &[("miner", miner)], progress).await?.swap_remove(0))
 }
 
-/// Plays the rounds, then checks that a second validator process makes the same tasks. Returns an
+/// Runs the rounds, then checks that a second validator process makes the same tasks. Returns an
 /// outcome for each miner, which is given as its name in errors and its program.
 pub(super) async fn play_all(
     plan: &Plan,
@@ -179,7 +179,8 @@ impl Workers<'_> {
     }
 
     /// Has the miners answer one round's tasks, and the validator score and weigh them. A crash
-    /// of the scorer ends the play, because every further one would wait longer for its restart.
+    /// of the scorer ends the local run, because every further one would wait longer for its
+    /// restart.
     async fn play_round(
         &self,
         plan: &Plan,

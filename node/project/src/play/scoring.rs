@@ -1,4 +1,4 @@
-//! Has the validator's worker score one batch of a play, by the rules of a real round.
+//! Has the validator's worker score one batch of a local run, by the rules of a real round.
 
 use std::ops::ControlFlow;
 use std::time::Duration;

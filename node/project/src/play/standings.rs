@@ -127,7 +127,7 @@ impl Standings {
         notes.extend(advice::headroom_notes(&rows, &plan.reader));
         if is_whole {
             warnings.extend(advice::of_pay(plan, &rows));
-            // Only the author, whose play has all the miners, can change the scorer's metrics.
+            // Only the author, whose local run has all the miners, can change the scorer's metrics.
             notes.extend(metric_advice::warnings(&rows));
         }
         let pay = is_whole.then(|| track.map_or(1.0, |track| f64::from(track.share) / 1e6));

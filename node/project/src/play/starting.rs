@@ -1,4 +1,4 @@
-//! Starts the workers of a play, and explains why one does not start.
+//! Starts the workers of a local run, and explains why one does not start.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -132,7 +132,7 @@ pub async fn first_start<'a>(
     }
 }
 
-/// Returns the failure of a play whose step `what` went wrong.
+/// Returns the failure of a local run whose step `what` went wrong.
 #[must_use]
 pub fn failed(what: &str, error: &WorkerError) -> Failure {
     Failure::check(Code::WORKER_FAILED, format!("{what}: {}", explain(error)))

@@ -143,7 +143,7 @@ impl Contestant {
         }
     }
 
-    /// Lets the rounds so far decide whether it passes. A comparison plays as many more as fit into
+    /// Lets the rounds so far decide whether it passes. A comparison runs as many more as fit into
     /// its time, and an exit code must not depend on the machine's speed.
     pub(super) fn settle(&mut self) {
         self.settled = Some(self.problem().map_or(Ok(()), Err));

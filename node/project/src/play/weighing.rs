@@ -1,4 +1,4 @@
-//! The part of a play for a validator that sets its own weights.
+//! The part of a local run for a validator that sets its own weights.
 
 use std::time::Duration;
 

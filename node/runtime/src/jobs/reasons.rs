@@ -95,7 +95,7 @@ const fn turn_text(status: Status) -> Option<&'static str> {
     }
 }
 
-/// Explains a bar, to its miner and to the validator.
+/// Explains a suspension, to its miner and to the validator.
 pub(super) fn bar_text(Bar { fault, until, .. }: Bar) -> String {
     let effect = match fault {
         Fault::Crash => "crashed",

@@ -73,7 +73,7 @@ struct Account {
     waiting: VecDeque<(u64, oneshot::Sender<()>)>,
     /// For how many seconds its longest call had run that the last round's deadline cut off.
     cut_off: Option<f64>,
-    /// The length of its last bar in rounds, and the last epoch of that bar.
+    /// The length of its last suspension in rounds, and the last epoch of that suspension.
     bar: (u64, u64),
 }
 
@@ -105,7 +105,7 @@ impl Queue {
         self.cut_off_share = std::mem::take(&mut self.next_cut_off_share);
         let suspect = self.take_suspect();
 
-        // Giving up the permit for a while clears neither a debt nor a bar.
+        // Giving up the permit for a while clears neither a debt nor a suspension.
         self.validators.retain(|validator, account| {
             account.has_more = false;
             round.stakes.contains_key(validator)

@@ -10,8 +10,8 @@
 //! ```
 //! Any other failure stops the node: see `docs/spec/storage.md`, section 7.
 //!
-//! A [jump](crate::returning) to a snapshot also reopens the store, but without a suspension.
-//! Reopening completes the jump, as it would after a crash.
+//! A [snapshot sync](crate::returning) also reopens the store, but without a suspension.
+//! Reopening completes the snapshot sync, as it would after a crash.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -225,7 +225,7 @@ impl DriverThread {
             let (mailbox, arrivals) = &self.mailbox;
             let received = mailbox.recv_timeout(Duration::from_millis(200));
             match received.inspect(|_| _ = arrivals.take()) {
-                // This stop message requests a jump to a snapshot. Discard the snapshot; the search
+                // This stop message requests a snapshot sync. Discard the snapshot; the search
                 // is repeated once the node has resumed.
                 Ok(DriverMessage::Stop) if self.pending_jump.take().is_some() => {}
                 Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => {

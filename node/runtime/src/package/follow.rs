@@ -80,7 +80,7 @@ enum Step {
     Acquire,
     /// Installs the package's requirements.
     Prepare,
-    /// Plays a test round with the params of this revision.
+    /// Runs a test round with the params of this revision.
     Try(u64),
 }
 

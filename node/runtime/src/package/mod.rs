@@ -3,8 +3,8 @@
 //! This module bypasses the driver and follows the certified state. `schedule` reads the packages
 //! from the ledger, and `follow` runs a task for each: `transfer` fetches its archive, and
 //! `ganglion-project` unpacks it and, with consent, installs its requirements. `policy` decides which
-//! program the worker runs and which notices the operator sees. On a validator, `trial` plays a round
-//! of each approved upgrade.
+//! program the worker runs and which notices the operator sees. On a validator, `trial` runs a
+//! round of each approved upgrade.
 
 mod api;
 mod follow;

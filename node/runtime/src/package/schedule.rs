@@ -53,7 +53,7 @@ impl Schedule {
             }
         }
 
-        // A decided return is an upgrade to the former package.
+        // A decided rollback is an upgrade to the former package.
         let last = last_upgrade(state);
         pending.extend(last.and_then(|last| {
             Some(Pending {

@@ -1,4 +1,4 @@
-//! Plays one round of an approved upgrade on a validator, before it takes effect
+//! Runs one round of an approved upgrade on a validator, before it takes effect
 //! (`docs/spec/packages.md`, "Test rounds").
 
 use std::path::Path;
@@ -25,7 +25,7 @@ const STEP_MS: u64 = 300_000;
 const REASON_CHARS: usize = 300;
 
 impl Packages {
-    /// Plays a round on each track, and records the outcome.
+    /// Runs a round on each track, and records the outcome.
     pub(super) async fn try_revision(&self, revision: u64, id: PackageId) {
         let state = self.0.view.state();
         let installed =
@@ -120,7 +120,7 @@ fn manifest_of(state: &State, revision: u64) -> Option<Manifest> {
 }
 
 /// A trial starts a scorer and a miner, each of which is taken to need as much as the running scorer.
-/// Validators play at about the same time, so a shortage could end all their real scorers at once.
+/// Validators test at about the same time, so a shortage could end all their real scorers at once.
 fn lack_of_memory(memory: Memory, scorer_bytes: u64) -> Option<String> {
     let needed = scorer_bytes.saturating_mul(2);
     let [wanted, free] = [needed, memory.available].map(show_bytes);

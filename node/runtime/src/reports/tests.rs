@@ -129,7 +129,7 @@ impl Subnet {
         Item::sign(subnet, Body::WeightCommit(commit), &key(number))
     }
 
-    /// Plays a round in which the validators give the miner these scores, and a tenth as its loss.
+    /// Runs a round in which the validators give the miner these scores, and a tenth as its loss.
     fn round(&mut self, scores: [i64; 3], publishes: bool) {
         let epoch = self.state.next_epoch();
         let mut items = std::mem::take(&mut self.reveals);

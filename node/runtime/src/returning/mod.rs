@@ -147,7 +147,7 @@ struct Host {
 struct Shown {
     state: Option<CatchUpState>,
     obstacle: Option<Obstacle>,
-    /// The cut of the last snapshot that the node jumped to.
+    /// The cut of the last snapshot that the node synced from.
     adopted: Option<Cut>,
 }
 

@@ -47,7 +47,7 @@ impl Joiner<'_> {
         self.run(events, records, |joiner| Box::pin(joiner.join())).await
     }
 
-    /// Like [`Self::join`], but without a snapshot if that takes a jump.
+    /// Like [`Self::join`], but without a snapshot if the node would have to skip epochs.
     pub(crate) async fn join_nearby(
         &self,
         events: &mut mpsc::Receiver<p2p::Event>,

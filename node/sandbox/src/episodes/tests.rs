@@ -43,7 +43,7 @@ impl Tasks for [&str; 3] {
     }
 }
 
-/// Plays three episodes, with the policies `WIN`, `policy` and `WIN`.
+/// Runs three episodes, with the policies `WIN`, `policy` and `WIN`.
 async fn play(policy: &str, time: Duration, budget: Duration) -> (Played, Evaluation) {
     let shell = |script: &str| ["/bin/sh", "-c", script].map(String::from).to_vec();
     let worker =

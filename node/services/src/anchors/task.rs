@@ -303,7 +303,7 @@ impl Task {
         Ok(next)
     }
 
-    /// Skips the epochs that a jump to a snapshot passed over, since the node has no cuts for them.
+    /// Skips the epochs that a snapshot sync passed over, since the node has no cuts for them.
     fn skip_jumped_epochs(&mut self) -> Result<(), OutboxError> {
         let Some(reader) = self.cuts.0.reader() else { return Ok(()) };
         let run = runs(&reader).last().map(|run| *run.start());

@@ -28,7 +28,7 @@ pub fn load_outcomes(view: &View, config: &Config) {
 pub(super) fn load_from(view: &View, dir: &Path, configured_role: Option<Role>) {
     let file = dir.join(FILE);
 
-    // A key whose signing history was exported works on another machine now.
+    // A key whose slashing-protection data was exported works on another machine now.
     let is_here = |known: &Membership| {
         known.hotkey.parse::<Hotkey>().is_ok_and(|hotkey| !was_exported(dir, hotkey.as_bytes()))
     };

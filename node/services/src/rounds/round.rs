@@ -48,7 +48,7 @@ pub struct Round {
     pub(super) role: Option<Role>,
     pub(super) finished: bool,
     /// When the record was opened, in Unix milliseconds, if it is the first of this process. An
-    /// earlier process may have played that round.
+    /// earlier process may have run that round.
     pub(super) first_opened_ms: Option<u64>,
     problems: Vec<(Cause, String)>,
     /// How this node lagged, if that explains its problems.

@@ -1,4 +1,4 @@
-//! The subnet of a local node, for the commands that play its rounds: the parameters in force, and
+//! The subnet of a local node, for the commands that run its rounds: the parameters in force, and
 //! the package under the node's consent and confinement.
 
 use std::path::Path;
@@ -164,7 +164,7 @@ impl Joined {
         u32::try_from(seats.seats.iter().filter(|seat| seat.seated).count().max(1)).ok()
     }
 
-    /// Lines up a package. If it has no validator, the built-in scorer plays, with the node's model
+    /// Lines up a package. If it has no validator, the built-in scorer runs, with the node's model
     /// server as its reference.
     pub(super) fn lineup<'a>(
         &self,
@@ -185,7 +185,8 @@ impl Joined {
         Ok(lineup)
     }
 
-    /// Warns if this validator's test set does not fit an upgrade, which plays on the stand-in anyway.
+    /// Warns if this validator's test set does not fit an upgrade, which runs on the stand-in
+    /// anyway.
     pub(crate) fn warn_of_unfit_data(&self, upgrade: &Project) {
         let status = self.client.as_ref().and_then(|it| it.get::<Status>("/v1/status").ok());
         if upgrade.public_data.is_none() || status.is_some_and(|it| it.role != "validator") {

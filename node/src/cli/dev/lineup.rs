@@ -1,4 +1,4 @@
-//! The plays of `dev`, `launch`, `propose` and `review`, and how their results are printed.
+//! The local runs of `dev`, `launch`, `propose` and `review`, and how their results are printed.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::cli::worker::until_stopped;
 use crate::diagnostics::Code;
 use crate::files::FileError;
 
-/// Plays every track, and shows the workers' output if that fails.
+/// Runs every track, and shows the workers' output if that fails.
 pub(super) async fn play(lineup: &Lineup<'_>) -> Result<Vec<Standings>, Failure> {
     let tails = Arc::new(Tails::default());
     // The runtime has one thread, so this reaches the workers' tasks.
@@ -51,7 +51,7 @@ pub(super) fn text(standings: &Standings) -> String {
     format!("\n{text}")
 }
 
-/// A project's directory, packed once, so that exactly these files are played and published.
+/// A project's directory, packed once, so that exactly these files are run and published.
 pub(crate) struct Project {
     pub(crate) dir: PathBuf,
     pub(crate) packed: Packed,
@@ -82,7 +82,7 @@ impl Project {
         workspace.install_own(&self.dir, &self.packed, host, &mut ProgressLine::new()).await
     }
 
-    /// Plays it in the subnet of `manifest`, with the miners of its testnet file. `adjust` may
+    /// Runs it in the subnet of `manifest`, with the miners of its testnet file. `adjust` may
     /// change the line-up first.
     pub(super) async fn play(
         &self,
@@ -109,7 +109,8 @@ impl Project {
         self.play_with_front_page(&lineup).await
     }
 
-    /// Plays, and adds what the front page would drop to the notes, which do not fail `--strict`.
+    /// Runs the project, and adds what the front page would drop to the notes, which do not fail
+    /// `--strict`.
     async fn play_with_front_page(&self, lineup: &Lineup<'_>) -> Result<Vec<Standings>, Failure> {
         let mut dropped = front_page_warnings(&self.dir, &lineup.installed.dir, &lineup.tracks());
         let mut tables = play(lineup).await?;
@@ -125,7 +126,7 @@ impl Project {
         Ok(tables)
     }
 
-    /// Plays the project, prints the tables to standard error, and fails if the subnet would not
+    /// Runs the project, prints the tables to standard error, and fails if the subnet would not
     /// work. Without `uses_data`, the scorer gets the stand-in.
     pub(crate) fn check(
         &self,
@@ -165,7 +166,7 @@ fn note_all(tables: &[Standings]) -> Result<(), Failure> {
     tables.iter().try_for_each(Standings::check)
 }
 
-/// Plays the package that `params` name, which the node must hold, with those params. It runs
+/// Runs the package that `params` name, which the node must hold, with those params. It runs
 /// confined, and the caller must have the user's consent. Returns whether answers were scored.
 pub(crate) fn try_confined(
     node: &Joined,

@@ -1,4 +1,4 @@
-//! `ganglion dev`: plays a project's rounds without a network, and again after each edit.
+//! `ganglion dev`: runs a project's rounds without a network, and again after each edit.
 
 pub(crate) mod joined;
 pub(crate) mod lineup;
@@ -33,7 +33,7 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::FileError;
 
-/// After an edit, no further round begins once the play has taken this long.
+/// After an edit, no further round begins once the local run has taken this long.
 const EDIT_TIME: Duration = Duration::from_millis(700);
 const WORST_TASK: &str = "worst-task";
 
@@ -101,7 +101,7 @@ pub(crate) struct DevArgs {
 }
 
 impl DevArgs {
-    /// Creates the arguments that play once in the current directory.
+    /// Creates the arguments that run once in the current directory.
     pub(super) fn once(api: ApiArgs) -> Self {
         let dir = ".".into();
         let command = Vec::new();
@@ -199,10 +199,10 @@ fn no_node(dir: &Path) -> Failure {
     Failure::input(Code::PACKAGE_PROJECT, message).with_hint(hint)
 }
 
-/// The tables of a play, or `None` if an edit ended it.
+/// The tables of a local run, or `None` if an edit ended it.
 type Played = Result<Option<Vec<Standings>>, Failure>;
 
-/// Ends a play at an edit, because its result would be out of date.
+/// Ends a local run at an edit, because its result would be out of date.
 async fn until_edited(
     watched: Option<&Watched>,
     play: impl Future<Output = Result<Vec<Standings>, Failure>>,
@@ -235,7 +235,7 @@ impl Session<'_> {
         Watched::of(&self.dir, named)
     }
 
-    /// An edit never ends an installation, which the next play would only begin again.
+    /// An edit never ends an installation, which the next local run would only begin again.
     async fn play(&self, watched: Option<&Watched>) -> Played {
         let time = if watched.is_some() { EDIT_TIME } else { PLAY_TIME };
         if let Some(path) = &self.args.submission {
@@ -273,7 +273,7 @@ impl Session<'_> {
     /// Adds the entry of `--leader` or `--against` to each track.
     fn add_rivals(&self, lineup: &mut Lineup<'_>, client: Option<&Client>) -> Result<(), Failure> {
         if lineup.manifest.hyperparameters.extensions.competition.is_none() {
-            // The play explains that only a competition takes submissions.
+            // The local run explains that only a competition takes submissions.
             return Ok(());
         }
         for track in lineup.tracks() {
@@ -290,7 +290,7 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// Plays the user's miner in the subnet of the node, whose revisions are read again each time.
+    /// Runs the user's miner in the subnet of the node, whose revisions are read again each time.
     async fn play_joined(&self, watched: Option<&Watched>, time: Duration) -> Played {
         let node = Joined::running(self.global, &self.args.api)?;
         let name = ganglion_base::text::line(&node.manifest.name).into_owned();
@@ -362,8 +362,8 @@ impl Session<'_> {
     }
 }
 
-/// Adds to a competition's tables how long a win would take after the launch. A play does not need
-/// `launch.toml`, so a mistake there is no failure.
+/// Adds to a competition's tables how long a win would take after the launch. A local run does not
+/// need `launch.toml`, so a mistake there is no failure.
 fn estimate_wins(project: &Project, tested: &Manifest, tables: &mut [Standings]) {
     if tested.hyperparameters.extensions.competition.is_none() {
         return;
@@ -377,7 +377,8 @@ fn estimate_wins(project: &Project, tested: &Manifest, tables: &mut [Standings])
     }
 }
 
-/// Replaces the last play's worst tasks. They stay out of the project, whose files are published.
+/// Replaces the last local run's worst tasks. They stay out of the project, whose files are
+/// published.
 fn save_worst(global: &Global, tables: &mut [Standings]) {
     let dir = global.home().path().join(WORST_TASK);
     let _ = std::fs::remove_dir_all(&dir);
@@ -386,7 +387,7 @@ fn save_worst(global: &Global, tables: &mut [Standings]) {
     }
 }
 
-/// Prints the tables, and returns what makes the play a failure.
+/// Prints the tables, and returns what makes the local run a failure.
 fn report(
     global: &Global,
     args: &DevArgs,

@@ -47,7 +47,7 @@ struct Downloaded {
 }
 
 impl RivalArgs {
-    /// Returns what follows the score of a submission that was played alone.
+    /// Returns what follows the score of a submission that was run alone.
     pub(crate) fn closing_text(&self) -> String {
         let advice = if self.leader {
             "It was not compared with the leader. --against PATH compares it with any entry that you have."

@@ -1,4 +1,5 @@
-//! Keeps what workers write to standard error, to show it when a play fails. A node would log it.
+//! Keeps what workers write to standard error, to show it when a local run fails. A node would log
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;

@@ -130,7 +130,7 @@ impl Enrollment {
     pub(super) fn send_submission(&self, client: &Client, path: &Path) -> Result<(), Failure> {
         let mut words = self.common_flags(client);
         words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
-        // The round was played before the registration.
+        // The round was run before the registration.
         words.extend(["--skip-test".into(), "--".into(), path.into()]);
         let args = arguments(words)?;
         submit::submit(&self.global, &args)

@@ -16,7 +16,7 @@ use crate::cli::{output, submit};
 const STEP: &str = "submit";
 
 impl Enrollment {
-    /// Plays a test round, unless [`Self::submit_entry`] will sign nothing.
+    /// Runs a test round, unless [`Self::submit_entry`] will sign nothing.
     pub(super) fn test_entry(&self, client: &Client) -> Result<(), Failure> {
         let Some(path) = &self.args.submit else { return Ok(()) };
         let may_ask = terminal::is_interactive(&self.global) && !self.args.yes;

@@ -1,4 +1,4 @@
-//! `ganglion keys history`: moves a hotkey's signing history (slashing-protection data) between machines.
+//! `ganglion keys history`: moves a hotkey's slashing-protection data between machines.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The manifest of `ganglion launch`: a project's tested subnet, with the public values of its
+//! The manifest of `ganglion launch`: a project's tested subnet, with the public preset of its
 //! `launch.toml`. Most of that file's fields are flags of `subnet new`.
 
 use std::ffi::OsString;

@@ -259,7 +259,7 @@ impl Matter {
         }
     }
 
-    /// Returns the params, and any new tracks, with which the revision can be played.
+    /// Returns the params, and any new tracks, with which the revision can be run.
     pub(super) fn to_play(&self) -> Option<(&TaskParams, Option<&Tracks>)> {
         match &self.change {
             Change::Upgrade(_, params) | Change::Tracks(params) => {

@@ -210,7 +210,7 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
     report(global, args, client, &reports)
 }
 
-/// Plays a test round, unless `--skip-test` is given.
+/// Runs a test round, unless `--skip-test` is given.
 fn test(args: &SubmitArgs, sender: &Sender<'_>) -> Result<(), Failure> {
     if args.skip_test {
         return Ok(());

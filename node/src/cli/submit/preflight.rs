@@ -1,4 +1,4 @@
-//! Plays one round of a submission before anything is spent on it.
+//! Runs one round of a submission before anything is spent on it.
 //!
 //! A submission that cannot load still takes a trial, and cannot be replaced until the verdict. The
 //! round is only advice: it never asks for consent to run code, and never stops a script.
@@ -34,7 +34,7 @@ pub(crate) struct Preflight<'a> {
     pub(crate) api: &'a ApiArgs,
     pub(crate) client: &'a Client,
     pub(crate) path: &'a Path,
-    /// The track to play, if it is not the one that the miner is on.
+    /// The track to run, if it is not the one that the miner is on.
     pub(crate) track: Option<&'a str>,
     /// Whether a failing submission leads to a question, rather than to a warning.
     pub(crate) may_ask: bool,
@@ -42,12 +42,12 @@ pub(crate) struct Preflight<'a> {
 
 enum Outcome {
     Played(Box<Contestant>),
-    /// No round was played, for a reason that is not the submission's fault.
+    /// No round was run, for a reason that is not the submission's fault.
     Untested(String),
 }
 
 impl Preflight<'_> {
-    /// Plays the round and reports it. Fails only if the user declines to submit a failing entry.
+    /// Runs the round and reports it. Fails only if the user declines to submit a failing entry.
     pub(crate) fn run(&self) -> Result<(), Failure> {
         let name = line(&self.path.display().to_string()).into_owned();
         let entry = match self.play() {
@@ -121,7 +121,7 @@ impl Preflight<'_> {
         }
     }
 
-    /// Says why there was no scorer or no runner to play with.
+    /// Says why there was no scorer or no runner to run.
     fn missing_code(&self) -> &'static str {
         match package::current(self.client).ok().flatten() {
             Some(package) if !package.allowed => {

@@ -150,7 +150,7 @@ pub(super) fn show(text: &mut String, current: &Current) {
     }
 }
 
-/// Lists the periods after the notice, with their durations.
+/// Lists the periods other than the revision delay, with their durations.
 pub(crate) fn listed(manifest: &Manifest) -> String {
     let shown = |period: &Period| {
         let ms = period.length(&Parameters::of(manifest)).1;

@@ -90,7 +90,7 @@ impl Tested {
         package_dir(&self.parts)
     }
 
-    /// Fails if a submission that a play needs cannot be read. Only honest miners are played.
+    /// Fails if a submission that a local run needs cannot be read. Only honest miners are run.
     pub(crate) fn require_submissions(&self) -> Result<(), Failure> {
         let mut played = self.spec.nodes.iter().filter(|node| node.behaviour == Behaviour::Honest);
         let missing =
@@ -106,7 +106,8 @@ impl Tested {
         for node in &self.spec.nodes {
             paths.extend(submission_of(&self.parts, &node.name));
             if let Some(Model::Command(words)) = &node.model {
-                // What follows an option may be a log, which would start a play after each play.
+                // What follows an option may be a log, which would start a local run after each
+                // local run.
                 let words = words.iter().take_while(|word| !word.starts_with('-'));
                 paths.extend(words.map(|word| dir.join(word)).filter(|path| !path.is_dir()));
             }

@@ -93,7 +93,7 @@ pub(crate) fn proposed(report: &RevisionsReport, id: u64) -> Result<Option<Track
     own.map(|own| from_rules(own.tracks.iter())).transpose()
 }
 
-/// Returns the tracks in force, with the params that a return from `last` would give them.
+/// Returns the tracks in force, with the params that a rollback of `last` would give them.
 pub(crate) fn restored(now: &Tracks, last: &LastUpgrade) -> Result<Tracks, Failure> {
     Ok(now.with_params_of(&from_rules(last.former_tracks.iter())?))
 }

@@ -17,7 +17,7 @@ use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
 use crate::testnet::spec;
 use crate::{config, manifest};
 
-/// Flags of a check that plays rounds.
+/// Flags of a check that runs rounds.
 #[derive(Debug, Default, PartialEq, Args)]
 #[command(next_help_heading = "Rounds of any task")]
 #[group(skip)]

@@ -93,8 +93,8 @@ impl TestedProject {
         !words.is_empty() && std::env::current_dir().is_ok_and(is_named)
     }
 
-    /// Returns whether a play should be repeated in the user's environment, and warns if so. That
-    /// environment may have a library which the project's requirements lack.
+    /// Returns whether a local run should be repeated in the user's environment, and warns if so.
+    /// That environment may have a library which the project's requirements lack.
     pub(super) fn falls_back<T>(&self, played: &Result<T, Failure>) -> bool {
         let is_start =
             |failure: &&Failure| START_FAILURES.into_iter().any(|code| failure.has_code(code));

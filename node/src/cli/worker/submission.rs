@@ -138,7 +138,7 @@ impl Entry<'_> {
     }
 }
 
-/// Plays one round of the entry at `path` in the competition of the selected node. It asks nothing,
+/// Runs one round of the entry at `path` in the competition of the selected node. It asks nothing,
 /// and returns `None` if the subnet's code is not allowed or lacks a validator or a runner.
 pub(crate) async fn play_one_round(
     global: &Global,

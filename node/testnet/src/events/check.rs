@@ -1,4 +1,4 @@
-//! Plays the events through before anything starts, assuming that every epoch takes its length and
+//! Simulates the events before anything starts, assuming that every epoch takes its length and
 //! every action no time. It stops at the first problem, and where it cannot tell what follows.
 
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! The `[[event]]` tables of a testnet file (`docs/SCENARIOS.md`).
 //!
-//! `read` parses each event, and `check` plays them through on paper to refuse an impossible order.
+//! `read` parses each event, and `check` simulates them to refuse an impossible order.
 //! `upgrade` decides how each node gets the code of an upgrade. `up::scenario` makes them happen.
 
 mod check;

@@ -1,4 +1,4 @@
-//! Plays the sponsor, the referees' operators and the miners' owners of `[prize]`, with the
+//! Acts as the sponsor, the referees' operators and the miners' owners of `[prize]`, with the
 //! commands that they would use. Payments are read from the token, on no node's word.
 
 use std::collections::BTreeMap;

@@ -1,5 +1,5 @@
 //! Tests that data introduced by release db92085a is still read and used: `rules = 3`, a pruned
-//! certificate log, eras, milestones, backups, and a signing history with its agreement log.
+//! certificate log, eras, milestones, backups, and slashing-protection data with its agreement log.
 //!
 //! The recorded commands of the module `stored` write and verify its backward proofs.
 

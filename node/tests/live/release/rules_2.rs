@@ -1,4 +1,4 @@
-//! A node that jumped to a snapshot continues with its validator.
+//! A node that used snapshot sync continues with its validator.
 
 use std::fs;
 
@@ -15,7 +15,7 @@ test_since!(FOURTH:
 
 fn a_log_of_format_3_serves_both_sides_of_its_gap_and_continues(release: Release) {
     let (files, facts) = open(release, "jump");
-    // Bytes 8 to 16 of a segment are its format and the number of jumps.
+    // Bytes 8 to 16 of a segment are its format and the number of snapshot syncs.
     let segment = fs::read(files.home.path("home/nodes/idle/certificates-00000001.log")).unwrap();
     assert_eq!(segment[8..16], [0, 0, 0, 3, 0, 0, 0, 1]);
     let info = files.home.json(&["db", "info", "--node", "idle"]);

@@ -1,4 +1,4 @@
-//! A pruned log, a backup and a signing history with its agreement log all continue.
+//! A pruned log, a backup and slashing-protection data with its agreement log all continue.
 
 use serde_json::Value;
 

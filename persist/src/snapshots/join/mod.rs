@@ -47,7 +47,7 @@ use super::{BadSnapshot, Checkpoint, Loaded, make, state_of};
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Time after which joining fails if peers respond but offer no usable snapshot.
 const OFFER_DEADLINE: Duration = Duration::from_secs(60);
-/// Time for which a node that could jump asks again for cuts that its peers lack.
+/// Time for which a node that could use snapshot sync asks again for cuts that its peers lack.
 const GAP_GRACE: Duration = Duration::from_secs(5);
 /// Timeout for one request.
 pub const ANSWER: Duration = Duration::from_secs(10);

@@ -17,7 +17,7 @@ pub(super) fn is_of_owner(step: &Step, revision: &proto::RevisionRow) -> bool {
     step.before.participants.values().all(|row| row.coldkey != revision.proposer)
 }
 
-/// Checks that over 2/3 of the stake had voted for a return that was decided in this epoch.
+/// Checks that over 2/3 of the stake had voted for a rollback that was decided in this epoch.
 fn check_return(step: &Step, total: u64) -> Check {
     let Some((before, after)) = step.before.upgrade.as_ref().zip(step.after.upgrade.as_ref())
     else {

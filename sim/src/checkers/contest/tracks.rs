@@ -149,13 +149,13 @@ fn decided_return(step: &Step) -> Option<&proto::UpgradeRow> {
     step.before.upgrade.iter().chain(&step.after.upgrade).find(|upgrade| upgrade.returns_at > 0)
 }
 
-/// Returns the tracks whose params a return restores at the end of this epoch.
+/// Returns the tracks whose params a rollback restores at the end of this epoch.
 fn due_return(step: &Step) -> Option<&[proto::Track]> {
     let upgrade = step.before.upgrade.as_ref().filter(|it| it.returns_at == step.epoch + 1)?;
     Some(&upgrade.former_tracks.as_ref()?.tracks)
 }
 
-/// Checks that under rules 5 the committee can return from every change of a track's params.
+/// Checks that under rules 5 the committee can roll back every change of a track's params.
 fn way_back(step: &Step) -> Check {
     let before = &step.before.layout.table;
     let mut pairs = before.iter().zip(&step.after.layout.table);
@@ -174,7 +174,7 @@ fn table(step: &Step) -> Check {
     let mut expected = &before.table;
     let mut is_proposed = after.table == before.table;
 
-    // Under rules 5, tracks wait for a decided return, which restores their params.
+    // Under rules 5, tracks wait for a decided rollback, which restores their params.
     let waits = decided_return(step).is_some() && step.before.extensions().rules >= 5;
     let mut restored = before.table.clone();
     if let Some(former) = due_return(step) {

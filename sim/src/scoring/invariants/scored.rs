@@ -8,7 +8,7 @@ use crate::scoring::plan::{Incident, Plan, TASKS, Twist};
 use crate::scoring::scorer::{BACK_OFF_MS, PATIENCE_MS};
 use crate::scoring::strategy::{Answer, Miner};
 
-/// The rounds with a score that make a record clean after a bar.
+/// The rounds with a score that make a record clean after a suspension.
 const CLEAN_ROUNDS: usize = 32;
 
 struct Validator<'a> {
@@ -63,7 +63,8 @@ impl Validator<'_> {
         if self.plan.twist == Twist::Outage { defect.map(|defect| &defect.epochs) } else { None }
     }
 
-    /// A bar that an outage causes outlasts it by at most twice its length, and the last search and pause.
+    /// A suspension that an outage causes outlasts it by at most twice its length, and the last
+    /// search and pause.
     fn check_return(&self, miner: usize) -> Check {
         let Some(outage) = self.outage() else { return Ok(()) };
         let from = outage.end + 2 * (outage.end - outage.start) + 4 * self.search_epochs() + 3;
@@ -136,7 +137,7 @@ impl Validator<'_> {
     }
 
     /// The epoch from which a miner is a newcomer. A founder is one only if the scorer failed
-    /// from its start, and it earned no record before the first bar.
+    /// from its start, and it earned no record before the first suspension.
     fn new_since(&self, miner: usize) -> Option<u64> {
         let joins = self.plan.miners[miner].joins;
         if joins > 0 {
@@ -185,8 +186,8 @@ impl Validator<'_> {
         })
     }
 
-    /// One for each attacker that can have earned a clean record before the first bar, one for all
-    /// the others, and one for each restart, which loses the answers under suspicion.
+    /// One for each attacker that can have earned a clean record before the first suspension, one
+    /// for all the others, and one for each restart, which loses the answers under suspicion.
     fn searches(&self) -> u64 {
         let alert = self.first_bar().unwrap_or(u64::MAX);
         let is_clean = |miner: usize| {
@@ -217,7 +218,8 @@ impl Validator<'_> {
             + if may_hang { scoring_ms } else { 0 };
         let is_patient = may_hang && scorer.load_ms > self.plan.manifest.epoch_ms;
         let patience_ms = if is_patient { scorer.load_ms.min(PATIENCE_MS) } else { 0 };
-        // A scorer that has failed by itself must show up to four more failures before a bar.
+        // A scorer that has failed by itself must show up to four more failures before a
+        // suspension.
         let failures = 5 + u64::from(scorer.slots > 1) + 4 * u64::from(scorer.defect.is_some());
         (failures * failure_ms + patience_ms + scoring_ms).div_ceil(self.plan.manifest.epoch_ms)
     }

@@ -1,4 +1,4 @@
-//! Damages a log with compacted segments and a jump in seeded ways, and repairs it.
+//! Damages a log with compacted segments and a snapshot sync in seeded ways, and repairs it.
 
 use std::{path::Path, sync::Arc};
 
@@ -12,7 +12,8 @@ use crate::{
 };
 
 const PAYLOAD: usize = 40;
-/// The epochs of each segment. The first two are compacted, and the fifth starts with a jump.
+/// The epochs of each segment. The first two are compacted, and the fifth starts with a snapshot
+/// sync.
 const SEGMENTS: [(u64, u64); 7] = [(1, 4), (5, 8), (9, 12), (13, 14), (22, 24), (25, 28), (29, 31)];
 
 fn paths(disk: &FaultyDisk) -> Paths {
@@ -119,7 +120,7 @@ fn a_repair_keeps_every_untouched_record_even_if_power_fails() {
             }
         }
 
-        // Nothing may claim that the items lead across the jump.
+        // Nothing may claim that the items lead across the snapshot sync.
         let end = log.last().unwrap();
         let complete_from =
             log.reader().whole_from().max(lost.ranges().last().map(|lost| lost.end() + 1));

@@ -87,7 +87,7 @@ pub enum Status {
     Cut,
     /// Some did not get their turn, or the miner is paused. Its average stays as it is.
     Waiting,
-    /// The miner is barred.
+    /// The miner is suspended.
     Barred(Bar),
 }
 
@@ -161,7 +161,7 @@ pub enum Action {
     Close(u64, BatchResult),
     /// Drop this batch's answers.
     Release(u64),
-    /// Report a new bar of this uid.
+    /// Report a new suspension of this uid.
     Barred(u16, Bar),
     /// Report silent damage.
     Report(Damage),

@@ -34,7 +34,7 @@
 //! Rival | Any other miner
 //! Clean, trusted | A miner's record is *clean* after enough rounds in which it earned. Clean miners are *trusted*, and so is everybody while there is no alert and no clean miner
 //! Alert | A long period after an incident, in which miners without a clean record are *on probation*: they are scored after the others
-//! Pause | A period after a miner without a clean record was barred, in which miners with similarly short records are not scored
+//! Pause | A period after a miner without a clean record was suspended, in which miners with similarly short records are not scored
 //! Excused | A lost round is *excused* if a miner may have caused it. It then does not make the validator's scores stale
 //!
 //! # A crash
@@ -46,7 +46,7 @@
 //!    crashes the scorer again. That answer is the *suspect*. A new round goes before these replays,
 //!    unless there is a suspect already or the scorer has gone down in a second batch call.
 //! 3. The suspect is replayed in a process that has handled no rival's answer. If it keeps failing
-//!    there, and a control then passes many times in the next process, its miner is *barred*: it
+//!    there, and a control then passes many times in the next process, its miner is *suspended*: it
 //!    scores 0 for some epochs. That also starts an alert.
 //! 4. If the suspect passes alone, a rival's answer may have damaged the process. The search looks
 //!    for that rival, and *quarantines* one of the two: it is still scored, but in its own process.
@@ -60,8 +60,8 @@
 //! three differences:
 //!
 //! * A scorer that takes over an epoch to load first gets time to finish the call.
-//! * A suspect is barred only if it also takes far longer than the control, so that a scorer which
-//!   is slow on all answers gets nobody barred.
+//! * A suspect is suspended only if it also takes far longer than the control, so that a scorer
+//!   which is slow on all answers gets nobody suspended.
 //! * If every answer passes alone, the search compares their times, as for slow answers.
 //!
 //! # A slow answer
@@ -73,15 +73,15 @@
 //!
 //! Miners whose answers stand out are flagged as *slow*. They get calls of their own, which go last
 //! within each task, so the task still waits for them. Once their answers earn nothing, they are
-//! scored after all shared groups, and no task waits. Slowness below the time limit bars only a
+//! scored after all shared groups, and no task waits. Slowness below the time limit suspends only a
 //! miner that is flagged already and still costs a round.
 //!
 //! # An error
 //!
 //! If a call returns an error, each of its answers is sent again alone, and one that fails again
-//! has no score. Errors never lead to a bar. If miners that are usually scored get errors on their
-//! last two answers of a round, the process may be damaged. It is restarted, and the search starts
-//! at step 3 above. If the answer now passes, step 4 follows.
+//! has no score. Errors never lead to a suspension. If miners that are usually scored get errors on
+//! their last two answers of a round, the process may be damaged. It is restarted, and the search
+//! starts at step 3 above. If the answer now passes, step 4 follows.
 //!
 //! # Silent damage
 //!

@@ -170,7 +170,8 @@ impl Triage {
 
     /// Applies the result of the search, if it has ended.
     fn end_search_if_over(&mut self, clock: Clock) {
-        // A search can go on after its first culprit, whose bar should renew the excuse at once.
+        // A search can go on after its first culprit, whose suspension should renew the excuse at
+        // once.
         if self.search.as_ref().is_some_and(|search| search.has_culprit) {
             self.unexplained_since = None;
         }

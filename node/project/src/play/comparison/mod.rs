@@ -1,8 +1,8 @@
-//! Plays the user's entry against another on the same tasks, and says whether it is better.
+//! Runs the user's entry against another on the same tasks, and says whether it is better.
 //!
-//! `stopping` chooses the tasks and ends the play, `pairs` keeps the scores, `interval` has the
-//! statistics, and `report` the words. `docs/spec/sandbox.md`, "Comparing two entries", describes
-//! the method.
+//! `stopping` chooses the tasks and ends the local run, `pairs` keeps the scores, `interval` has
+//! the statistics, and `report` the words. `docs/spec/sandbox.md`, "Comparing two entries",
+//! describes the method.
 
 mod interval;
 mod pairs;
@@ -164,7 +164,7 @@ async fn play(
     })
 }
 
-/// Two entries that play in the sandbox.
+/// Two entries that run in the sandbox.
 struct Sandboxed<'a> {
     arena: Arena<'a>,
     entries: [&'a mut Contestant; 2],
@@ -176,7 +176,7 @@ struct Sandboxed<'a> {
 }
 
 /// Gives `entry` its turn, after which it stays loaded if it `may_pause`. An entry that fails while
-/// it is restricted in that way repeats the turn, and plays all further ones, as on a validator.
+/// it is restricted in that way repeats the turn, and runs all further ones, as on a validator.
 async fn turn(
     arena: &Arena<'_>,
     entry: &mut Contestant,
@@ -215,7 +215,7 @@ impl Contest for Sandboxed<'_> {
     ) -> Result<Round, Failure> {
         self.arena.check_environment().await?;
         for (at, side) in [Side::Own, Side::Other].into_iter().enumerate() {
-            // The first round is always played as on a validator, to show whether the entry keeps
+            // The first round is always run as on a validator, to show whether the entry keeps
             // the limits. After it, loading a large model each time would leave few tasks to compare.
             let may_pause = if round > 1 { &mut self.may_pause[at] } else { &mut false };
             let turn =

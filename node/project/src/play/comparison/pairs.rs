@@ -35,15 +35,15 @@ pub(super) enum Side {
 #[derive(Debug, Default)]
 pub(super) struct Pairs {
     drawn: DistinctTasks,
-    /// The sums of each task's scores in millionths, and how often it was played.
+    /// The sums of each task's scores in millionths, and how often it was run.
     tasks: BTreeMap<TaskId, ([i64; 2], u32)>,
     /// The mean difference in each round that counted.
     rounds: Vec<f64>,
-    /// The number of tasks played, with their repeats.
+    /// The number of tasks run, with their repeats.
     played: usize,
     /// Whether an entry's scores may depend on its load, so that a round's tasks share their luck.
     pub(super) varies_by_load: bool,
-    /// The entry that was playing when a round was dropped, and that round's number of tasks.
+    /// The entry that was running when a round was dropped, and that round's number of tasks.
     pub(super) unfinished: Option<(Side, usize)>,
 }
 
@@ -122,7 +122,8 @@ impl Pairs {
         items.into_values().map(weighted).collect()
     }
 
-    /// Returns the differences for an interval that is valid although the play ended with `stop`.
+    /// Returns the differences for an interval that is valid although the local run ended with
+    /// `stop`.
     pub(super) fn differences(&self, stop: Stop) -> Differences {
         let look = if stop == Stop::Decided { Look::Early } else { Look::Last };
         let rounds = self.varies_by_load.then_some(&self.rounds[..]);

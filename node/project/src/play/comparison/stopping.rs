@@ -1,4 +1,4 @@
-//! Which tasks a comparison plays, and when it stops.
+//! Which tasks a comparison runs, and when it stops.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -33,17 +33,17 @@ pub(super) enum Round {
     /// Both scores for each task in millionths, the user's first. There are none if the round is
     /// void or an entry has failed.
     Scored(Vec<[i64; 2]>),
-    /// This entry was playing at the deadline. The round counts for neither.
+    /// This entry was running at the deadline. The round counts for neither.
     Unfinished(Side),
 }
 
-/// Two entries, and the validator whose tasks they play. A deadline counts from the beginning of
+/// Two entries, and the validator whose tasks they run. A deadline counts from the beginning of
 /// the comparison.
 pub(super) trait Contest {
     /// Draws a batch. Each `index` has another seed.
     async fn draw(&mut self, round: u32, index: u32) -> Result<Vec<MadeTask>, Failure>;
 
-    /// Plays both entries.
+    /// Runs both entries.
     async fn play(
         &mut self,
         round: u32,
@@ -51,7 +51,7 @@ pub(super) trait Contest {
         deadline: Option<Duration>,
     ) -> Result<Round, Failure>;
 
-    /// Loads both entries again, and plays tasks of `round` without adding to their results.
+    /// Loads both entries again, and runs tasks of `round` without adding to their results.
     async fn replay(
         &mut self,
         round: u32,
@@ -65,7 +65,7 @@ pub(super) trait Contest {
     /// Loads the entries again for each further round.
     async fn reload_always(&mut self);
 
-    /// Returns for each entry whether it has failed, and plays no more.
+    /// Returns for each entry whether it has failed, and runs no more.
     fn has_failed(&self) -> [bool; 2];
 
     /// Returns whether the entries have the same files.
@@ -81,9 +81,9 @@ pub(super) trait Contest {
 /// How long a comparison may go on.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Budget {
-    /// Exactly these rounds are played, with the tasks that validators would draw.
+    /// Exactly these rounds are run, with the tasks that validators would draw.
     Rounds(u32),
-    /// After one ordinary round, rounds of `batch_size` new tasks are played until the result is
+    /// After one ordinary round, rounds of `batch_size` new tasks are run until the result is
     /// clear or the time is over.
     Time { limit: Duration, batch_size: usize },
 }
@@ -101,7 +101,7 @@ pub(super) enum Stop {
     Failure,
 }
 
-/// Plays rounds, at least one, until `budget` or the result says to stop.
+/// Runs rounds, at least one, until `budget` or the result says to stop.
 pub(super) async fn play(
     contest: &mut impl Contest,
     budget: Budget,
@@ -180,7 +180,7 @@ async fn play_until_clear(
             return Ok(Stop::SameFiles);
         }
 
-        // The play ends with the round that is nearest to the limit.
+        // The local run ends with the round that is nearest to the limit.
         let time = contest.elapsed() - began;
         longest = longest.max(time);
         let is_over = |now: Duration| now + time / 2 >= limit;
@@ -255,7 +255,7 @@ async fn varies_by_load(
     Ok(false)
 }
 
-/// Draws up to `batch_size` tasks that have not been played, since repeated ones would use time and
+/// Draws up to `batch_size` tasks that have not been run, since repeated ones would use time and
 /// tell nothing.
 async fn new_tasks(
     contest: &mut impl Contest,

@@ -76,7 +76,7 @@ impl ScoredBatch {
         self.tally.errors() > self.tally.handled()
     }
 
-    /// Whether some miners answered, and all of them are barred or waiting for their turn.
+    /// Whether some miners answered, and all of them are suspended or waiting for their turn.
     pub(super) fn has_only_excluded(&self, responses: &[Response]) -> bool {
         let miners = responses.iter().zip(&self.counted.miners);
         let mut answered =

@@ -127,7 +127,7 @@ impl PolicyInputs<'_> {
     /// Returns whether a package's requirements should be installed. Installing them runs the
     /// package's code.
     pub(super) fn prepares(&self, digest: &Digest) -> bool {
-        // The former package stays installed, so that a return needs no download.
+        // The former package stays installed, so that a rollback needs no download.
         let mut due = self.schedule.decided().chain(self.schedule.former());
         let is_due = due.any(|id| id.digest == *digest);
         let is_needed = is_due || self.fallback() == Some(*digest);
@@ -312,7 +312,7 @@ impl PolicyInputs<'_> {
         self.program(upgrade.package, role).ok()
     }
 
-    /// Returns the next approved revision that this validator can play a test round of.
+    /// Returns the next approved revision that this validator can run a test round of.
     pub(super) fn due_trial(&self) -> Option<(u64, PackageId)> {
         let Worker::Package(Role::Validator) = self.worker else { return None };
         let mut approved = self.schedule.approved.iter().copied();

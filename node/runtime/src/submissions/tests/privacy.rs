@@ -67,7 +67,7 @@ impl Subnet {
         self.close_until(|state| *state.hyperparameters() != before);
     }
 
-    /// Plays rounds in which miner `best` has the highest score, until the queue is empty.
+    /// Runs rounds in which miner `best` has the highest score, until the queue is empty.
     pub(super) fn decide(&mut self, best: u8) {
         self.close_until(|state| state.contestants().contains(&state.queue()[0]));
         while !self.state.queue().is_empty() {

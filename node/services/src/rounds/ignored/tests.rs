@@ -1,4 +1,4 @@
-//! Plays rounds on a real ledger, in which the best of two miners treats validators differently.
+//! Runs rounds on a real ledger, in which the best of two miners treats validators differently.
 
 use std::sync::LazyLock;
 
@@ -67,7 +67,7 @@ impl Subnet {
         notices.find(|notice| notice.code == IGNORED).map(|notice| notice.text)
     }
 
-    /// Plays rounds, and returns for each whether the notice is set after it.
+    /// Runs rounds, and returns for each whether the notice is set after it.
     fn play(&mut self, rounds: usize, own: [Gets; 2], others: [Gets; 2]) -> Vec<bool> {
         let round = |_| {
             self.report_round(own);

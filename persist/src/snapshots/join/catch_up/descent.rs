@@ -1,4 +1,5 @@
-//! Checks a history that has joined or jumped past the checkpoint's epoch, and so lacks its cut.
+//! Checks a history that has joined or used snapshot sync past the checkpoint's epoch, and so lacks
+//! its cut.
 //!
 //! That is the normal state of a node that joined by an invitation, so the node keeps running, and
 //! fetches the cuts in between only if a peer disputes its history.

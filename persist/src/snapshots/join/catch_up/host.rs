@@ -24,7 +24,7 @@ pub struct Trust {
     pub bootnodes: BTreeSet<Hotkey>,
     /// The configured checkpoint.
     pub checkpoint: Option<Checkpoint>,
-    /// Whether the node may jump only from a checkpoint.
+    /// Whether the node may use snapshot sync only from a checkpoint.
     pub requires_checkpoint: bool,
 }
 

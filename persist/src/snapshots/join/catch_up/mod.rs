@@ -36,10 +36,10 @@ const POLL: Duration = Duration::from_millis(250);
 /// Time for bootnodes and former committee members to connect.
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 /// Time after which a sync that is not catching up counts as stalled. Without this limit, a peer
-/// that advertises the missed epochs but withholds them could prevent the jump to a snapshot.
+/// that advertises the missed epochs but withholds them could prevent the snapshot sync.
 const STALL: Duration = Duration::from_secs(30);
-/// Time for which a node must be current before its return is over. After a jump it seems current
-/// until it has asked its peers again.
+/// Time for which a node must be current before its return is over. After a snapshot sync it seems
+/// current until it has asked its peers again.
 const SETTLE: Duration = Duration::from_secs(30);
 /// The pause after an attempt. Each failure doubles it, up to `RETRY_MAX`.
 const RETRY: Duration = Duration::from_secs(2);

@@ -23,7 +23,7 @@ struct Returner<'a> {
     setback: Option<Setback>,
     seen: Mutex<Observation>,
     states: Mutex<Vec<CatchUpState>>,
-    /// The second of each guidance or jump, and the last cut that it leads to.
+    /// The second of each guidance or snapshot sync, and the last cut that it leads to.
     moves: Mutex<Vec<(u64, Option<Checkpoint>)>>,
 }
 

@@ -1,8 +1,9 @@
-//! Looks for a second history before a jump, or before syncing after a long absence.
+//! Looks for a second history before a snapshot sync, or before syncing after a long absence.
 //!
-//! Keys whose stake has unbonded can certify one at no cost. A proof of that stops the jump,
-//! whoever brings it. An unproven objection counts only from the bootnodes or from more than a third
-//! of the former committee, and only for a time, so that a lie cannot keep a node from returning.
+//! Keys whose stake has unbonded can certify one at no cost. A proof of that stops the snapshot
+//! sync, whoever brings it. An unproven objection counts only from the bootnodes or from more than
+//! a third of the former committee, and only for a time, so that a lie cannot keep a node from
+//! returning.
 
 use std::collections::BTreeSet;
 use std::pin::pin;

@@ -42,7 +42,8 @@ pub(crate) fn contradicts_checkpoint(
     Ok(stored.is_some_and(|cut| cut.id() != id))
 }
 
-/// The first cut that a store has after `checkpoint`, if it has joined or jumped past that epoch.
+/// The first cut that a store has after `checkpoint`, if it has joined or used snapshot sync past
+/// that epoch.
 ///
 /// # Errors
 /// Returns any error from the store.
@@ -149,7 +150,8 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             return Ok(plan);
         }
 
-        // A jump needs none of the cuts before the checkpoint, so they are not fetched in vain.
+        // A snapshot sync needs none of the cuts before the checkpoint, so they are not fetched in
+        // vain.
         let needs_lineage = self.can_sync(&statuses) || is_disputed;
         let known = self.known(former);
         let ahead = self.ahead(&statuses);
@@ -168,7 +170,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         self.find(former, &known, &ahead).await.map(|jump| Plan::Jump(Box::new(jump)))
     }
 
-    /// Tries a jump if the node could sync, but would not keep that many epochs.
+    /// Tries a snapshot sync if the node could sync, but would not keep that many epochs.
     async fn shortcut(
         &self,
         former: &Committee,
@@ -315,8 +317,8 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         Ok(Plan::Sync(Guidance::Follow { first, ids }))
     }
 
-    /// Tries a jump, because no peer has proved a later cut. If that fails, only a bootnode's claim
-    /// keeps the node from the plan `level`.
+    /// Tries a snapshot sync, because no peer has proved a later cut. If that fails, only a
+    /// bootnode's claim keeps the node from the plan `level`.
     async fn jump_or(
         &self,
         level: Plan,

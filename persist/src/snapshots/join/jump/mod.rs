@@ -50,7 +50,7 @@ pub enum JumpError {
     /// No credible peer is ahead without the items of the next epoch.
     #[error("no snapshot sync is needed")]
     NotNeeded,
-    /// The settings allow a jump only from a checkpoint.
+    /// The settings allow a snapshot sync only from a checkpoint.
     #[error("its settings require a checkpoint to skip epochs")]
     CheckpointRequired,
     /// No connected peer has the cut of the node's checkpoint.
@@ -144,10 +144,10 @@ pub struct Jumper<'a, S, A> {
     pub bootnodes: &'a BTreeSet<Hotkey>,
     /// The configured checkpoint. It applies if it is later than the node's last cut.
     pub checkpoint: Option<Checkpoint>,
-    /// Whether the node may jump only from a checkpoint.
+    /// Whether the node may use snapshot sync only from a checkpoint.
     pub requires_checkpoint: bool,
     /// Whether objections without proof have lasted for `OBJECTION_TIME`, and no longer count. This
-    /// does not depend on `requires_checkpoint`, which restricts only jumps.
+    /// does not depend on `requires_checkpoint`, which restricts only snapshot syncs.
     pub overrules_objections: bool,
     /// Whether attempts have failed for `OBJECTION_TIME`, so that a bootnode's claim of later
     /// epochs no longer keeps the node from deciding the next one.
@@ -387,8 +387,8 @@ async fn all_offers(
 }
 
 /// Durably commits a store to a snapshot. The participant must have stopped, and
-/// [`recover`](crate::restart::recover) completes the jump. Returns `false` and changes nothing if
-/// the store has reached that epoch, is frozen by a fork or is retired.
+/// [`recover`](crate::restart::recover) completes the snapshot sync. Returns `false` and changes
+/// nothing if the store has reached that epoch, is frozen by a fork or is retired.
 ///
 /// # Errors
 /// Returns any error from the store.
@@ -410,7 +410,7 @@ pub fn adopt(writer: &mut StoreWriter, jump: &Jump) -> Result<bool, StoreError> 
     reader.snapshots().write(epoch, parts)?;
     crate::doubt::mark_copied(store)?;
 
-    // The jump is completed from the snapshot's file, so that must be stored first.
+    // The snapshot sync is completed from the snapshot's file, so that must be stored first.
     begin_jump(store, epoch, commit_of(loaded).bundle)?;
     Ok(true)
 }

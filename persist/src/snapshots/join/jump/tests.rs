@@ -1,5 +1,5 @@
-//! Tests jumps with scripted peers. The node leaves after epoch 5, and every 32nd epoch has a
-//! snapshot.
+//! Tests snapshot syncs with scripted peers. The node leaves after epoch 5, and every 32nd epoch
+//! has a snapshot.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -248,7 +248,7 @@ fn a_store_never_jumps_backwards_or_while_frozen_or_retired() {
     }
 }
 
-/// Jumps as a node does; `None` if the disk fails.
+/// Uses snapshot sync as a node does; `None` if the disk fails.
 fn jump(disk: &FaultyDisk, store: Store, found: &Jump) -> Option<State> {
     adopt(&mut StoreWriter::new(store, false), found).ok()?;
     let subnet = *manifest().subnet_id().as_bytes();

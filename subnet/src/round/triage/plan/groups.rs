@@ -35,9 +35,9 @@ impl Group {
 pub(crate) enum ProbationRank {
     /// It has earned in some round since its last offence.
     HasEarned,
-    /// It has not, but it has no bar on record.
+    /// It has not, but it has no suspension on record.
     New,
-    /// It has not earned since it was barred.
+    /// It has not earned since it was suspended.
     WasBarred,
 }
 

@@ -82,7 +82,7 @@ pub(super) struct Plan {
     pub(super) health: Health,
     /// Whether no task counted, or a late call left no time for `weigh`.
     pub(super) is_lost: bool,
-    /// The miners to score, in the order of their turns. Barred and paused ones are left out.
+    /// The miners to score, in the order of their turns. Suspended and paused ones are left out.
     pub(super) members: Vec<Member>,
     /// The longest call that was not a replay. A search for slow answers starts with its task.
     pub(super) longest_call: Option<TimedCall>,

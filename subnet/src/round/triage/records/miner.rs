@@ -17,11 +17,11 @@ const SLOW_ZEROS_ALLOWED: u8 = 16;
 /// The share of a slow miner's longest call that is remembered after each round, so that one very
 /// long call does not keep its calls from starting for ever.
 const LONGEST_CALL_DECAY: Fraction = Fraction::new(15, 16);
-/// For this many epochs after a failed replay or the end of a bar, a miner is not promoted. It
-/// could otherwise bring its harmful answers straight back into the main group's calls.
+/// For this many epochs after a failed replay or the end of a suspension, a miner is not promoted.
+/// It could otherwise bring its harmful answers straight back into the main group's calls.
 const PROMOTION_DELAY_EPOCHS: u64 = 16;
 /// A suspect without proof against it keeps its record divided by this. That puts it on probation,
-/// but loses less than a bar does.
+/// but loses less than a suspension does.
 const DEMOTION_DIVISOR: u32 = 2;
 /// The record of a clean miner that was demoted once. From this length, promotion has no delay,
 /// because an outage of a service that the scorer needs can cause one demotion.
@@ -43,12 +43,12 @@ pub struct Bar {
     pub fault: Fault,
     /// The length in epochs.
     pub epochs: u64,
-    /// The first epoch after the bar.
+    /// The first epoch after the suspension.
     pub until: u64,
 }
 
-/// One registration. A change of hotkey keeps it, and so cannot shed a bar. The next holder of the
-/// uid has another, and so inherits nothing.
+/// One registration. A change of hotkey keeps it, and so cannot shed a suspension. The next holder
+/// of the uid has another, and so inherits nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct MinerId {
     pub(crate) registered_at: u64,
@@ -81,7 +81,7 @@ pub(crate) struct Record {
     /// Whether the current search points to it. This is stored, so that a restart of the node does
     /// not let a culprit start again with a clean record.
     pub(crate) is_suspect: bool,
-    /// Its last bar. That is kept after its end, so that the next one can be longer.
+    /// Its last suspension. That is kept after its end, so that the next one can be longer.
     pub(super) bar: Option<Bar>,
     /// Its answers get calls of their own, so that the others' results do not depend on them. A task
     /// still waits for these calls, until `slow_zeros_left` is used up.

@@ -1,8 +1,8 @@
 //! What a validator remembers about its scorer and each miner, across rounds and restarts.
 //!
 //! A miner's record counts the rounds in which it earned. Normally one such round makes it *clean*,
-//! and all miners share calls. Hotkeys are cheap, though, so an attacker could follow each barred
-//! one with a fresh one. Two rules limit what that costs:
+//! and all miners share calls. Hotkeys are cheap, though, so an attacker could follow each
+//! suspended one with a fresh one. Two rules limit what that costs:
 //!
 //! * An incident starts an **alert**. During it, a clean record takes [`CLEAN_ROUNDS`], and miners
 //!   without one are scored after those that have one.
@@ -10,7 +10,7 @@
 //!   starts a **pause**, in which miners with similarly short records are not scored at all.
 //!
 //! These types are stored as JSON. The `serde` names are the keys that released versions wrote, and
-//! must stay: an unknown key is ignored, which would silently lift a bar. Fields that end in
+//! must stay: an unknown key is ignored, which would silently lift a suspension. Fields that end in
 //! `_until` hold the first epoch in which the rule no longer applies.
 
 mod miner;
@@ -31,16 +31,17 @@ use super::{Clock, Entrant};
 /// The rounds with a score that make a record clean during an alert. Each clean hotkey can cause one
 /// full search, so this is the work that an attacker must do for each.
 const CLEAN_ROUNDS: u32 = 32;
-/// The length of an alert, and the time for which a bar is remembered after its end. It is long, so
-/// that waiting it out gains an attacker little.
+/// The length of an alert, and the time for which a suspension is remembered after its end. It is
+/// long, so that waiting it out gains an attacker little.
 const ALERT_EPOCHS: u64 = 1_024;
-/// The length of a first bar. It is short, because an outage of a service that the scorer needs can
-/// get an honest miner barred.
+/// The length of a first suspension. It is short, because an outage of a service that the scorer
+/// needs can get an honest miner suspended.
 const FIRST_BAR_EPOCHS: u64 = 3;
-/// Each further bar is this many times as long, so that a culprit that returns costs ever less.
+/// Each further suspension is this many times as long, so that a culprit that returns costs ever
+/// less.
 const BAR_GROWTH: u64 = 3;
-/// The most epochs that one incident adds to a bar, pause, slow period or quarantine, so that no
-/// mistake lasts for ever.
+/// The most epochs that one incident adds to a suspension, pause, slow period or quarantine, so
+/// that no mistake lasts for ever.
 const MAX_PENALTY_EPOCHS: u64 = 1_024;
 /// A pause lasts this many times as long as its search. Fresh hotkeys therefore take at most a
 /// quarter of the scorer's time, however many there are.
@@ -140,7 +141,7 @@ impl Records {
         epoch < self.restarts_every_round_until
     }
 
-    /// Returns a miner's group, or `None` if it is barred or paused.
+    /// Returns a miner's group, or `None` if it is suspended or paused.
     pub(super) fn group(&self, miner: MinerId, epoch: u64) -> Option<Group> {
         let record = self.get(miner);
         let is_paused = epoch < self.paused_until
@@ -190,7 +191,7 @@ impl Records {
         });
     }
 
-    /// Bars a miner, resets its record, and starts an alert.
+    /// Suspends a miner, resets its record, and starts an alert.
     pub(super) fn bar(&mut self, miner: Member, fault: Fault, epoch: u64) -> Bar {
         let last_epochs = self.get(miner.id).bar.map_or(0, |bar| bar.epochs);
         // An untrusted culprit must not be back before the miners that it got paused.

@@ -1,7 +1,7 @@
 //! The control test: replays another miner's answer to the suspect's task, in the next process.
 //!
 //! A suspect that fails alone may just have met a scorer that fails on everything, on this task, or
-//! at random. Its miner is barred only if the control then passes many times in a row.
+//! at random. Its miner is suspended only if the control then passes many times in a row.
 
 use super::suspects::{Suspect, Symptom};
 use super::{Answer, Context, Ending, PERSISTENT_ERRORS, Phase, Replay, STALL_FACTOR, Search};
@@ -9,8 +9,8 @@ use crate::round::triage::process::Isolation;
 use crate::round::triage::replies::EndedCall;
 use crate::round::triage::{Action, Clock, Fault};
 
-/// The passes of the control before a bar. A scorer that fails at random is unlikely to fail on the
-/// suspect repeatedly, and then to pass this often.
+/// The passes of the control before a suspension. A scorer that fails at random is unlikely to fail
+/// on the suspect repeatedly, and then to pass this often.
 const CONTROL_PASSES: usize = 64;
 /// The passes that suffice once they have taken one scoring time, because rounds wait meanwhile.
 /// They also suffice for a scorer with `weigh`, which may count every repeat for the miner.
@@ -107,7 +107,7 @@ impl Search {
         self.has_culprit = true;
 
         if suspect.answer.is_missing {
-            // Honest miners leave tasks unanswered too, so nobody is barred for that.
+            // Honest miners leave tasks unanswered too, so nobody is suspended for that.
             context.records.omit_missing_answers(clock.epoch);
             self.untried.clear();
             self.awaiting_control.clear();
@@ -120,7 +120,8 @@ impl Search {
             context.actions.push_back(Action::Barred(culprit.id.uid, bar));
         }
 
-        // The bar's alert puts untrusted miners behind the others, so no reload is spent on them here.
+        // The suspension's alert puts untrusted miners behind the others, so no reload is spent on
+        // them here.
         let is_worth_testing = |answer: &Answer| {
             answer.was_in_failed_call && answer.miner.is_trusted && answer.miner.id != culprit.id
         };

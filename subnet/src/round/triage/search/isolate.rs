@@ -17,7 +17,7 @@ use crate::round::triage::fraction::Fraction;
 use crate::round::triage::plan::Group;
 use crate::round::triage::replies::EndedCall;
 
-/// The fewest failures before a bar, including the one that made the answer a suspect.
+/// The fewest failures before a suspension, including the one that made the answer a suspect.
 const MIN_FAILURES: usize = 2;
 /// A suspect that took the scorer down is cleared after this many passes. One is not enough, because
 /// an answer may be crafted to fail only sometimes.
@@ -134,7 +134,7 @@ fn passes_to_clear(suspect: &Suspect, took_ms: u64, context: &Context<'_>) -> us
     let is_cheap = took_ms < CHEAP_REPLAY_SHARE.of(context.clock.scoring_ms)
         && !context.plan.batch.judges_later;
     match suspect.symptom {
-        // An error leads to no bar, so there is nothing to gain from seeing it again.
+        // An error leads to no suspension, so there is nothing to gain from seeing it again.
         Symptom::Error => 1,
         Symptom::Down(_) if is_cheap => CHEAP_PASSES_TO_CLEAR,
         Symptom::Down(_) => PASSES_TO_CLEAR,

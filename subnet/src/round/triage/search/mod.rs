@@ -4,7 +4,7 @@
 //!  crash, stall, overrun ─► Sweep ─ all pass ─► compare times ─► slow miners are flagged
 //!                             │ one fails
 //!                             ▼       keeps failing         passes
-//!  errors ────────────────► Isolate ───────────────► Control ─────► a bar, and Sweep again
+//!  errors ────────────────► Isolate ───────────────► Control ─────► a suspension, and Sweep again
 //!                             │ passes alone
 //!                             ▼       fails after one rival, repeatedly
 //!                            Pair ────────────────────────────────► a quarantine
@@ -17,7 +17,7 @@
 //! `start` | Decides whether a failure is worth a search, and which answers to try first
 //! `sweep` | Tries each answer until one fails
 //! `isolate` | Tries a suspect in a process of its own
-//! `control` | Checks that the scorer works on another answer, and then bars the suspect's miner
+//! `control` | Checks that the scorer works on another answer, and then suspends the suspect's miner
 //! `pair` | Looks for the rival after whose answer the suspect fails
 //! `slow` | Compares the times of answers that all pass
 //! `suspects` | Deals with suspects against which there is no proof
@@ -136,8 +136,8 @@ pub(super) struct Search {
     pub(super) is_severe: bool,
     /// Whether the scorer has gone down in another batch call since the search began.
     pub(super) has_recurred: bool,
-    /// Whether it has found a cause: it has barred, quarantined or flagged a miner, or found that the
-    /// scorer fails on missing answers.
+    /// Whether it has found a cause: it has suspended, quarantined or flagged a miner, or found
+    /// that the scorer fails on missing answers.
     pub(super) has_culprit: bool,
     /// How many of the last replays returned an error.
     pub(super) errors_in_a_row: usize,

@@ -4,7 +4,7 @@
 //! followed by the victim's. If the victim fails, the same pair is repeated in a new process.
 //!
 //! If it fails there too, neither miner is provably to blame: either could have crafted its answer
-//! to fail with the other's. So nobody is barred, and one of the two is quarantined.
+//! to fail with the other's. So nobody is suspended, and one of the two is quarantined.
 
 use std::collections::VecDeque;
 

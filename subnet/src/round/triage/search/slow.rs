@@ -1,10 +1,10 @@
 //! Looks for the answers that use up a batch's time, once each has passed alone in the sweep.
 //!
-//! Running out of time usually bars nobody, because other miners choose how much time is left. The
-//! miners whose answers stand out are flagged as slow instead. That moves their calls back, where an
-//! answer that is not reached may count as 0, and it can start an alert or a pause. The exception is
-//! a miner that is flagged already, and whose answer still costs a round. It becomes a suspect for a
-//! stall, with a shorter time limit.
+//! Running out of time usually suspends nobody, because other miners choose how much time is left.
+//! The miners whose answers stand out are flagged as slow instead. That moves their calls back,
+//! where an answer that is not reached may count as 0, and it can start an alert or a pause. The
+//! exception is a miner that is flagged already, and whose answer still costs a round. It becomes a
+//! suspect for a stall, with a shorter time limit.
 
 use super::suspects::{Suspect, Symptom};
 use super::{Answer, Context, Ending, Phase, STALL_FACTOR, Search, Trigger, total_ms};

@@ -1,8 +1,8 @@
 //! Suspects, and what happens to those against which there is no proof.
 //!
-//! Without a control nobody is barred, because the scorer may be broken for everybody. Suspects that
-//! have failed repeatedly are *demoted* instead: their records are halved, so that they are scored
-//! after the clean miners. The same happens if the node restarts during the search.
+//! Without a control nobody is suspended, because the scorer may be broken for everybody. Suspects
+//! that have failed repeatedly are *demoted* instead: their records are halved, so that they are
+//! scored after the clean miners. The same happens if the node restarts during the search.
 
 use super::{Answer, Context, Ending, Phase, Replay, Search};
 use crate::round::triage::Fault;

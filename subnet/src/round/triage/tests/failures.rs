@@ -18,7 +18,7 @@ fn one_culprit_costs_no_more_rounds_than_the_specification_states() {
         for (miners, culprit, honest) in [(2, 0, 1), (2, 1, 0), (240, 0, 239), (240, 239, 0)] {
             let rounds = START + lost..=START + lost + 8;
             let world = World { slots, ..world(miners, load_ms) };
-            // The culprit would return within these rounds, because a first bar is short.
+            // The culprit would return within these rounds, because a first suspension is short.
             let is_bad = |epoch, uid| uid == culprit && (START..START + 3).contains(&epoch);
             let answer = |epoch, uid, _| if is_bad(epoch, uid) { bad } else { Good };
             let world = world.run(*rounds.end(), answer);
@@ -39,7 +39,7 @@ fn a_single_bad_answer_is_found_even_in_the_first_round() {
 
 #[test]
 fn a_culprit_that_returns_costs_at_most_one_round() {
-    // Bars of 3, 9, 27 and 81 epochs end within the run.
+    // Suspensions of 3, 9, 27 and 81 epochs end within the run.
     for bad in [Crashes, HANGS] {
         let world = world(3, 5_000).run(300, one_culprit(0, bad));
         assert_eq!(world.missed(1, START + 4..300), 4);
