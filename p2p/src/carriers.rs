@@ -3,6 +3,9 @@
 //!
 //! A lean miner forwards neither. A participant that lacks a member which this miner reaches may
 //! need it as a bridge. Anyone can claim that need, so each participant has only a few carriers.
+//!
+//! Carriers are chosen by the distance between keys, and not on request, because one peer could
+//! otherwise ask every miner.
 
 use std::collections::BTreeSet;
 

@@ -4,6 +4,10 @@
 //! duplicate. Nodes [announce](crate::subscriptions) which members they are connected to. A message
 //! is forwarded to the mesh if one of its peers may lack a connection to the author, and otherwise
 //! only now and then. A member that is down therefore changes nothing for the others' messages.
+//!
+//! A smaller mesh, or forwarding by chance everywhere, would starve poorly connected miners, and
+//! authors that sent only to their mesh would add hops to every vote. Gossipsub forwards to the
+//! whole mesh or not at all, so one peer that lacks a message costs up to 12 copies.
 
 use std::time::{Duration, Instant};
 

@@ -7,3 +7,5 @@
 //! cargo test -p ganglion-dev -p ganglion-consensus
 //! cargo run --features dev --bin ganglion
 //! ```
+//!
+//! No other crate depends on this one, because that would bring the tests' features into releases.

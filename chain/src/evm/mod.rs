@@ -8,6 +8,10 @@
 //! ```
 //!
 //! A block is final when the chain's node reports it as `finalized`, or at a configured depth.
+//!
+//! Alloy supplies the types, contract bindings and signing, because a hand-written encoding would
+//! get no outside review. Nonces and fees are never cached, since a cached nonce conflicts with a
+//! restarted outbox. Alloy adds many crates to the build, which is why chains are a feature.
 
 mod contract;
 mod key;

@@ -1,6 +1,11 @@
 //! What a referee stores: each coldkey's sum of the slices so far, and the claims that still wait.
 //!
 //! A *date* is an epoch that is counted across relaunches.
+//!
+//! Each slice is read once, and its unsettled parts become claims. Waiting until a whole slice is
+//! settled would let one track's queue hold up all others, and would need results that may be
+//! pruned by then. After a relaunch, a referee reads the rest from the parent's directory, so that
+//! the move never waits for a chain.
 
 use std::collections::BTreeMap;
 

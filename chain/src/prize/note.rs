@@ -1,4 +1,6 @@
 //! A coldkey's signed word on where its prizes go.
+//!
+//! Its account needs the checksum of EIP-55, because nothing else can catch a typo.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,4 +1,7 @@
 //! Determines which routes a request may use, from its listener and its `Host` header.
+//!
+//! The public explorer has a listener of its own, because proxies rewrite `Host` and clients choose
+//! it, so that header cannot separate visitors from the operator.
 
 use std::net::IpAddr;
 

@@ -12,6 +12,9 @@
 //!
 //! A lock on the workspace lets one command install at a time. A shared lock on an environment or a
 //! run says that it is in use, and so must be neither changed nor removed.
+//!
+//! Each project has its own downloads, because with a shared cache one package's build script could
+//! change other projects.
 
 use std::fs::{self, File, TryLockError};
 use std::io;

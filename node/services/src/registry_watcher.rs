@@ -7,6 +7,12 @@
 //! ```
 //! It runs once per epoch and blocks nothing. If the chain is unreachable, the last snapshot stays in
 //! force.
+//!
+//! Members report what they read in ordinary operations. If each used its own reading, the
+//! committee would split. If they checked a proposer's snapshot, the subnet would halt whenever the
+//! chain is unreachable. The cost is that the committee lags behind the chain, and that over a
+//! third of the stake can impose a false snapshot, although any node that reads the chain detects
+//! it.
 
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;

@@ -6,6 +6,11 @@
 //! * `wire` has the SCALE types.
 //! * `submit` authenticates an extrinsic, and `dispatch` turns it into a request to the node.
 //! * `rpc` and `server` implement the JSON-RPC methods and their transport.
+//!
+//! Patching the SDK's methods instead would miss raw storage reads, subscriptions and other
+//! clients. The metadata is generated because no single runtime's suits SDKs 9 to 11. As a separate
+//! process, the endpoint can serve a miner that has no node, and cannot harm consensus. It uses
+//! axum, which the node already builds. A new release of the SDK may need further storage items.
 
 mod chain;
 mod dispatch;

@@ -1,4 +1,7 @@
 //! Decides from the observation of a run whether it passed. No I/O.
+//!
+//! A track that is never scored is only a warning, because a new check could fail files that pass
+//! with released versions.
 
 mod lag;
 mod scenario;

@@ -3,6 +3,10 @@
 //! All calls from one node to another share one libp2p stream, the *channel*. However many there
 //! are, they take one of the connection's streams and one receive window, so they cannot crowd out
 //! gossip or requests. They bypass the service task.
+//!
+//! A stream per call would not scale: Yamux ends a connection at 128 streams and buffers 256 KiB
+//! for each, and `libp2p-stream` drops inbound streams under load. HTTP/2's control frames would
+//! hit the limit on small frames. So this module has its own framing and flow control.
 
 mod behaviour;
 mod channel;

@@ -6,6 +6,10 @@
 //! ```
 //!
 //! No peer is trusted: everything is bound by hash to what the node already has.
+//!
+//! Only damaged records get their items back, because items are most of the data, and proofs need
+//! only cuts and results. Archives serve old rows from their existing files, since files per era
+//! would store the results twice.
 
 mod accept;
 mod session;

@@ -7,6 +7,10 @@
 //!
 //! The follower verifies and executes the epoch like a fetched one. If nothing is pushed, it learns
 //! of the decision from a status.
+//!
+//! Members' certificates differ, so gossiping them would send each miner one from every member.
+//! Because the follower chooses its source, members need no view of the topology. A source that
+//! pushes nothing delays the follower by a quarter of the margin and a round trip.
 
 use std::collections::BTreeMap;
 

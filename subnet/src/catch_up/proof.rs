@@ -3,6 +3,10 @@
 //!
 //! Only the committee of the open epoch counts. It could halt the subnet anyway, whereas an older
 //! one may have left, and can then sign anything at no cost.
+//!
+//! A certificate of exactly the open epoch stops a validator only if it shows a vote that the
+//! validator has forgotten. If every such certificate did, whoever collects the votes first could
+//! halt the subnet by showing the certificate and withholding the items.
 
 use ganglion_consensus::certificate::verify_certificate;
 use ganglion_types::proto::{self, request::Request};

@@ -1,4 +1,12 @@
 //! Lets a host check the signatures of fetched epochs ahead of time, on other threads.
+//!
+//! Every signature is verified, even those of items and those beyond a certificate's quorum. No id
+//! covers them, so a peer could otherwise hand this node invalid ones. The node would store and
+//! serve them, be banned by every node that checks, and fail its own audit.
+//!
+//! Batch verification is not used, because it accepts some signatures with a small-order component
+//! that strict verification refuses. Signatures are instead grouped by key, and checked with a
+//! table of that key's multiples. They remain the largest cost of syncing a small subnet.
 
 use ganglion_consensus::certificate::verify_signatures;
 use ganglion_types::sign::tagged_hash;

@@ -3,6 +3,10 @@
 //!
 //! No signature can prove that an epoch does *not* exist. A validator that lost its disk must
 //! therefore take a peer's word for it, and only a peer without doubts of its own may give it.
+//!
+//! A node with a doubt shows it by appending one byte to the 32-byte cut id in its status. The
+//! released type `Status` cannot gain a field, and a separate request could describe another moment
+//! than the status does.
 
 use ganglion_types::{CutId, proto};
 

@@ -1,4 +1,10 @@
 //! Builds, validates and executes the candidate cuts of an epoch.
+//!
+//! A proposer repeats the cut with the newest polka that it knows, even if it learned of that polka
+//! late. One informed honest proposer then lets locked members proceed, whereas plain Tendermint
+//! can wait minutes for a locked member's turn. Shorter timeouts would fail on slow networks, and
+//! passing late polkas to Malachite's core would mean forking it. The cost is that lists which
+//! arrived after that cut was built wait for the next epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -8,6 +8,9 @@
 //! A height may take any number of rounds, and a committee has up to 256 members. The buffer is
 //! therefore bounded per round and signer, never by a total that early senders could exhaust;
 //! otherwise new messages would be dropped and the height would never close.
+//!
+//! Clearing the buffer when it is full would lose locks and polkas. The cost of the window is that
+//! very late votes are ignored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -12,6 +12,10 @@
 //! A halted subnet certifies nothing, and may need this validator to go on. The node then falls back
 //! on listening, as [`super::voting`] describes. If it sees a list of the key, it gives that process
 //! the time to vote first. Otherwise it still claims the key before it votes.
+//!
+//! The claim costs one more epoch. Without it, two nodes that waited for the same cuts would begin
+//! to sign together. A second node does not exit for good, because a replayed message could then
+//! silence a validator until its operator wakes up.
 
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{Epoch, ItemId};

@@ -1,4 +1,8 @@
 //! The pool of authenticated items that can still be included in a cut.
+//!
+//! When too many accounts wait, they are drawn by lot, weighted by their holdings. Serving the
+//! richest first would let a few hundred accounts shut out all poorer ones, and equal chances would
+//! reward whoever opens the most accounts.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,6 +3,11 @@
 //! A missing answer is the miner's fault unless the validator was cut off, and only the committee
 //! can show that. Its lists and votes follow the round, so a round that lowers an absent miner's
 //! average is provisional until they arrive.
+//!
+//! Any test on which miners answered would let miners void rounds, either by their number, with
+//! cheap uids, or by their share of the scores. A test on other validators' tasks would fail when
+//! their scorers are down. The cost is that a validator which reaches the committee, but few
+//! miners, loses dividends.
 
 use std::collections::BTreeSet;
 

@@ -3,6 +3,10 @@
 //!
 //! The tasks are not published. The [`Job::Score`] of such a round lists the contestants as
 //! responses without outputs, and the host runs their submissions before it scores them.
+//!
+//! The reveal carries every contestant's mean score. Weights and the round's top score would not be
+//! enough, because a strong third entry rounds the others' 16-bit weights away, and the ledger
+//! would need integer roots.
 
 use std::collections::BTreeMap;
 

@@ -9,6 +9,9 @@
 //!
 //! The flag lets all withdraw in the same epoch. If they did so one by one, a minority would for a
 //! while tip the median between the old weights and the withdrawn ones.
+//!
+//! The flag is in the sequence number, because older releases would refuse a new field. The cost is
+//! that stale validators earn for as long as they keep a minority from deciding.
 
 use ganglion_consensus::internal::{has_weights, is_active};
 use ganglion_consensus::ledger::{RowRules, State};

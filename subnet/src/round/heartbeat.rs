@@ -2,6 +2,10 @@
 //!
 //! The ledger determines when one is due, so a restart or a lost heartbeat needs no special
 //! handling.
+//!
+//! Nothing else in the ledger shows that a validator is present: certificates differ between nodes,
+//! a proposer may cite any quorum of lists, and honest validators sometimes publish no weights. An
+//! absent validator loses its permit, so every rule about members follows without a special case.
 
 use ganglion_consensus::ledger::HEARTBEAT_EPOCHS;
 use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, RegistryOp};

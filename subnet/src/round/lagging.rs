@@ -6,6 +6,12 @@
 //!
 //! * One that sent no commit at all, although it had tasks in time. It is switched off.
 //! * One whose pay a 0 here cannot lower, because the other validators already rate it far lower.
+//!
+//! A later deadline for commits would admit copies of revealed answers. The round could also count
+//! with the late miners left unmeasured, but weights are relative, so a punctual miner whose
+//! average stands still would lose pay while the others' averages rise. A limit on such rounds
+//! would zero that miner in the end, and without a limit a miner could stay late on purpose and
+//! keep its average.
 
 use std::collections::BTreeSet;
 

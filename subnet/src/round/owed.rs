@@ -1,5 +1,11 @@
 //! Scores miners on the tasks that they owe a small validator (`docs/spec/tasks.md`, "Small
 //! validators").
+//!
+//! Simply ignoring unanswered tasks would pay miners for picking easy ones. Counting only the
+//! answers before the first gap is not enough where a validator is owed one or two tasks, so the
+//! score is also lowered for a miner that this validator already rates above its pay. Dividing
+//! averaged totals by averaged counts would need more state in the ledger, and would keep an absent
+//! miner's weight until its count had decayed.
 
 use std::collections::BTreeMap;
 

@@ -3,6 +3,9 @@
 //! A model may generate a text with other tokens than its tokenizer would choose, and a server may
 //! have removed white space. So when a token is too unlikely, the walk backtracks a few tokens and
 //! tries other likely tokens that match the text.
+//!
+//! The subnet pins `min_p`, because otherwise any sampled token would be possible, and no answer
+//! could be judged.
 
 use std::collections::VecDeque;
 

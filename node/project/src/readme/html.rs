@@ -1,5 +1,8 @@
 //! Adds a README's HTML to the tree. Each known tag becomes one of the page's elements, and of its
 //! attributes only checked values remain.
+//!
+//! The HTML is tokenized with `html5gum`. A sanitiser would pass HTML on to the browser, could not
+//! name what it drops, and would add a full HTML parser to every build.
 
 use std::collections::BTreeSet;
 

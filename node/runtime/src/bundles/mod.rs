@@ -1,4 +1,10 @@
 //! Bundles of round format 2: how they are stored, served and fetched (`docs/spec/tasks.md`).
+//!
+//! A small item announces a bundle, and only its recipient fetches it, in parts. An observer's
+//! traffic therefore does not depend on the size of answers, and a transfer can resume. Streaming
+//! would need new kinds of item and new budgets. A bundle is named by its index and not by its
+//! body's hash, so that a miner can hash answers as they finish. The cost is that request rates cap
+//! the throughput.
 
 mod fetch;
 mod kept;

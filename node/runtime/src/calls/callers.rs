@@ -1,5 +1,8 @@
 //! Determines which callers a miner serves, and each one's share of its capacity
 //! (`docs/spec/serving.md`).
+//!
+//! A validator lists its gateways in a record. A signed grant would need a wire field and renewals,
+//! and could not be revoked early.
 
 use std::collections::BTreeMap;
 

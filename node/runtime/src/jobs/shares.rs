@@ -3,6 +3,9 @@
 //! This is weighted fair queueing. A running call cannot be interrupted, so two rules keep a small
 //! validator from occupying the worker: it waits for much larger ones whose tasks are expected, and
 //! it sits out rounds after one of its tasks has crashed or blocked the worker.
+//!
+//! In order of arrival, a validator with next to no stake could occupy the worker. Strict priority
+//! would starve small validators, and fixed quotas would leave the worker idle.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -1,4 +1,7 @@
 //! Stores payout notes, and shares them among referees.
+//!
+//! Every node keeps the newest notes, because a record ends with its uid. If only referees kept
+//! them, anyone could replay an old note to referees that had lost their files or started late.
 
 use futures::future::join_all;
 use ganglion_chain::internal::prize::Note;

@@ -1,4 +1,9 @@
 //! A validator's *card*: its figures for one track, as they are sent (`docs/spec/leaderboard.md`).
+//!
+//! A card is not signed, because the connection authenticates the validator and nobody relays
+//! cards. A false card can therefore not be shown to others as proof. Certifying the figures would
+//! have changed the ledger. A card ends at the last published weights, and not at the last round
+//! without an open commit, which can be later if `weights_rate_limit` exceeds 1.
 
 use std::collections::BTreeMap;
 

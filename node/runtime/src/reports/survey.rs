@@ -3,6 +3,9 @@
 //! API requests are served from cached medians, and start a survey only if the cache is stale. Peer
 //! traffic therefore does not grow with the number of API clients. Without any, only validators
 //! survey, for each point of the history.
+//!
+//! A scrape of a miner's metrics starts no survey, because hundreds of monitored nodes would then
+//! ask each validator.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -1,5 +1,8 @@
 //! Carries observations and actions between an environment and a submission
 //! (`docs/spec/episodes.md`).
+//!
+//! Each step is a `forward` call. Over a direct socket, the node could neither bound the messages
+//! nor tell whose time is running.
 
 use std::io;
 use std::time::Duration;

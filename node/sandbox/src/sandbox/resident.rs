@@ -1,4 +1,7 @@
 //! Evaluates one submission in successive rounds, and can keep it paused between them.
+//!
+//! Staying loaded is off by default. It saves the time to load, but a challenger could slow the
+//! leader, and a submission could keep what it has seen.
 
 use std::path::Path;
 use std::time::Duration;

@@ -5,6 +5,9 @@
 //! founder ► line ► launch ► invitation ► founder INVITATION
 //! ```
 //! Both end as `join` does, with the settings that a genesis validator needs.
+//!
+//! `founder` is separate from `join`, and turns `wait_if_empty` on, because a node cannot tell a
+//! late launch from a lost disk, and the released default cannot change.
 
 mod first_start;
 pub(crate) mod line;

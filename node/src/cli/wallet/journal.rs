@@ -6,6 +6,10 @@
 //!                               NONCE-ID.sent   accepted by a node, and reported so by --no-wait
 //! ```
 //! An unlocked `.open` file belongs to a command that ended without knowing the outcome.
+//!
+//! Commands prevent double payments, and not the ledger, because a random field in each operation
+//! would change the format of existing subnets. For the same reason it is the commands that refuse
+//! addresses which cannot sign.
 
 use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};

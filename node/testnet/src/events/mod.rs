@@ -2,6 +2,9 @@
 //!
 //! `read` parses each event, and `check` simulates them to refuse an impossible order.
 //! `upgrade` decides how each node gets the code of an upgrade. `up::scenario` makes them happen.
+//!
+//! A scenario is part of the testnet file, because a second file could drift from what `launch`
+//! uses.
 
 mod check;
 mod read;

@@ -1,5 +1,9 @@
 //! Writes the build context of the nodes' image, which extends `deploy/join` with the project and
 //! its package.
+//!
+//! The running executable is copied into the image, because compiling there would need a clone, and
+//! might give another version. The exporting machine must therefore run Linux on the containers'
+//! processor.
 
 use std::path::Path;
 

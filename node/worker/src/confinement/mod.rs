@@ -3,6 +3,10 @@
 //! This executable acts as the launcher: it restricts itself, and then calls `exec`. The program's
 //! environment and working directory are applied only after the restriction, since either could
 //! make the launcher load the package's code.
+//!
+//! It uses Landlock, because bubblewrap needs user namespaces, which containers and hardened
+//! services often forbid, and a second user needs root. What is blocked therefore depends on the
+//! kernel, and a node that is embedded in another program cannot confine.
 
 #[cfg_attr(not(target_os = "linux"), path = "unsupported.rs")]
 mod kernel;

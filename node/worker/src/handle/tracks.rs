@@ -2,6 +2,11 @@
 //!
 //! The node's handle serves the first of its tracks, and owns the handles of the others. They share
 //! only their program, so that no track can crash or block another.
+//!
+//! If one process got the track with every call, a track's only miner could crash it in every
+//! round, with no other answer to prove that by. Workers that read their params at the start would
+//! also use the wrong ones. The cost is that libraries, and a model that the tracks share, are in
+//! memory once for each track.
 
 use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};

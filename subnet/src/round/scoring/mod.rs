@@ -12,6 +12,10 @@
 //! [`triage`](super::triage) says which tasks and miners count. The tally combines the two into a
 //! [`RoundResult`], in which one [`AnswerOutcome`] says what happened to each answer. The host sends
 //! that to the participant as a single input.
+//!
+//! The participant does not take the replies one by one, because `dev` would then need a whole
+//! participant, and the driver would handle an input for every call. `dev` runs no triage: it
+//! repeats the answers of a failed call alone, but stops at a crash.
 
 mod means;
 mod outcome;

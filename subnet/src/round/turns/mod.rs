@@ -8,6 +8,9 @@
 //! ```text
 //! each epoch:  begin ──► for each of waiting: start ──► finish, or an incident that repeats ──► close
 //! ```
+//!
+//! Repeating a contestant's last score instead would compare different tasks. Reporting a missed
+//! turn as absent would let the entry that runs first choose the rounds that another misses.
 
 mod older_rules;
 mod record;

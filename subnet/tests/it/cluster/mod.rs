@@ -1,4 +1,7 @@
 //! A seeded simulation of the clock, network, disks and workers of a few participants.
+//!
+//! The simulator has a separate test network, because sharing one would make this crate import the
+//! crates above it.
 
 mod host;
 mod routes;

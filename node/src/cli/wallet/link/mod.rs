@@ -7,6 +7,11 @@
 //!                                     └──yes──► serve ──► cut
 //! ```
 //! Each step is skipped if the ledger shows it as done, so repeating the command is always safe.
+//!
+//! A node does not simply sign with the wallet's key, because it would need the wallet, and a
+//! libp2p identity cannot use sr25519. A link has no nonce, because the thief of a node's key could
+//! use up nonces to block its replacement. Instead, its statement expires before the link can
+//! change again.
 
 mod report;
 mod steps;

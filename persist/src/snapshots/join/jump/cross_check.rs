@@ -4,6 +4,9 @@
 //! sync, whoever brings it. An unproven objection counts only from the bootnodes or from more than
 //! a third of the former committee, and only for a time, so that a lie cannot keep a node from
 //! returning.
+//!
+//! If the node never waited, honest peers would have no time to prove their history. The cost of
+//! the limit is that it follows a false history if nobody proves the true one in time.
 
 use std::collections::BTreeSet;
 use std::pin::pin;

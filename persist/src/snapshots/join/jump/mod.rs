@@ -6,6 +6,12 @@
 //! ```
 //!
 //! [`Jumper::attempt`] only reads and verifies, so it runs beside the participant. [`adopt`] writes.
+//!
+//! The node stores only the snapshot's cut, and leaves a gap in its log, because the skipped cuts
+//! take gigabytes after a month. It accepts a cut on which a quorum of an already verified
+//! committee has built, since that quorum could certify any history anyway. Verifying every
+//! certificate would trust no less, and would fail if no peer has one of them. A join from a
+//! distant checkpoint uses this module too, so that these checks exist only once.
 
 mod cross_check;
 pub(crate) mod guiding;

@@ -1,4 +1,7 @@
 //! The groups in which a batch's miners are scored.
+//!
+//! Miners are separated by their records only after an incident. Doing so at all times would cost
+//! newcomers pay wherever the scorer is slow.
 
 use super::Plan;
 use crate::round::triage::records::{MinerId, Records};

@@ -21,6 +21,10 @@
 //! `pair` | Looks for the rival after whose answer the suspect fails
 //! `slow` | Compares the times of answers that all pass
 //! `suspects` | Deals with suspects against which there is no proof
+//!
+//! Bisection would need fewer calls, but a restart of the scorer for each halving. Watching later
+//! rounds instead would miss a miner that stops when the search begins. No call waits in the
+//! worker's queue, because its duration would then mean nothing.
 
 mod control;
 mod isolate;
