@@ -1,5 +1,11 @@
 //! Resolves host names for dialing. The operating system does that, so it follows changes to the
 //! configuration, and knows name servers that are link-local or belong to a VPN.
+//!
+//! A lookup can take longer than the 10 s that a dial has, for example if the name server drops
+//! queries for IPv6 addresses. So a lookup continues after its dial has failed, and the node keeps
+//! its answer. A dial that has waited 2 s for a new answer uses the last one, if that is less than
+//! 10 minutes old. Each lookup that ends replaces the last answer, and one that fails removes it.
+//! The node keeps answers for 1,024 names, and evicts the oldest that is not a bootnode's.
 
 use std::io;
 use std::net::IpAddr;

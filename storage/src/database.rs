@@ -7,6 +7,11 @@
 //! sled 0.34 cannot shrink its file, because a few long-lived rows pin each segment. The old
 //! database stays authoritative until the rename. Everything happens inside `state/`, which may be
 //! a link or a mount point.
+//!
+//! sled's cleaner stays off, because on a file that has already grown it writes without end.
+//! Readers wait while the database is closed for the rename. sled's snapshots, `state/snap.*`, are
+//! removed then, since they only shorten its opening. If the copy fails, it is removed and the node
+//! goes on.
 
 use std::{
     fs, io,

@@ -3,6 +3,14 @@
 //! Providers refuse a range with any of several codes and statuses, so every refusal other than a
 //! rate limit or a lag is answered with a smaller range. That range is kept only if it is accepted.
 //! An answer that is late or too large halves the range at once.
+//!
+//! A JSON-RPC error other than a rate limit, and the statuses 400, 403, 413, 416 and 422, reduce
+//! the range: to a limit that the message names, or else to the next of 1,000, 500, 100, 50, 10, 5,
+//! 2 and 1 blocks. A timeout (the node's 10 s, an error that names one, or the status 408, 504 or
+//! 524) and an answer over 16 MiB halve the range. After 32 accepted requests of the full range,
+//! the next larger one is tried. An error which says that the range ends above the endpoint's head
+//! is transient and reduces nothing. A range that was accepted is given up only at its second
+//! refusal.
 
 use alloy::transports::{TransportError, TransportErrorKind};
 

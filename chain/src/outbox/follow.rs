@@ -1,4 +1,10 @@
 //! Follows other publishers' anchors. Reading never depends on whether or when this node pays.
+//!
+//! While a certified epoch lacks a final anchor, the node searches for all such epochs every
+//! `takeover` / 2, within 3 to 30 s. It does so at any rank, when held or parked, and without a
+//! key. A node without a key never prepares and never parks. If another publisher's final anchor
+//! overtakes transactions that are not included, the node stops tracking them, and `fees` misses
+//! one that is included later. A failed search parks the outbox only if the node was about to pay.
 
 use ganglion_types::Epoch;
 

@@ -29,6 +29,20 @@
 //! | syncing | The chain reports the stored transaction as absent, so it is submitted. |
 //! | submitting | The chain reports the stored transaction as pending or included. |
 //! | any later record | The chain is queried again, whatever was recorded. |
+//!
+//! # Stuck transactions and failures
+//!
+//! * A transaction that is pending for longer than `replace` is replaced by one that bids at least
+//!   an eighth more. One anchor gets at most 16 transactions. If a replacement is refused, nothing
+//!   is sent for another `replace` interval. Transactions that expire are then not replaced again:
+//!   subtensor gives them all the same priority, so the outbox waits for inclusion or expiry.
+//! * After a transient error the outbox waits 1 s, doubling up to the interval between searches,
+//!   with half of each wait randomised. It then queries the chain before it sends anything again. A
+//!   pause that the chain requests delays transactions by at most 5 min, and reads by at most 1
+//!   min.
+//! * A held anchor is checked every `held` interval, is reported once, and continues automatically.
+//! * A permanent error parks the outbox: it pays nothing until `retry`, also across restarts. Five
+//!   consecutive dead transactions count as a refusal, which is permanent.
 
 use std::collections::VecDeque;
 

@@ -3,6 +3,12 @@
 //! Once an anchor is final, or none of its transactions can be included any more, its cost is
 //! pending. The outbox then queries the fees of its transactions. One `Paid` record both stores the
 //! new total and dequeues the pending cost, so a crash cannot count a fee twice.
+//!
+//! When one of the node's own anchors is final or dropped, the outbox requests its receipts, after
+//! other work. The cost is the gas used times the price paid, or on a Substrate chain the fee that
+//! the runtime reports. It is capped at the maximum that was signed, and the total is kept in the
+//! file. Receipts of this form do not include what a rollup charges for its base chain. At most 128
+//! anchors wait to be accounted.
 
 use super::{Flight, Outbox, OutboxError, Record};
 use crate::{AnchorError, Medium, limits};

@@ -2,6 +2,21 @@
 //!
 //! A missing block proves nothing, since the endpoint may lag. Only a block that cannot be on the
 //! known chain does: one with another hash at a known height, or a lower one with a later time.
+//!
+//! Before each search, or once a minute at a rate-limited endpoint, the node asks for the blocks of
+//! its newest final anchor and of the one that it checked last. It concludes from what the endpoint
+//! has:
+//!
+//! * The same block: The chain continues.
+//! * Another block at that height: It was reset.
+//! * Only lower blocks, but a later timestamp or a new genesis block (EVM): It was reset.
+//! * Only lower and earlier blocks (EVM): The endpoint lags. The search counts as failed, so no new
+//!   anchor is paid for.
+//!
+//! After a restart, the modification time of the outbox's file stands for the anchor's timestamp
+//! until its block is seen. If the chain's clock is ahead of that time, a lag can then be taken for
+//! a reset, which costs fees. On Substrate, a shorter chain allows no conclusion, and another
+//! genesis block parks the outbox.
 
 use ganglion_types::Epoch;
 

@@ -1,4 +1,16 @@
 //! Decides when it is this node's turn to pay.
+//!
+//! A node of rank *k* pays once an anchor has been possible for *k* takeover periods.
+//!
+//! * An anchor is possible when `every` epochs are queued and the limits on anchors in flight leave
+//!   room. Fewer epochs suffice to fill a gap before an anchor in flight.
+//! * The wait starts again when the first queued epoch changes, and when the node cannot pay the
+//!   fee.
+//! * If a search fails, the time between the successful ones before and after it does not count.
+//! * An anchor that ends after the node's newest cut adds one `takeover`, once for its range, so
+//!   that a syncing node can judge it.
+//! * A payment ends before a later matching anchor, if that leaves `every` epochs. Until the gap is
+//!   filled, `done` stays before it.
 
 use ganglion_types::Epoch;
 

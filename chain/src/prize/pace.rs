@@ -2,6 +2,12 @@
 //! something can be due, and every wait backs off. All times are seconds.
 //!
 //! A referee has no clock of its own here: the chain's time and its own pauses are enough.
+//!
+//! Its longest pause is a twentieth of a slice, within 1 to 120 s. After the period that grows to a
+//! quarter of a slice, or at most 10 minutes, and shrinks again around the closing time, so that
+//! late pay is still reported. It wakes earlier when the next slice can be final. While it waits
+//! for a deposit, a transaction or a quorum, or the provider fails, its pauses begin short and
+//! double. With hourly slices they are 15, 30, 60 and then 120 s.
 
 use super::Head;
 

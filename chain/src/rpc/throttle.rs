@@ -3,6 +3,13 @@
 //! Requests are not delayed until one is refused. From then on they are spaced, and a refused
 //! request is repeated, so that an operation of several requests never has to start over. The
 //! spacing grows with further refusals and shrinks while there are none.
+//!
+//! An endpoint refuses a request with HTTP status 429 or a `Retry-After`, with a JSON-RPC error
+//! whose code or message names a rate limit, or by closing a WebSocket during a request. Requests
+//! are then 1.05 s apart. Each further refused request adds a quarter, up to 4 s; accepted requests
+//! undo that, and 32 in a row halve the spacing. A refused request is repeated after growing
+//! pauses, at least `Retry-After`, for 30 s by a node and for 120 s by `verify` and
+//! `anchor deploy`.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -2,6 +2,16 @@
 //!
 //! Only a node that was started with faults can have any. A partition is enforced by authenticated
 //! key, so no address or relay leads around it.
+//!
+//! The node reads `network-faults.json` every 100 ms, confirms each change in
+//! `network-faults.applied`, and then pings all peers every second for 5 s. It uses no QUIC.
+//!
+//! * Partition: Connections are closed and refused by the peer's authenticated key, relayed ones
+//!   included, and dials fail at once. An isolated node admits only the keys of its side. Healing
+//!   clears the dial back-offs.
+//! * Latency: The bytes of each TCP connection wait for half of it in each direction, in a queue of
+//!   at most 8 MiB.
+//! * Bandwidth: All connections share one rate per direction, in turns of at most 10 ms.
 
 mod shaper;
 

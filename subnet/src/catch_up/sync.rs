@@ -1,4 +1,17 @@
 //! Syncing: tracks how far each peer is and fetches missing epochs.
+//!
+//! A node chooses the peer to ask as follows:
+//!
+//! * It first asks peers that have delivered an epoch and have not failed since. It then asks the
+//!   others in turn, in the order in which they arrived or last failed.
+//! * The epoch that a peer claims does not affect this order, so a Byzantine peer cannot get ahead
+//!   in it by reconnecting with a new key.
+//! * No peer has more than one large request (epochs, a certificate or forks) outstanding.
+//! * If no epoch has arrived after a tenth of an epoch length (clamped to 0.5 to 5 s), the node
+//!   also asks the next peer for one epoch. At most four peers have such requests outstanding. Late
+//!   responses are still accepted.
+//! * A request that fails at the node itself is repeated within the same time. The request rate
+//!   allows about 3,500 epochs per second from one peer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,6 +1,27 @@
 //! Estimates of when a trial begins and ends (`docs/spec/competitions.md`, "Estimated times").
 //!
 //! The node computes them, and every screen shows them as they are. They are not certified.
+//!
+//! # Assumptions
+//!
+//! * A running trial: Further rounds go, on average, like those so far. The ledger's rule is
+//!   applied to the projected sums, with the unproven score that the entry has now. Validators that
+//!   agree share one average; one that differs widely keeps its own, and one that has missed most
+//!   rounds stays silent.
+//! * Its earliest verdict: Each round takes one epoch, a queued entry waits for no slot, and the
+//!   entry wins every further round outright, unless it is likely to lose before that could end the
+//!   trial.
+//! * An entry without scores: It is clearly better: by 0.1, or by half of the leader's remaining
+//!   error if that is less. A narrower gain takes longer.
+//! * An earlier entry without scores: It loses, after the median length of the track's lost trials,
+//!   or else that of a clear win. Without a leader, it wins.
+//! * An earlier entry that is likely to win: Later trials start again then, against its score.
+//! * The pace: A round takes as many epochs as it has in the running trials, or at first in the
+//!   last decided one. Epochs do not overrun.
+//! * Rules 1 to 3: A trial ends at the first epoch at which it can, and once that has passed, at
+//!   `hold`. Under rules 3, a pass with a lead under 25 % is followed by a second trial of the same
+//!   length.
+//! * A live miner: It stays ahead, and every epoch counts.
 
 #[cfg(feature = "consensus")]
 pub(crate) mod projection;

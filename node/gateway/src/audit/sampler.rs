@@ -1,4 +1,12 @@
 //! Samples calls, assigns them to random miners, and stores their outcomes for validators.
+//!
+//! * One call in 8 is drawn, or every call while the validator has too few to judge or follows up a
+//!   fault. If some miner has already had the call's prefix, the chance is an eighth of that. About
+//!   8 calls per API key and second are drawn at most, and 32 in all.
+//! * The miner is one with 80 % of the best incentive. In up to one draw of 8, it is one with 25 %,
+//!   or one that the validator has penalised for users' calls.
+//! * If a miner keeps a user waiting and then fails, it gets no random call for four times the
+//!   length of that wait.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};

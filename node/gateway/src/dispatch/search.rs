@@ -1,4 +1,14 @@
 //! The retry policy of one call: which miner to try next, how long to wait, and when to give up.
+//!
+//! * A miner's claim that the request is invalid or too long is put to a second miner, which gets a
+//!   quarter of the queue time. Two such refusals end the search.
+//! * If the request uses optional features, such as tools, images or a prefill, `invalid` counts
+//!   only from a miner that has served those before. After any other, the call goes first to miners
+//!   that have, then to untried ones. Of those that refused them in the last 5 minutes, at most two
+//!   are asked. Such a refusal costs no turns. If the remaining miners stay busy, the answer is
+//!   `miners_busy`.
+//! * A miner that failed a call which another then answered skips 20 turns, as does one that
+//!   stalled or failed in mid-stream.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,5 +1,24 @@
 //! Runs one task of `POST /v1/tasks`: replaces miners that fail, and asks a second miner beside one
 //! that stays silent (`docs/spec/tasks.md`, "External tasks").
+//!
+//! The *floor* is a tenth of the best incentive. These rules bound the load of second requests:
+//!
+//! * The second miner must be above the floor and have room at once, so a second request never
+//!   queues. None begins in the last third of the time, and at most two requests run for one task.
+//! * A slow miner first gets the time that it needs, unless its usual time exceeds the task's. A
+//!   model that always takes 3 s is thus left alone once it has answered.
+//! * A second request costs the first miner's account 10 credits, and each task sent to that miner
+//!   adds one. An account starts full, with 160 credits. Requests that only waste work
+//!   therefore add about a tenth to the load. One that answers first returns 20 credits. One that
+//!   fails without a timeout, or that reveals a silent miner, returns 10.
+//! * A miner is found *silent* if it fails after a third of the timeout and after its usual time,
+//!   without answering any other task meanwhile. Until it answers again, its usual time is unknown,
+//!   and it gets a second request only if no other miner is left.
+//!
+//! A task that waits for a free miner stops waiting once it has less time left than the quickest
+//! miner needs, because the work would be wasted, but never before two thirds of its timeout for
+//! that reason. A miner *needs* 1.5 times its usual time. The *usual time* rises at once to that of
+//! a slower answer, and moves an eighth of the way toward a faster one.
 
 use std::future::poll_fn;
 use std::sync::Arc;

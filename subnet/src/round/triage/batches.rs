@@ -4,6 +4,11 @@
 //! 2. It is *reviewed* after its deadline, once its calls have ended. Errors or a lack of time can
 //!    start a search here. A crash or a stall does not wait for this: see `replies`.
 //! 3. It is *released* when no search can need its answers. The host then drops them.
+//!
+//! A round that ends in errors for every clean miner causes a restart and a search: at once, then
+//! after 1, 2 and every 4 epochs. If anybody has earned in that round, the tasks from the one
+//! before the errors do not count. A score of 0 with a reason that starts with `the scorer raised`,
+//! as the SDK gives after an exception, counts as an error for this purpose.
 
 use ganglion_types::internal::inject;
 

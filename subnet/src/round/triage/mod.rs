@@ -90,6 +90,34 @@
 //! ends in zeros for everybody and an answer that earned before now gets 0 too. That round counts
 //! for nobody. Nobody is blamed.
 //!
+//! # Limits
+//!
+//! The specification lists those that concern the author of a scorer. These are rarer:
+//!
+//! * With a scorer that loads slowly, a quarantined miner gets few turns: one in 55 rounds with a
+//!   load of 60 s, shared with the others like it. Its average then follows its work that much more
+//!   slowly, whether it improves or stops working.
+//! * If a load takes over a tenth of an epoch, errors that a rival causes for just one of three or
+//!   more clean miners go unnoticed. Miners that always raise can delay the check of the others.
+//! * Damage that spares some answers gives the others 0 until the end of the round in which it
+//!   shows. With such a slow load, a rival that does it in a round's last task is not found, and
+//!   can repeat that after each restart.
+//! * A scorer that loads in its first call loses about five rounds until that time is measured. A
+//!   culprit in those rounds costs a second search, which is not excused.
+//! * An answer is barred only on a task where another one scores above 0. Elsewhere its miner is
+//!   only moved back and paused for twice the usual time, which can cost a quarter of the rounds,
+//!   and needs two other answers that pass if there are several culprits.
+//! * Until its record is clean, an honest miner waits in each pause that a hotkey with half of its
+//!   record causes. A round in which the scorer fails gives no record to the miners that it did not
+//!   finish.
+//! * Slow miners that earn scores can reduce a round to one task, which makes its scores noisy. An
+//!   honest miner that is slow itself can then lose turns to them.
+//! * A miner that switches tracks has no record on the new one, and no bar. A track's only miner is
+//!   never barred, because there is no control.
+//! * A scorer that fails at random can imitate a culprit. With 64 controls, the chance is below 1
+//!   in 160 for a miner that must fail twice, and it falls with each failure that is recognised as
+//!   the scorer's own.
+//!
 //! # Files
 //!
 //! File | Job

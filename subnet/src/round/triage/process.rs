@@ -1,4 +1,7 @@
 //! What is known about the scorer's current process.
+//!
+//! After a failure, the validator has a round only if the scorer is ready within half of the
+//! miners' time to answer.
 
 use std::collections::BTreeSet;
 

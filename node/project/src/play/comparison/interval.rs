@@ -12,6 +12,10 @@
 //!
 //! If scores vary from load to load, a round's tasks are not independent. A mean is then ruled out
 //! only if Student's test on the rounds' means rules it out too.
+//!
+//! The chance of an error in each direction is divided: 0.5 % for all looks during the comparison,
+//! whose bound holds however often one looks, and 2 % for one last look if the comparison ends for
+//! another reason.
 
 use super::pairs::Side;
 

@@ -1,4 +1,16 @@
 //! Which tasks a comparison runs, and when it stops.
+//!
+//! **Loads.** An entry that draws random numbers while it loads has the same luck on all tasks of
+//! that load. Unless the subnet has `keep_loaded`, both entries are therefore loaded again after
+//! the first round, and repeat up to 32 of its tasks. That happens five times, or only once if the
+//! first round took over three seconds. If a score changes, the entries are loaded for each further
+//! round, and the interval is widened to include Student's interval for the rounds' means, which
+//! needs at least four rounds. If only a rare load changes the scores, this can miss it.
+//!
+//! **Time.** The first round may take up to `time_limit` for each entry, whatever `--compare-time`
+//! says, and its repetition twice as long as it took. A later round is dropped for both entries
+//! once the time is up and it has taken twice as long as any before it. The entry that held it up
+//! is named, and the interval allows for its having lost that round's tasks.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -11,6 +11,27 @@
 //!
 //! It runs beside the participant, so a peer cannot interrupt the node merely by claiming to be
 //! ahead.
+//!
+//! * `Current`: No peer claims a later epoch, or the node decides epochs on time. It ends when it
+//!   falls behind, or it must compare histories.
+//! * `Syncing`: The participant fetches epochs. It ends when it is current, it must compare
+//!   histories, peers have pruned its next epoch, or it has not synced at twice the subnet's pace
+//!   for 30 s.
+//! * `Connecting`: It waits for its bootnodes and, unless it is heading for a checkpoint, its last
+//!   committee. It ends when they are connected, or after 10 s.
+//! * `Comparing`: It determines the cuts to follow. It ends in `Syncing`, `Jumping`, `BackingOff`,
+//!   `Conflicted` or `Dropping`.
+//! * `Searching`: It looks for a snapshot. It ends in `Jumping`, `BackingOff` or `Conflicted`, or
+//!   because the sync has recovered.
+//! * `Jumping`: It adopts the snapshot. It ends after 2 s.
+//! * `BackingOff`: It needs another attempt. It ends 2 s after the last one, doubled for each
+//!   consecutive failure, up to 2 minutes.
+//! * `Conflicted`: Peers proved two histories. It ends at a start with another checkpoint.
+//! * `Dropping`: Its history contradicts its checkpoint. The node stops.
+//!
+//! A returning node waits for each peer once. After snapshot sync or a failed attempt, `Connecting`
+//! therefore covers only members that are new to the node. Catching up is over when the node has
+//! been `Current` for 30 s, or a comparison finds no later cut.
 
 mod descent;
 pub(crate) mod host;

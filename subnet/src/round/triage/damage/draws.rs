@@ -3,6 +3,11 @@
 //! Only the validator's own tasks decide this. Other validators' tasks are drawn again for marking
 //! while the scorer is busy with the round, where they can time out in a healthy process, and a
 //! restart would cost that round. Damage that fails them also fails the next own tasks.
+//!
+//! A track that falls behind the others is asked for one more task, which nobody gets. It has
+//! failed only if that fails too, or takes twice the miners' time. A draw that ends long after its
+//! deadline shows a pause of the node, and restarts nothing. Restarts that do not help come after
+//! 1, 2 and then every 4 epochs.
 
 use crate::round::triage::process::Process;
 use crate::round::triage::{Action, Clock, Damage, DrawOutcome, Triage};

@@ -10,6 +10,19 @@
 //! The answer is one of the same batch if there is any, and otherwise the canary. The last step
 //! keeps miners that stop earning from voiding round after round, and a healthy scorer that pays for
 //! no answer twice from being restarted again.
+//!
+//! # Limits
+//!
+//! * Zeros that begin in the later half of a round count once, before the next round shows the
+//!   damage. So do zeros for which the round has no time left to check.
+//! * The check for zeros needs an answer that has earned since the node's start. If the very first
+//!   answer does the damage and earns nothing, only a restart by hand ends it.
+//! * A harmful answer that earns can become the canary. The scorer then looks like one that pays
+//!   for no answer twice, and that rival's later zeros count.
+//! * A healthy scorer looks damaged if it gives 0 to an answer that it paid for before: because it
+//!   has seen that answer already, because the task is old, or by chance. It can then be restarted
+//!   when all miners score 0 for half of a round. Once a new process has done the same, only rounds
+//!   in which nobody earns are checked for 128 epochs.
 
 use crate::round::scoring::Reply;
 use crate::round::triage::dispatch::Purpose;

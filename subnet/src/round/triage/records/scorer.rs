@@ -1,4 +1,8 @@
 //! What a validator remembers about its scorer's own behaviour, so that no miner is blamed for it.
+//!
+//! If the scorer's own failures void rounds in a row, the answers per call and the calls in flight
+//! are halved for 128 epochs. If it fails on a missing answer, missing answers are left out of
+//! calls for 1,024 epochs.
 
 use serde::{Deserialize, Serialize};
 
