@@ -1,5 +1,5 @@
 //! What a node has learned about one miner's pace on tasks, which decides when a second miner is
-//! asked. None of it affects which miner is asked first, so a caller cannot use it to divert traffic.
+//! asked. It never puts a clearly worse miner first, so a caller cannot use it to divert traffic.
 
 use std::time::Duration;
 

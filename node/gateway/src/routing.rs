@@ -243,6 +243,27 @@ impl Router {
         visit(&mut lock(&self.state).stats.entry(*miner).or_default().pace)
     }
 
+    /// Leaves out the silent miners that already have a request, if another candidate has
+    /// `min_percent` of their incentive. A silent miner always has room, so it would otherwise get
+    /// every task that finds the others full. One request at a time lets it recover, and a caller
+    /// that makes a miner look silent gains nothing for a clearly worse one.
+    pub(crate) fn without_silent(&self, candidates: &[Miner], min_percent: u64) -> Vec<Miner> {
+        let state = lock(&self.state);
+        let if_silent = |miner: &Miner| {
+            state.stats.get(&miner.hotkey).filter(|stats| stats.pace.silent_at.is_some())
+        };
+        let others = candidates.iter().filter(|miner| if_silent(miner).is_none());
+        let best_other = others.map(|miner| miner.incentive).max();
+
+        let mut kept = candidates.to_vec();
+        kept.retain(|miner| {
+            let has_peer =
+                best_other.is_some_and(|best| best * 100 >= miner.incentive * min_percent);
+            !has_peer || if_silent(miner).is_none_or(|stats| stats.in_flight == 0)
+        });
+        kept
+    }
+
     /// Makes a miner skip [`PENALTY`] turns.
     pub(crate) fn penalize(&self, miner: &Hotkey) {
         let mut state = lock(&self.state);

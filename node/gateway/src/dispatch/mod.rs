@@ -340,6 +340,7 @@ impl Dispatcher {
             Search::new(&self.router, &subnet, plan, |miner| miner.hotkey != subnet.me);
         if miners <= 1 {
             search.apply_floor(&subnet);
+            search.avoids_silent = true;
         }
         search
     }

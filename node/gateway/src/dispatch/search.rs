@@ -54,6 +54,8 @@ pub struct Search {
     candidates: Vec<Miner>,
     /// The number of miners that [`Self::apply_floor`] has left out.
     pub(super) below_floor: usize,
+    /// Whether a silent miner gets only one request at a time; see [`Router::without_silent`].
+    pub(super) avoids_silent: bool,
     failures: Vec<(Hotkey, Failure)>,
     waiting_since: Option<Instant>,
     /// The request's optional features.
@@ -80,6 +82,7 @@ impl Search {
             plan,
             candidates,
             below_floor: 0,
+            avoids_silent: false,
             failures: Vec::new(),
             waiting_since: None,
             features: Vec::new(),
@@ -165,9 +168,12 @@ impl Search {
                 (true, false) => BUSY_MIN_INCENTIVE_PERCENT,
                 (true, true) => 0,
             };
+            let answering = self
+                .avoids_silent
+                .then(|| router.without_silent(&self.candidates, MIN_INCENTIVE_PERCENT));
             let candidates = match &likeliest {
                 Some((_, miners)) if waited <= self.plan.queue_time / 2 => miners,
-                _ => &self.candidates,
+                _ => answering.as_ref().unwrap_or(&self.candidates),
             };
             if let Some(lease) =
                 router.pick(candidates, Criteria { min_percent, ..self.plan.criteria })

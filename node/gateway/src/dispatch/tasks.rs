@@ -13,7 +13,8 @@
 //!   fails without a timeout, or that reveals a silent miner, returns 10.
 //! * A miner is found *silent* if it fails after a third of the timeout and after its usual time,
 //!   without answering any other task meanwhile. Until it answers again, its usual time is unknown,
-//!   and it gets a second request only if no other miner is left.
+//!   and it gets a second request only if no other miner is left. If another miner has 80 % of its
+//!   incentive, it also gets only one task at a time.
 //!
 //! A task that waits for a free miner stops waiting once it has less time left than the quickest
 //! miner needs, because the work would be wasted, but never before two thirds of its timeout for

@@ -150,6 +150,25 @@ async fn a_first_burst_at_a_silent_miner_is_answered_by_a_slow_second() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_silent_miner_does_not_attract_the_tasks_that_find_its_peer_full() {
+    let market = Market::new(&[(100, SILENT), (100, 100)], 50);
+    market.models[1].slots.forget_permits(49);
+    market.ask().await;
+    sleep(LIMIT).await;
+    assert_eq!(market.begun(), [1, 1]);
+
+    // The good miner works off this burst in 3 s.
+    let outcomes = market.load(30, 1).await;
+    assert!(market.begun()[0] <= 2 && answered(&outcomes) >= 29, "{:?}", market.begun());
+
+    *lock(&market.models[0].millis) = 100;
+    sleep(LIMIT).await;
+    let before = market.begun()[0];
+    assert_eq!(answered(&market.load(30, 20).await), 30);
+    assert!(market.begun()[0] > before + 15, "it has not recovered: {:?}", market.begun());
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_second_request_avoids_miners_that_were_silent() {
     let market = Market::new(&[(100, SILENT), (100, SILENT), (100, SILENT), (50, 10)], 100);
     let mut uids = Vec::new();
