@@ -191,7 +191,12 @@ impl Referee {
                     }
                     sent.map(|has_sent| is_free = !has_sent)
                 }
-                Ok(_) => Ok(()),
+                Ok(Some(_)) => Ok(()),
+                Ok(None) => {
+                    // The other referees have done what this one failed to send.
+                    self.unsent.take_if(|(unsent, _)| *unsent == address);
+                    Ok(())
+                }
                 Err(setback) => {
                     // An alert that a failed request cleared would never last long enough to page.
                     if matches!(setback, Setback::Outage(_)) {

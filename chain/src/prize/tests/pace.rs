@@ -194,20 +194,22 @@ fn a_provider_that_reads_but_does_not_send_raises_an_alert_until_it_sends() {
 
 #[test]
 fn one_failed_submission_raises_no_alert_although_others_complete_the_quorum() {
-    let mut day = Day::new();
-    day.until(HOUR);
-    day.run.world().submit_error = Some(AnchorError::Unreachable);
-    while day.run.world().pool.is_empty() {
-        day.block();
-    }
-    day.run.world().submit_error = None;
+    for error in [AnchorError::Unreachable, AnchorError::Stale] {
+        let mut day = Day::new();
+        day.until(HOUR);
+        day.run.world().submit_error = Some(error);
+        while day.run.world().pool.is_empty() {
+            day.block();
+        }
+        day.run.world().submit_error = None;
 
-    let vote = Vote { to: account(1, 1), serial: 1, total: 999_999 };
-    day.run.world().mine(day.run.time, &[Call::Report(PRIZE, 3, vec![(miner(1), vote)])]);
-    assert_eq!(day.paid(), 999_999);
-    while day.run.time < 2 * HOUR {
-        day.block();
-        assert_eq!(day.alerts(), []);
+        let vote = Vote { to: account(1, 1), serial: 1, total: 999_999 };
+        day.run.world().mine(day.run.time, &[Call::Report(PRIZE, 3, vec![(miner(1), vote)])]);
+        assert_eq!(day.paid(), 999_999);
+        while day.run.time < 2 * HOUR {
+            day.block();
+            assert_eq!(day.alerts(), []);
+        }
     }
 }
 
