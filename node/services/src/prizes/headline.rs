@@ -19,6 +19,14 @@ impl Listed<'_> {
         rest * u128::from(MILLION.saturating_sub(burn)) / u128::from(MILLION)
     }
 
+    /// Returns the phase that people see. A minority can invent a prize that has ended, too.
+    pub(super) fn shown_phase(&self, now: u64) -> Phase {
+        match self.phase(now) {
+            Phase::Ended if !self.is_confirmed() => Phase::Unconfirmed,
+            phase => phase,
+        }
+    }
+
     fn summary(&self, remaining: u128, now: u64) -> String {
         let offer = &self.offer;
         let amount = self.token().amount(offer.amount);
@@ -26,7 +34,7 @@ impl Listed<'_> {
         let from = if now < offer.start { format!("from {start} ") } else { String::new() };
         let stop = if offer.is_stopped() { "; STOPPED by the sponsor" } else { "" };
 
-        let phase = self.phase(now);
+        let phase = self.shown_phase(now);
         let what = match phase {
             Phase::Ended => amount,
             Phase::Committed(_) => {
@@ -67,7 +75,7 @@ pub fn prize_list(state: &State, own: Option<&Refereed>, now: u64) -> PrizeList 
     let PrizesReport { subnet, parent, prizes, referees, fit } = prizes_report(state, own, now);
 
     let entries = all.iter().zip(prizes).enumerate().map(|(position, (prize, row))| {
-        let (token, phase) = (prize.token(), prize.phase(now));
+        let (token, phase) = (prize.token(), prize.shown_phase(now));
         let remaining = prize.remaining(state, now);
         let credible = (prize.is_confirmed() && prize.offer.is_funded).then_some(remaining);
         PrizeEntry {
@@ -120,6 +128,15 @@ mod tests {
         let real = headline_of(&[(1, &[OFFER]), (2, &lies)], None).unwrap();
         assert_eq!((real.remaining.as_deref(), real.row.checked), (Some("6960"), false));
         assert!(real.summary.starts_with("6,960 of 7,200 tokens still to be won"), "{real:?}");
+    }
+
+    #[test]
+    fn only_a_majority_can_report_that_a_prize_has_ended() {
+        let ended = [Offer { ends_at: DAY, ..OFFER }];
+        for (node, state) in [(1, "ended"), (2, "unconfirmed")] {
+            let listed = prize_list(&state_with(&[(node, &ended)]), None, DAY).prizes;
+            assert_eq!(listed[0].state, state);
+        }
     }
 
     #[test]
