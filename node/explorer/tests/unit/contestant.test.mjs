@@ -14,7 +14,6 @@ const {
   targetNote,
   testCommand,
   unpack,
-  unpackPackage,
   withEntryRanks,
   zeroScore,
 } = await load(
@@ -110,13 +109,9 @@ test("the command to test names only a rival that a newcomer can get", () => {
   assert.equal(command(competition({ leader: null }), []), "");
 });
 
-test("a file's name stays one word of its command", () => {
-  assert.equal(unpack("a; b.tar", "package"), "mkdir package && tar -xf 'a; b.tar' -C package");
-});
-
-test("a package is marked as a download before any of it is unpacked", () => {
+test("an archive is marked as a download before it is unpacked, and its name stays one word", () => {
   assert.equal(
-    unpackPackage("a; b.tar"),
+    unpack("a; b.tar", "package"),
     "mkdir package && touch package/.ganglion-download && tar -xf 'a; b.tar' -C package",
   );
 });

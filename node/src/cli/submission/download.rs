@@ -19,6 +19,7 @@ use crate::cli::common::address::participant;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{Parts, exists, save};
 use crate::cli::common::progress::ProgressLine;
+use crate::cli::subnet::tested::mark_if_project;
 use crate::cli::subnet::tracks::in_force;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::wallet::tracker::PAUSE;
@@ -67,6 +68,7 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
         (miner, None) => readable_entry(&client, participant(global, miner)?),
     };
     let (row, index) = download(&client, &miner, output, Duration::from_millis(args.timeout))?;
+    mark_if_project(output)?;
     let path = output.display().to_string();
     if global.json {
         let schema = "ganglion/download/1";

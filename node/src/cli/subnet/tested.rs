@@ -42,6 +42,11 @@ pub(crate) fn mark_downloaded(dir: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Marks a downloaded submission if it could pass for a project. Its author chooses its files.
+pub(crate) fn mark_if_project(dir: &Path) -> Result<(), Failure> {
+    if dir.join(FILE_NAME).exists() { mark_downloaded(dir) } else { Ok(()) }
+}
+
 /// Returns whether `file`, whose path is absolute, came in a package or lies within one.
 pub(crate) fn is_downloaded(file: &Path) -> bool {
     file.ancestors().skip(1).any(|dir| has(dir, DOWNLOADED) || has(dir, DOWNLOADED_CODE))
@@ -148,5 +153,22 @@ pub(crate) fn warn_of_quick_values(manifest: &Manifest) {
                 "Warning: with {key} = {value}, {risk}. The default is {default}."
             ));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_downloaded_submission_is_never_the_users_project() {
+        let dir = tempfile::tempdir().unwrap();
+        mark_if_project(dir.path()).unwrap();
+        assert_eq!(dir.path().read_dir().unwrap().count(), 0);
+
+        std::fs::write(dir.path().join(FILE_NAME), "").unwrap();
+        assert!(file_in(dir.path()).is_some());
+        mark_if_project(dir.path()).unwrap();
+        assert_eq!(file_in(dir.path()), None);
     }
 }

@@ -22,7 +22,7 @@ import { trackFlag } from "../tracks/tracks.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
 import { PackageLink } from "./package.tsx";
 import { explain } from "./roles.ts";
-import { baselineOf, linksOf, rivalOf, testCommand, unpackPackage, type Link } from "./steps.ts";
+import { baselineOf, linksOf, rivalOf, testCommand, unpack, type Link } from "./steps.ts";
 
 /** The leader's rewards in a day, in the subnet's own units. */
 export const useLeaderReward = (): bigint => rewardPerDay(useBoard(), useSubnet(), useStatus().budget_rao);
@@ -125,7 +125,7 @@ function DataStep({ archive, baseline }: Offers & { baseline?: Link }) {
   return (
     <Step title="Get the data" text={text}>
       <DownloadButton of={archive} what="the package" />
-      <CommandLine text={archive?.url ? unpackPackage(archive.file_name) : "ganglion package download"} />
+      <CommandLine text={archive?.url ? unpack(archive.file_name, "package") : "ganglion package download"} />
     </Step>
   );
 }

@@ -3,16 +3,13 @@ import type { Leaderboard, PackageStatus } from "../../api/types.ts";
 import { trackFlag } from "../tracks/tracks.ts";
 import { httpsUrl, shellWord } from "./text.ts";
 
-/** The node's archives have no top directory, so they need one made for them. */
-export const unpack = (fileName: string, folder: string): string =>
-  `mkdir ${folder} && tar -xf ${shellWord(fileName)} -C ${folder}`;
-
 /**
- * The marker keeps `ganglion dev` from taking a stranger's testnet.toml for the user's own, whose commands
- * it runs unasked. It is written first, because `tar` can fail after it has unpacked that file.
+ * The node's archives have no top directory, so they need one made for them. The marker keeps `ganglion dev`
+ * from taking a stranger's testnet.toml for the user's own, whose commands it runs unasked. It is written
+ * first, because `tar` can fail after it has unpacked that file.
  */
-export const unpackPackage = (fileName: string): string =>
-  `mkdir package && touch package/.ganglion-download && tar -xf ${shellWord(fileName)} -C package`;
+export const unpack = (fileName: string, folder: string): string =>
+  `mkdir ${folder} && touch ${folder}/.ganglion-download && tar -xf ${shellWord(fileName)} -C ${folder}`;
 
 export function downloadLeader({ track }: Leaderboard): string {
   const which = track ? ` leader:${shellWord(track.name)}` : "";
