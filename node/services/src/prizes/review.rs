@@ -180,9 +180,11 @@ mod tests {
             stake_ppm: 333_333,
             ..RefereeRow::default()
         };
-        let mut report = PrizesReport::default();
-        report.referees = referees.iter().map(row).collect();
-        report.fit.from_submission = true;
+        let mut report = PrizesReport {
+            referees: referees.iter().map(row).collect(),
+            fit: PrizeFit { from_submission: true, ..PrizeFit::default() },
+            ..PrizesReport::default()
+        };
 
         let mut terms = Terms { amount: 100, end: 100, slice: 10, notice: 100, ..Terms::default() };
         terms.from_submission = true;
