@@ -121,7 +121,7 @@ impl Referee {
 
         // The last reading stays on show only while the provider may just be late.
         let is_old = unreadable.is_some_and(|cause| is_down || matches!(cause, Setback::Alert(_)));
-        outcome.head = self.head.filter(|_| !accepted.is_empty() && !is_old);
+        outcome.head = if accepted.is_empty() || is_old { None } else { self.head };
         self.pause = self.choose_pause(has_failed);
         outcome
     }
@@ -214,7 +214,7 @@ impl Referee {
         }
 
         // This follows the save, because no attempt may leave the node before it is stored.
-        if let Some((address, setback)) = self.unsent.clone().filter(|_| !has_attempted) {
+        if !has_attempted && let Some((address, setback)) = self.unsent.clone() {
             self.unsent = self.book.resubmit(chain, setback).err().map(|cause| (address, cause));
             setbacks.extend(self.unsent.clone());
         }

@@ -86,7 +86,10 @@ fn effects_of(
     table: Option<&Tracks>,
 ) -> RevisionEffects {
     let table = table.unwrap_or(tracks(state));
-    let Some(revised) = state.revised(changes).filter(|_| table.follows(tracks(state))) else {
+    if !table.follows(tracks(state)) {
+        return RevisionEffects::default();
+    }
+    let Some(revised) = state.revised(changes) else {
         return RevisionEffects::default();
     };
     let rules = &revised.hyperparameters;

@@ -341,7 +341,10 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
 /// Returns a warning if this validator is near or below a cross-marking floor, even if its factor
 /// is not applied yet.
 fn marking_warning(now: &Snapshot) -> Option<String> {
-    let result = now.result.as_ref().filter(|_| !is_behind(now))?;
+    if is_behind(now) {
+        return None;
+    }
+    let result = now.result.as_ref()?;
     let own = result.rows.iter().find(|row| row.hotkey == now.hotkey)?;
     let report = Some(MarkingReport::from(own.marking?)).filter(MarkingReport::has_low_headroom)?;
     Some(format!("cross-marking of uid {}: {}", own.uid, report.reason.trim_end_matches('.')))

@@ -210,7 +210,7 @@ impl<'a> Installer<'a> {
     }
 
     async fn create_as_chosen(&self, project: &Project) -> Result<Option<String>, InstallError> {
-        let uv = self.uv.as_deref().filter(|_| project.requirements.is_some());
+        let uv = if project.requirements.is_some() { self.uv.as_deref() } else { None };
         match (uv, self.choice) {
             (Some(uv), Choice::Either) => self.create_with_either(project, uv).await,
             (Some(uv), Choice::Uv) => {

@@ -204,7 +204,10 @@ impl Seat {
 
     /// Fails with the injected `error`, if this is seat 0.
     fn inject(&self, error: Option<fn(Reason) -> AnchorError>) -> Result<(), AnchorError> {
-        error.filter(|_| self.1 == 0).map_or(Ok(()), |error| Err(error(Reason::new("injected"))))
+        match error {
+            Some(error) if self.1 == 0 => Err(error(Reason::new("injected"))),
+            _ => Ok(()),
+        }
     }
 }
 

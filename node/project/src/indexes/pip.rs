@@ -65,7 +65,7 @@ impl PipSettings {
         links.retain(|link| link.contains("://") || Path::new(link).exists());
 
         let variables = [
-            ("UV_DEFAULT_INDEX", main.filter(|_| !keeps_main).unwrap_or_default()),
+            ("UV_DEFAULT_INDEX", if keeps_main { String::new() } else { main.unwrap_or_default() }),
             ("UV_EXTRA_INDEX_URL", extra.join(" ")),
             ("UV_FIND_LINKS", links.join(",")),
         ];

@@ -62,7 +62,8 @@ impl UvSettings {
 /// Returns the indexes that the settings among a package's files give to uv.
 pub(crate) fn package_indexes(dir: &Path) -> Indexes {
     let is_read = path_in("UV_CONFIG_FILE").is_none() && !is_set("UV_NO_CONFIG");
-    let Some((file, indexes)) = project_settings(dir).filter(|_| is_read) else {
+    let settings = if is_read { project_settings(dir) } else { None };
+    let Some((file, indexes)) = settings else {
         return Indexes::default();
     };
     let name = file.file_name().unwrap_or_default().display();

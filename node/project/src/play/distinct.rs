@@ -50,7 +50,10 @@ impl DistinctTasks {
 
     /// Returns the item of a recorded task. Further tasks can change it, so do not store it.
     pub(super) fn item(&self, task: &TaskId) -> ItemId {
-        self.tasks.get(task).copied().flatten().filter(|_| self.secrets_differ).unwrap_or(*task)
+        if !self.secrets_differ {
+            return *task;
+        }
+        self.tasks.get(task).copied().flatten().unwrap_or(*task)
     }
 
     /// Returns how many of the recorded tasks had the item of an earlier one.

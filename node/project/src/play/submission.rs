@@ -347,7 +347,7 @@ impl Contestant {
     /// Names the limits that the submission could exceed on a validator, and any problem that does
     /// not fail the check.
     pub fn warnings(&self, plan: &Plan) -> Vec<String> {
-        let later = self.problem().filter(|_| self.error().is_none());
+        let later = if self.error().is_none() { self.problem() } else { None };
         let later = later.map(|why| format!("the entry passed the first round, but later {why}"));
         if self.failure.is_some() {
             return Vec::from_iter(later);
@@ -406,7 +406,7 @@ impl Contestant {
             "log": self.log(),
             "load_ms": self.peak(|round| Some(ms(round.load_time))),
             "loads": self.loads(),
-            "unloaded": self.resident.unloaded.filter(|_| plan.competition.keep_loaded),
+            "unloaded": if plan.competition.keep_loaded { self.resident.unloaded } else { None },
             "used": used,
             "limits": limits,
             "warnings": self.warnings(plan),

@@ -93,7 +93,7 @@ impl Token {
             (1..=SYMBOL_BYTES_MAX).contains(&symbol.len())
                 && symbol.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic())
         };
-        let claim = symbol.filter(is_plain).filter(|_| name.is_none()).map(String::from);
+        let claim = if name.is_none() { symbol.filter(is_plain).map(String::from) } else { None };
         Self { address, decimals, name, claim }
     }
 

@@ -82,7 +82,10 @@ impl RivalArgs {
             let leader = client.and_then(|client| leader_of(client, track).ok()?);
             return Ok(Some(rival(RivalFiles::Given(path.clone()), leader)));
         }
-        let Some(client) = client.filter(|_| self.leader) else { return Ok(None) };
+        if !self.leader {
+            return Ok(None);
+        }
+        let Some(client) = client else { return Ok(None) };
         let Some(leader) = leader_of(client, track)? else {
             output::note("There is no leader, so your submission is checked alone.");
             return Ok(None);

@@ -85,8 +85,10 @@ pub(super) fn warn(
 
 /// Names the escrows' prizes that a leader has not settled, with the amounts that the node knows.
 fn prizes_of(client: &Client, lead: &LeadAtRisk) -> Vec<String> {
-    let is_contested = !lead.waiting_uids.is_empty();
-    let Some(uid) = lead.leader_uid.filter(|_| is_contested) else { return Vec::new() };
+    if lead.waiting_uids.is_empty() {
+        return Vec::new();
+    }
+    let Some(uid) = lead.leader_uid else { return Vec::new() };
     pay::at_risk(client, uid).iter().map(ToString::to_string).collect()
 }
 

@@ -99,7 +99,7 @@ impl TestedProject {
         let is_start =
             |failure: &&Failure| START_FAILURES.into_iter().any(|code| failure.has_code(code));
         let failure = played.as_ref().err().filter(is_start);
-        let Some(failure) = failure.filter(|_| self.installed.is_some()) else { return false };
+        let (Some(failure), Some(_)) = (failure, &self.installed) else { return false };
         output::note(&format!(
             "Warning: with only the project's requirements, {}\nThe check goes on in your own \
              environment. Nodes lack that, so add any missing library to the file that \
@@ -113,7 +113,10 @@ impl TestedProject {
     fn own_command(&self, words: &[String]) -> Option<(&Installed, Vec<String>)> {
         let installed = self.installed.as_ref()?;
         let here = std::env::current_dir().ok()?;
-        let words = make_absolute(words, &here).ok().filter(|_| self.is_own(words))?;
+        if !self.is_own(words) {
+            return None;
+        }
+        let words = make_absolute(words, &here).ok()?;
         Some((installed, installed.runner_in(&self.dir, &words)))
     }
 

@@ -78,8 +78,9 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     if global.json {
         let mut report = plan.with_track(outcome.json(&plan));
         let other = compared.as_ref().map(|(other, _)| other.json(&plan));
-        report["leader"] = other.clone().filter(|_| flags.leader).into();
-        report["other"] = other.filter(|_| !flags.leader).into();
+        let (leader, other) = if flags.leader { (other, None) } else { (None, other) };
+        report["leader"] = leader.into();
+        report["other"] = other.into();
         report["comparison"] = compared.map(|(_, comparison)| comparison.json()).into();
         output::print_json(&report)?;
     } else {

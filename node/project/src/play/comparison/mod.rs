@@ -158,7 +158,7 @@ async fn play(
         finding,
         stop,
         time,
-        problem: other.problem().filter(|_| !own.has_failed()),
+        problem: if own.has_failed() { None } else { other.problem() },
         own_problem: own.problem(),
         lost_round: own.lost_round.clone().or_else(|| other.lost_round.clone()),
     })

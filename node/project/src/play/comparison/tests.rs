@@ -281,7 +281,7 @@ fn winning_on_rare_labels_does_not_outweigh_losing_on_a_common_one() {
 
     assert_eq!(pairs.means(), [0.25, 0.75]);
     let [low, high] = pairs.differences(Stop::Time).interval();
-    assert!(-1.0 <= low && low < -0.5 && -0.5 < high && high <= 1.0, "{low} to {high}");
+    assert!((-1.0..-0.5).contains(&low) && -0.5 < high && high <= 1.0, "{low} to {high}");
     assert_eq!(pairs.verdict(Stop::Time, 0.0), Verdict::Chance);
 }
 
