@@ -226,7 +226,7 @@ fn what_could_harm_a_visitor_is_dropped_and_named() {
         ("a<img src=//a.example/b.png onerror=x>", "RemotePicture: //a.example/b.png"),
         ("a![b](b.png#gh-dark-mode-only)", "AlternativePicture: b.png#gh-dark-mode-only"),
         ("a<source srcset=dark.png>", "AlternativePicture: dark.png"),
-        ("[a](docs/rules.md)", "FileLink: docs/rules.md"),
+        ("[a](more/rules.md)", "FileLink: more/rules.md"),
         ("<a href='&#106;avascript:x'>a</a>", "OtherLink: javascript:x"),
         ("[a](http://a.example)", "OtherLink: http://a.example"),
         ("[a](https://a.example@b.example)", "OtherLink: https://a.example@b.example"),

@@ -320,7 +320,7 @@ mod tests {
             ("nope", "the nearest codes are "),
             ("PORT_TAKN", "are port-taken, "),
             ("locked", "data-locked"),
-            ("docs/guides/mien.md", "the nearest pages are docs/guides/mine.md, "),
+            ("guides/mine.m", "the nearest pages are docs/guides/mine.md, "),
             ("GanglionDwon", "the nearest alerts are GanglionDown, "),
         ] {
             let error = Cli::try_parse_from(["ganglion", "explain", word]).unwrap_err().to_string();

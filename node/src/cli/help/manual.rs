@@ -166,6 +166,6 @@ mod tests {
     #[test]
     fn a_message_names_only_pages_that_exist() {
         assert_eq!(page_named_in("See it (docs/API.md#access)."), Some("docs/API.md#access"));
-        assert_eq!(page_named_in("cannot read docs/mine.md"), None);
+        assert_eq!(page_named_in("cannot read docs/notes.txt"), None);
     }
 }
