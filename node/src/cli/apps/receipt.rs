@@ -21,7 +21,7 @@ pub(crate) enum ReceiptCommand {
     /// Check that a miner signed this response to this request
     #[command(after_help = "\
 Needs no node. A valid receipt shows which hotkey answered; `ganglion metagraph` shows whether that
-is a miner of the subnet. The exit code is 1 if the receipt does not hold.
+is a miner of the subnet. The exit code is 1 if the receipt is not valid.
 
 Example:
   ganglion receipt verify --request request.json --response response.json")]

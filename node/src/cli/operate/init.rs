@@ -28,7 +28,7 @@ use crate::{manifest, units};
 /// Create a node's data directory.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-For those who have the manifest as a file. With an invitation, use `ganglion join` or `founder`.
+Use this if you have the manifest as a file. With an invitation, use `ganglion join` or `founder`.
 Checks the manifest and the hotkey, copies the manifest, and writes node.toml with the settings
 given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
 Relative paths, also those in commands, are stored as absolute paths. A --worker-command that needs

@@ -25,8 +25,9 @@ use crate::diagnostics::Code;
 /// Show what a project's package contains, and its digest.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-DIR has a ganglion.toml; docs/spec/packages.md lists its fields. Equal files give an equal digest on
-every machine. `subnet new --package` and `subnet revise --package` pack in the same way.
+DIR must contain a ganglion.toml, whose fields docs/spec/packages.md lists. The digest is the
+package's hash, and the same files give the same digest on every machine. `subnet new --package`
+and `subnet revise --package` pack in the same way.
 
 Examples:
   ganglion package pack demo

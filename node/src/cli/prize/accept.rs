@@ -20,8 +20,9 @@ const ACCEPTED_MAX: usize = 16;
 /// Check a prize, and referee it
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Checks that the contract's code and terms match its address, and that it is for this subnet.
-The running node then reports each slice, until the prize closes or the budget is spent.
+Checks that the address is a genuine prize contract, and that the prize is for this subnet.
+The running node then reports the miners' earnings to it after each payment period (slice). It pays
+gas for each report, and stops when the prize closes or its budget for gas is spent.
 Repeat the command to change the budget. With --budget 0 the node sends nothing more.
 
 Example:

@@ -53,7 +53,8 @@ next epoch. In a full subnet it replaces the participant that earned least among
 replaced, if there is one.
 
 With --burn the coldkey pays and signs, and the hotkey signs its consent, so both key files must be
-on this machine. The price rises with each registration and halves each epoch.
+on this machine. The price rises with each paid registration and halves each epoch, down to a
+minimum that grows as the subnet fills up.
 
 Both keys must be ed25519. Bittensor wallets are sr25519 by default and cannot sign here, so rewards
 paid to one would be lost.

@@ -38,13 +38,14 @@ area! { FILES "Files"
 }
 
 area! { KEYS "Keys"
-    PHRASE_LENGTH "phrase-length" "The secret phrase has an invalid number of words."
+    PHRASE_LENGTH "phrase-length" "The recovery phrase has an invalid number of words."
         "Give a BIP-39 phrase of 12, 15, 18, 21 or 24 words.";
-    PHRASE_WORD "phrase-word" "A word of the secret phrase is not in the English BIP-39 word list."
+    PHRASE_WORD "phrase-word" "A word of the recovery phrase is not in the English BIP-39 word list."
         "Compare the phrase with your copy, word by word.";
-    PHRASE_CHECKSUM "phrase-checksum" "The secret phrase has an invalid checksum."
+    PHRASE_CHECKSUM "phrase-checksum"
+        "The recovery phrase has an invalid checksum, so a word is wrong or out of order."
         "Compare the phrase with your copy, word by word.";
-    SOFT_STEP "soft-step" "The derivation path has a soft step, which ed25519 keys do not support."
+    SOFT_STEP "soft-step" "The derivation path has a soft step (one slash), which ed25519 keys do not support."
         "Use a hard step, written with two slashes.";
     EMPTY_STEP "empty-step" "A derivation path has an empty step."
         "Write a path like //miner//0.";
@@ -118,13 +119,16 @@ area! { HISTORY "Slashing-protection data"
         "Start the node: there is nothing to import. If this file should be newer, export it again from the \
          machine that signed last.";
     HISTORY_KEPT "history-kept"
-        "The node's slashing-protection data was not exported, so signing is still enabled."
+        "There is nothing to reinstate, because the node's slashing-protection data was not exported and \
+         signing is still enabled."
         "Start the node with `ganglion run`.";
     REINSTATE_UNSURE "reinstate-unsure"
         "Re-enabling signing after an export requires confirmation that the key signs nowhere else."
         "If the key was never started elsewhere, repeat the command with --yes. If it was, move \
          it back, or treat that machine as a lost disk: see docs/recovery/move-a-node.md.";
-    RESUME_UNSURE "resume-unsure" "Signing in an epoch whose record is lost requires confirmation."
+    RESUME_UNSURE "resume-unsure"
+        "The node has lost the record of its votes in this epoch, so signing again risks slashing and \
+         requires confirmation."
         "Wait if the other validators can close the epoch. Otherwise check that no other process has this key, \
          and repeat the command with --yes.";
     WATERMARK_UNKNOWN "watermark-unknown" "The record of how far the node has signed (its watermark) is lost."
@@ -144,9 +148,10 @@ area! { SETTINGS "Settings and manifest"
     INIT_NO_MANIFEST "init-no-manifest" "A manifest is required to create a data directory."
         "Add --manifest FILE; `ganglion subnet new` writes one.";
     BEHAVIOUR_OUTSIDE_TESTNET "behaviour-outside-testnet"
-        "Byzantine behaviour was requested for a node that is not part of a testnet."
+        "Deliberately faulty (Byzantine) behaviour was requested for a node that is not part of a testnet."
         "Remove the option; set `behaviour` in the file for `ganglion testnet up` instead.";
-    MINER_STAKE "miner-stake" "A stake was given for a miner in the manifest."
+    MINER_STAKE "miner-stake"
+        "A stake was given for a miner in the manifest, but only validators start with stake."
         "Omit --stake.";
     CHANGE_FORM "change-form" "The parameter change is malformed."
         "Write NAME=VALUE, such as kappa=40000.";

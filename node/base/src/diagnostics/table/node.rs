@@ -76,7 +76,7 @@ area! { DOCTOR "Doctor findings"
     MUTE "mute" "The node is not signing, because the record of its earlier signatures is incomplete."
         "Leave it running: signing resumes automatically once epochs are certified without it. Never copy an \
          older data directory over this one to shorten the wait.";
-    FORKED "forked" "An epoch has two certified cuts, and the node is frozen."
+    FORKED "forked" "Validators have certified two different blocks (cuts) for one epoch, so the node is frozen."
         "Keep the data directory: it contains the proof. Agree with the other operators on how to proceed.";
     DISK_FULL "disk-full" "The data directory's disk is almost full."
         "Free disk space: a node that cannot write does not sign. It resumes automatically once there is space.";
@@ -89,8 +89,8 @@ area! { DOCTOR "Doctor findings"
         "Use a local disk: signed messages must be durable before they are sent, and two machines must never open \
          the same data directory.";
     DISK_MEMORY "disk-memory" "The data directory is in memory and will be lost when the machine restarts."
-        "Use a disk. A validator that loses the record of its signatures stops signing until it cannot \
-         equivocate.";
+        "Use a disk. A validator that loses the record of its votes stops signing until it can no longer \
+         contradict one of them.";
     DISK_CONTAINER "disk-container" "The data directory will be lost when its container is removed."
         "Mount a volume there: deploy/compose.yaml and deploy/kustomize show how.";
     NOT_WRITABLE "not-writable" "This user cannot write to the data directory."
@@ -120,7 +120,8 @@ area! { DOCTOR "Doctor findings"
         "Delegate more stake to other validators with `ganglion delegate`, or change the manifest before genesis.";
     API_OPEN "api-open" "The API is reachable from other machines."
         "Restrict access with a firewall, or listen on loopback only: --api 127.0.0.1:7880.";
-    API_HOST_OPEN "api-host-open" "A host name opens the whole API on a node that serves a gateway."
+    API_HOST_OPEN "api-host-open"
+        "The gateway's host name is in `api_hosts`, so the whole API accepts requests for it."
         "Put the name in gateway_hosts instead of api_hosts; it then opens only the gateway's routes.";
     LISTEN_LOOPBACK "listen-loopback"
         "The node listens on loopback only, but its bootnodes are on other machines."

@@ -18,7 +18,8 @@ area! { WORKERS "Workers and tasks"
          everything else to standard error; see docs/spec/worker.md.";
     WORKER_SEED "worker-seed" "The worker generates different tasks from the same seed."
         "Derive all randomness from the seed: other validators audit tasks by regenerating them.";
-    WORKER_FEATURE "worker-feature" "The worker has a feature that the subnet's rules exclude."
+    WORKER_FEATURE "worker-feature"
+        "The worker uses `weigh` or `live_data`, which this subnet's rules do not allow."
         "Use `weigh` in a subnet without [marking], [competition] and tracks, and `live_data` in a \
          subnet without [marking]; see docs/spec/worker.md.";
     WORKER_SCORE "worker-score" "The worker scores the correct answer no higher than a missing one."
@@ -34,7 +35,9 @@ area! { WORKERS "Workers and tasks"
     SANDBOX "sandbox" "This machine has no working sandbox for submissions."
         "Install bubblewrap 0.5 or newer (`apt install bubblewrap`, or from conda-forge) and allow it to create user \
          namespaces, or set sandbox_command; see docs/spec/sandbox.md.";
-    RUNNER "runner" "The runner is not set, or fails in the sandbox even without a submission."
+    RUNNER "runner"
+        "The runner, the program that loads submissions, is not set, or fails in the sandbox even without a \
+         submission."
         "Set runner_command, install the packages that it imports, and list other files that it reads in \
          runner_paths. If the node runs as root, these files must be readable by all users.";
     EVALUATION_FILES "evaluation-files" "The files of an evaluation cannot be read or written."
@@ -43,9 +46,12 @@ area! { WORKERS "Workers and tasks"
         "Correct what the message names; docs/spec/sandbox.md lists the rules and limits.";
     MODEL_SERVER "model-server" "A model server cannot be used."
         "Check that the server runs at that URL and that its API key is right. `ganglion worker self-test` examines a miner's server.";
-    CALIBRATION "calibration" "No thresholds tell the honest server from the substitute."
-        "Raise --prompts or --max-tokens, and check that the honest server runs the reference's model.";
-    SELF_TEST "self-test" "A model server would lose rewards on this subnet."
+    CALIBRATION "calibration"
+        "Calibration found no scoring thresholds that accept the right model (--honest) and reject the \
+         cheaper one (--substitute)."
+        "Raise --prompts or --max-tokens, and check that the servers given as --honest and --reference run \
+         the same model.";
+    SELF_TEST "self-test" "The miner's model server failed a test, and would lose rewards on this subnet."
         "Correct what the message names, and run `ganglion worker self-test` again.";
     API_KEY_NAME "api-key-name" "The name of an API key is invalid, taken or unknown."
         "List the keys with `ganglion api-key list`.";
@@ -53,7 +59,7 @@ area! { WORKERS "Workers and tasks"
         "Restore api-keys.json in the data directory from a backup, or remove it and create the keys again.";
     CHAT_FAILED "chat-failed" "The gateway did not answer a chat request."
         "Check that the subnet's task type is chat and that it has miners, with `ganglion metagraph`.";
-    RECEIPT_INVALID "receipt-invalid" "A receipt does not hold for this request and response."
+    RECEIPT_INVALID "receipt-invalid" "The miner's signed receipt is not valid for this request and response."
         "Give the request body as it was sent and the complete response as it was received.";
     WORKER_PIPE "worker-pipe" "The connection between a built-in worker and its node broke."
         "Read the node's log: the node restarts the worker unless it was stopped.";
@@ -151,7 +157,8 @@ area! { TESTNETS "Testnets"
         "Add --epochs N; `ganglion testnet status --json` shows a running testnet.";
     HANDOUT_NOT_EMPTY "handout-not-empty" "The output directory for the deployment bundle is not empty."
         "Choose a new directory with --out; keys are never overwritten.";
-    HANDOUT_DISHONEST "handout-dishonest" "A deployment bundle cannot include a Byzantine node."
+    HANDOUT_DISHONEST "handout-dishonest"
+        "A deployment bundle cannot include a deliberately faulty (Byzantine) node."
         "Run this file with `ganglion testnet up`, or remove `behaviour` from it.";
     HANDOUT_OWNER "handout-owner" "The owner of a file cannot be changed."
         "Run the command as root, or omit --uid and run the nodes as your own user.";
