@@ -46,6 +46,8 @@ pub struct TaskOutcome<T> {
     pub answers: Vec<(Miner, T)>,
     /// The last failure of each miner that did not answer. One that was overtaken has not failed.
     pub failures: Vec<(Miner, Failure, String)>,
+    /// The uids among `failures` that timed out, and were already known to be silent before.
+    pub still_silent: Vec<u16>,
     /// Whether the task waited for a free miner until it gave up, or for a third of its time.
     pub was_queued: bool,
     /// The number of miners that were not asked, because their incentive is too low.
@@ -94,6 +96,7 @@ where
     let outcome = TaskOutcome {
         answers: Vec::new(),
         failures: Vec::new(),
+        still_silent: Vec::new(),
         was_queued: false,
         below_floor: search.below_floor,
     };
@@ -207,8 +210,9 @@ where
         let now = Instant::now();
         let allowed = self.deadline.saturating_duration_since(now);
         let reply = (self.ask)(lease.miner, self.deadline);
-        let second_at = Some(now + allowed / 3);
+        // A miner that never answers apps keeps its turns, so it would delay every one of them.
         let was_silent = self.is_silent(&lease.miner);
+        let second_at = Some(if was_silent { now } else { now + allowed / 3 });
         self.running.push(Attempt { lease, reply, allowed, second_at, paid_by, was_silent });
     }
 
@@ -261,6 +265,9 @@ where
                 self.outcome.answers.push((miner, answer));
             }
             Err((failure, reason)) => {
+                if was_silent && failure == Failure::Timeout {
+                    self.outcome.still_silent.push(miner.uid);
+                }
                 self.search.failed(lease, failure);
                 self.outcome.failures.push((miner, failure, reason));
             }

@@ -169,6 +169,23 @@ async fn a_silent_miner_does_not_attract_the_tasks_that_find_its_peer_full() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_miner_that_is_known_to_be_silent_delays_no_task() {
+    let market = Market::new(&[(100, SILENT), (50, 10)], 100);
+    market.ask().await;
+    sleep(LIMIT).await;
+
+    let start = Instant::now();
+    for _ in 0..100 {
+        assert_eq!(market.ask().await, Some(1));
+    }
+    assert!(start.elapsed() < Duration::from_secs(2), "{:?}", start.elapsed());
+
+    *lock(&market.models[1].refusal) = Some(Failure::Invalid);
+    sleep(LIMIT).await;
+    assert_eq!(market.run(1, LIMIT).await.still_silent, [0]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_second_request_avoids_miners_that_were_silent() {
     let market = Market::new(&[(100, SILENT), (100, SILENT), (100, SILENT), (50, 10)], 100);
     let mut uids = Vec::new();

@@ -77,7 +77,17 @@ pub(crate) const fn cause_of(failure: Failure) -> NoAnswerCause {
 fn overall_cause(outcome: &TaskOutcome<TaskAnswer>) -> NoAnswerCause {
     use NoAnswerCause::{Busy, InvalidInput, ModelFailed, Refused, Timeout, Unavailable};
 
-    let kinds = || outcome.failures.iter().map(|(_, kind, _)| *kind);
+    // A miner that answers nothing tells the client nothing about this task, so it does not count
+    // beside one that said why it failed.
+    let has_reason = outcome
+        .failures
+        .iter()
+        .any(|(_, kind, _)| matches!(cause_of(*kind), InvalidInput | ModelFailed));
+    let counts = |uid: u16| !has_reason || !outcome.still_silent.contains(&uid);
+    let kinds = || {
+        let counted = outcome.failures.iter().filter(|(miner, ..)| counts(miner.uid));
+        counted.map(|(_, kind, _)| *kind)
+    };
     let reached = kinds().filter(|kind| !kind.is_unavailable() && *kind != Failure::Busy).count();
     // It takes a majority, so that one miner cannot blame the client for the others' failures.
     if 2 * kinds().filter(|kind| kind.blames_request()).count() > reached {
@@ -165,7 +175,9 @@ mod tests {
             (Miner { uid, hotkey: Hotkey::new([1; 32]), incentive: 1 }, *kind, kind.to_string())
         };
         let failures = (0..).zip(kinds).map(failed).collect();
-        let outcome = TaskOutcome { answers: Vec::new(), failures, was_queued, below_floor };
+        // The third miner was silent before.
+        let (answers, still_silent) = (Vec::new(), vec![2]);
+        let outcome = TaskOutcome { answers, failures, still_silent, was_queued, below_floor };
         explain(&outcome, Duration::from_secs(5))
     }
 
@@ -182,6 +194,10 @@ mod tests {
             (&[Unreachable], false, NoAnswerCause::Unavailable),
             (&[Invalid, Unreachable], false, NoAnswerCause::InvalidInput),
             (&[Invalid, Failed], false, NoAnswerCause::ModelFailed),
+            (&[Invalid, Timeout], false, NoAnswerCause::Timeout),
+            (&[Invalid, Unreachable, Timeout], false, NoAnswerCause::InvalidInput),
+            (&[Failed, Unreachable, Timeout], false, NoAnswerCause::ModelFailed),
+            (&[Unreachable, Unreachable, Timeout], false, NoAnswerCause::Timeout),
             (&[], false, NoAnswerCause::NoGoodMiner),
         ] {
             let error = explained(kinds, was_queued, 0);
