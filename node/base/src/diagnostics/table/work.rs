@@ -66,7 +66,7 @@ area! { WORKERS "Workers and tasks"
     COMMAND_FORM "command-form" "The worker command is invalid."
         "Use the form --command 'python3 miner.py'.";
     TASK_TIMEOUT "task-timeout" "The task timeout is out of range."
-        "Give a duration between 100ms and 1m, such as 5s.";
+        "Give a duration between 100ms and 10m, such as 5s.";
     TASK_MISSING "task-missing" "No task was given."
         "Give one with --input JSON or --file FILE, or use --sample.";
     TASK_FORM "task-form" "The task is not valid JSON."
