@@ -259,7 +259,7 @@ pub(crate) async fn call(
     let asked = app.context.tasks.ask_in_track(call.track, input, miners, timeout).await;
     let answered = asked.as_ref().is_ok_and(|answers| !answers.answers.is_empty());
     task_ended(if answered { Task::Answered } else { Task::Unanswered }, began.elapsed());
-    let TaskAnswers { answers, failures } = asked.map_err(api_error)?;
+    let TaskAnswers { answers, failures } = asked.map_err(|error| error_of_call(error, miners))?;
     if answers.is_empty() {
         return Err(api_error(explain_empty_list(failures, timeout_ms)));
     }
@@ -281,6 +281,14 @@ async fn ask_leader(
     let answer = asked.await;
     task_ended(if answer.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());
     answer.map_err(api_error)
+}
+
+/// A call for several miners has only the two statuses that programs have always had to handle.
+fn error_of_call(mut error: NoAnswer, miners: u16) -> ApiError {
+    if miners > 1 && error.cause != NoAnswerCause::InvalidInput {
+        error.cause = NoAnswerCause::Timeout;
+    }
+    api_error(error)
 }
 
 /// Gives a task's failure its status and hint, whether miners or the hosted leader were asked.
@@ -366,6 +374,18 @@ mod tests {
     use axum::http::header::RETRY_AFTER;
 
     use super::*;
+
+    #[test]
+    fn a_call_for_several_miners_fails_with_400_or_504() {
+        let status = |cause, miners| {
+            error_of_call(NoAnswer::new(cause, "why"), miners).into_response().status()
+        };
+
+        assert_eq!(status(NoAnswerCause::InvalidInput, 2), 400);
+        assert_eq!(status(NoAnswerCause::ModelFailed, 2), 504);
+        assert_eq!(status(NoAnswerCause::Busy, 2), 504);
+        assert_eq!(status(NoAnswerCause::Busy, 1), 503);
+    }
 
     #[test]
     fn a_failure_has_its_own_status_and_invites_a_retry_only_if_that_can_help() {
