@@ -14,6 +14,9 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, Buf
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::task::JoinSet;
 
+/// More than any response in the tests.
+const BYTES_MAX: u64 = 1 << 30;
+
 const TOKEN: &str = "the-operators-api-token";
 
 pub(crate) struct Site {
@@ -95,16 +98,17 @@ async fn send(address: SocketAddr, method: &str, path: &str, header: &str) -> Re
 
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
-        assert_ne!(socket.read_line(&mut head).await.unwrap(), 0, "the connection ended");
+        let read = (&mut socket).take(BYTES_MAX).read_line(&mut head).await.unwrap();
+        assert_ne!(read, 0, "the connection ended");
     }
     Response { status: head[9..12].parse().unwrap(), head, socket }
 }
 
 impl Response {
     /// Reads what the server sends until it closes the connection.
-    pub(crate) async fn body(mut self) -> Vec<u8> {
+    pub(crate) async fn body(self) -> Vec<u8> {
         let mut bytes = Vec::new();
-        self.socket.read_to_end(&mut bytes).await.unwrap();
+        self.socket.take(BYTES_MAX).read_to_end(&mut bytes).await.unwrap();
         bytes
     }
 }

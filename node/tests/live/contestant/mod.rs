@@ -223,7 +223,8 @@ fn a_terminal_follows_an_entry_that_is_submitted_after_a_plain_join() {
 
 #[test]
 fn propose_says_before_its_question_that_trials_would_restart() {
-    let contest = Contest::start(PATIENT);
+    // Under rules 1, no revision restarts a trial.
+    let contest = Contest::start(&format!("{PATIENT} --rules 2"));
     let warning = "would restart trials";
     let line = "propose code --param version=2 --coldkey c";
 
