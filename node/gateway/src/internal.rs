@@ -1,6 +1,6 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
-pub use crate::dispatch::tasks::{TaskOutcome, TaskReply, run_task};
+pub use crate::dispatch::tasks::{TaskOutcome, TaskReply, least_of_a_peer, run_task};
 pub use crate::track::{Track, TrackHead};
 use crate::wire::Failure;
 

@@ -252,7 +252,11 @@ impl Router {
         let if_silent = |miner: &Miner| {
             state.stats.get(&miner.hotkey).filter(|stats| stats.pace.silent_at.is_some())
         };
-        let others = candidates.iter().filter(|miner| if_silent(miner).is_none());
+        let now = Instant::now();
+        let is_down =
+            |miner: &Miner| state.stats.get(&miner.hotkey).is_some_and(|it| it.is_down(now));
+        let others =
+            candidates.iter().filter(|miner| if_silent(miner).is_none() && !is_down(miner));
         let best_other = others.map(|miner| miner.incentive).max();
 
         let mut kept = candidates.to_vec();

@@ -108,15 +108,16 @@ impl Search {
 
     /// Returns a miner that has room for a second request right now. Miners that were found silent
     /// come last, the most recent one last of all, so that a silent miner's other hotkeys do not
-    /// get the second request every time.
-    pub(super) fn second(&mut self) -> Option<Lease> {
+    /// get the second request every time. Miners with less than `least_incentive` are left out.
+    pub(super) fn second(&mut self, least_incentive: u64) -> Option<Lease> {
         if self.failures.len() >= ATTEMPTS_MAX {
             return None;
         }
 
         let silent_at = |miner: &Miner| self.router.pace(&miner.hotkey, |pace| pace.silent_at);
-        let earliest = self.candidates.iter().map(silent_at).min()?;
         let mut likeliest = self.candidates.clone();
+        likeliest.retain(|miner| miner.incentive >= least_incentive);
+        let earliest = likeliest.iter().map(silent_at).min()?;
         likeliest.retain(|miner| silent_at(miner) == earliest);
 
         let pick = |min_percent| {

@@ -30,6 +30,7 @@ use futures::future::BoxFuture;
 use ganglion_types::Hotkey;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
+use super::search::MIN_INCENTIVE_PERCENT;
 use super::{CallError, Dispatcher, Search};
 use crate::Miner;
 use crate::pace::{Pace, Refund};
@@ -111,6 +112,12 @@ where
         outcome,
     };
     task.run().await
+}
+
+/// Returns the least incentive of a miner that counts as about as good as `miner`.
+#[must_use]
+pub const fn least_of_a_peer(miner: &Miner) -> u64 {
+    (miner.incentive * MIN_INCENTIVE_PERCENT).div_ceil(100)
 }
 
 /// Waits until one of the attempts ends, and removes it. Cancel safe.
@@ -233,8 +240,12 @@ where
         }
         first.second_at = Some(Instant::now() + RETRY_BUSY);
 
+        // A caller can make an honest miner look silent, so only its equals may overtake it early.
+        let is_early = first.was_silent && waited < allowed / 3;
+        let least = if is_early { least_of_a_peer(&first.lease.miner) } else { 0 };
+
         if self.router.pace(&miner, |pace| pace.may_ask_second(waited, allowed))
-            && let Some(lease) = self.search.second()
+            && let Some(lease) = self.search.second(least)
         {
             self.router.pace(&miner, Pace::pay_for_second);
             self.begin(lease, Some(miner));
@@ -265,7 +276,7 @@ where
                 self.outcome.answers.push((miner, answer));
             }
             Err((failure, reason)) => {
-                if was_silent && failure == Failure::Timeout {
+                if self.wanted == 1 && was_silent && failure == Failure::Timeout {
                     self.outcome.still_silent.push(miner.uid);
                 }
                 self.search.failed(lease, failure);

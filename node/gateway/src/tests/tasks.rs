@@ -169,20 +169,30 @@ async fn a_silent_miner_does_not_attract_the_tasks_that_find_its_peer_full() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_miner_that_is_known_to_be_silent_delays_no_task() {
-    let market = Market::new(&[(100, SILENT), (50, 10)], 100);
-    market.ask().await;
+async fn a_miner_that_is_known_to_be_silent_delays_no_task_beside_an_equal() {
+    let market = Market::new(&[(100, SILENT), (100, 10)], 100);
+    market.load(4, 0).await;
     sleep(LIMIT).await;
 
     let start = Instant::now();
     for _ in 0..100 {
         assert_eq!(market.ask().await, Some(1));
     }
-    assert!(start.elapsed() < Duration::from_secs(2), "{:?}", start.elapsed());
+    assert!(start.elapsed() < Duration::from_millis(1_500), "{:?}", start.elapsed());
 
     *lock(&market.models[1].refusal) = Some(Failure::Invalid);
     sleep(LIMIT).await;
     assert_eq!(market.run(1, LIMIT).await.still_silent, [0]);
+    assert!(market.run(2, LIMIT).await.still_silent.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn making_the_best_miner_look_silent_gives_a_worse_one_no_task() {
+    let market = Market::new(&[(100, 300), (10, 10)], 100);
+    market.run(1, Duration::from_millis(100)).await;
+    sleep(LIMIT).await;
+
+    assert_eq!(market.ask().await, Some(0));
 }
 
 #[tokio::test(start_paused = true)]

@@ -8,7 +8,9 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
-use ganglion_gateway::internal::{TaskOutcome, TaskReply, parse_failure, run_task};
+use ganglion_gateway::internal::{
+    TaskOutcome, TaskReply, least_of_a_peer, parse_failure, run_task,
+};
 use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{Dispatcher, Miner};
 use ganglion_services::tasks::{MINERS_MAX, TaskClient, TaskError, failure};
@@ -77,15 +79,19 @@ pub(crate) const fn cause_of(failure: Failure) -> NoAnswerCause {
 fn overall_cause(outcome: &TaskOutcome<TaskAnswer>) -> NoAnswerCause {
     use NoAnswerCause::{Busy, InvalidInput, ModelFailed, Refused, Timeout, Unavailable};
 
-    // A miner that answers nothing tells the client nothing about this task, so it does not count
-    // beside one that said why it failed.
-    let has_reason = outcome
+    // A miner that answers nothing says nothing about this task, so it does not count beside one
+    // that said why it failed. A much worse miner's reason is not enough, since more time may help.
+    let with_reason = outcome
         .failures
         .iter()
-        .any(|(_, kind, _)| matches!(cause_of(*kind), InvalidInput | ModelFailed));
-    let counts = |uid: u16| !has_reason || !outcome.still_silent.contains(&uid);
+        .filter(|(_, kind, _)| matches!(cause_of(*kind), InvalidInput | ModelFailed));
+    let best_with_reason = with_reason.map(|(miner, ..)| miner.incentive).max();
+    let is_ignored = |miner: &Miner| {
+        outcome.still_silent.contains(&miner.uid)
+            && best_with_reason.is_some_and(|best| best >= least_of_a_peer(miner))
+    };
     let kinds = || {
-        let counted = outcome.failures.iter().filter(|(miner, ..)| counts(miner.uid));
+        let counted = outcome.failures.iter().filter(|(miner, ..)| !is_ignored(miner));
         counted.map(|(_, kind, _)| *kind)
     };
     let reached = kinds().filter(|kind| !kind.is_unavailable() && *kind != Failure::Busy).count();
@@ -204,6 +210,22 @@ mod tests {
             assert_eq!(error.cause, cause, "{kinds:?}");
             assert_eq!(error.message.contains("5000 ms"), cause == NoAnswerCause::Timeout);
         }
+    }
+
+    #[test]
+    fn a_weak_miner_cannot_blame_the_input_while_the_best_one_is_silent() {
+        let failed = |uid, incentive, kind: Failure| {
+            (Miner { uid, hotkey: Hotkey::new([1; 32]), incentive }, kind, kind.to_string())
+        };
+        let outcome = TaskOutcome {
+            answers: Vec::new(),
+            failures: vec![failed(0, 100, Failure::Timeout), failed(1, 10, Failure::Invalid)],
+            still_silent: vec![0],
+            was_queued: false,
+            below_floor: 0,
+        };
+
+        assert_eq!(overall_cause(&outcome), NoAnswerCause::Timeout);
     }
 
     #[test]
