@@ -26,17 +26,26 @@ const DOWNLOADED: &str = ".ganglion-download";
 /// The name carries that difference, because an archive could overwrite a marker's contents.
 const DOWNLOADED_CODE: &str = ".ganglion-download-code";
 
+/// The effect of the marker [`DOWNLOADED`].
+const NOT_RUN: &str = "no command runs the downloaded testnet.toml unasked";
+
 fn has(dir: &Path, marker: &str) -> bool {
     dir.join(marker).symlink_metadata().is_ok()
 }
 
 /// Marks a package that was just unpacked into `dir` as a stranger's.
 pub(crate) fn mark_downloaded(dir: &Path) -> Result<(), Failure> {
-    let (marker, effect) = if dir.join(FILE_NAME).exists() {
-        (DOWNLOADED, "no command runs the downloaded testnet.toml unasked")
-    } else {
-        (DOWNLOADED_CODE, "`worker check` does not install this package's requirements")
-    };
+    if has_testnet_file(dir) {
+        return write_marker(dir, DOWNLOADED, NOT_RUN);
+    }
+    write_marker(
+        dir,
+        DOWNLOADED_CODE,
+        "`worker check` does not install this package's requirements",
+    )
+}
+
+fn write_marker(dir: &Path, marker: &str, effect: &str) -> Result<(), Failure> {
     let why = format!("While this file exists, {effect}.\n");
     files::write_atomic(&dir.join(marker), why.as_bytes(), Access::Shared, true)?;
     Ok(())
@@ -44,7 +53,16 @@ pub(crate) fn mark_downloaded(dir: &Path) -> Result<(), Failure> {
 
 /// Marks a downloaded submission if it could pass for a project. Its author chooses its files.
 pub(crate) fn mark_if_project(dir: &Path) -> Result<(), Failure> {
-    if dir.join(FILE_NAME).exists() { mark_downloaded(dir) } else { Ok(()) }
+    if has_testnet_file(dir) { write_marker(dir, DOWNLOADED, NOT_RUN) } else { Ok(()) }
+}
+
+/// Looks in all subdirectories too, without following links.
+fn has_testnet_file(dir: &Path) -> bool {
+    let mut entries = dir.read_dir().into_iter().flatten().flatten();
+    entries.any(|entry| {
+        let is_dir = entry.file_type().is_ok_and(|kind| kind.is_dir());
+        entry.file_name() == FILE_NAME || (is_dir && has_testnet_file(&entry.path()))
+    })
 }
 
 /// Returns whether `file`, whose path is absolute, came in a package or lies within one.
@@ -60,12 +78,15 @@ pub(crate) fn file_in(project: &Path) -> Option<PathBuf> {
     if !file.exists() {
         return None;
     }
-    if !has(project, DOWNLOADED) {
+    let project = project.canonicalize().unwrap_or_else(|_| project.into());
+    let Some(marked) = project.ancestors().find(|dir| has(dir, DOWNLOADED)) else {
         return Some(file);
-    }
+    };
+    let place = if marked == project { String::new() } else { format!(" in {}", marked.display()) };
     NOTED.call_once(|| {
         output::note(&format!(
-            "Note: the downloaded {FILE_NAME} is ignored. Delete {DOWNLOADED} to trust its commands."
+            "Note: the downloaded {FILE_NAME} is ignored. Delete {DOWNLOADED}{place} to trust its \
+             commands."
         ));
     });
     None
@@ -166,9 +187,11 @@ mod tests {
         mark_if_project(dir.path()).unwrap();
         assert_eq!(dir.path().read_dir().unwrap().count(), 0);
 
-        std::fs::write(dir.path().join(FILE_NAME), "").unwrap();
-        assert!(file_in(dir.path()).is_some());
+        let inner = dir.path().join("train");
+        std::fs::create_dir(&inner).unwrap();
+        std::fs::write(inner.join(FILE_NAME), "").unwrap();
+        assert!(file_in(&inner).is_some());
         mark_if_project(dir.path()).unwrap();
-        assert_eq!(file_in(dir.path()), None);
+        assert_eq!(file_in(&inner), None);
     }
 }
