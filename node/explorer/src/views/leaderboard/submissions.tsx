@@ -38,7 +38,7 @@ export function QueueCard({ board }: { board: Leaderboard }) {
     >
       {shown.length === 0 ? (
         <Empty title="The queue is empty">
-          A registered miner enters with <Command text="ganglion submit PATH" />
+          Enter with <Command text="ganglion submit PATH" />
         </Empty>
       ) : (
         <ol class="pending" aria-label="Queue">

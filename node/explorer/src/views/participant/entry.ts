@@ -83,9 +83,11 @@ function onTrial(row: ChallengerRow, board: Leaderboard): Entry {
 
 function decided(row: VerdictRow, board: Leaderboard, epochMs: number): Entry {
   const lead = formatTrueLead(row, leadCap(board));
+  const age = board.epoch - row.decided_at;
+  const when = age > 0 ? `${formatEpochs(age, epochMs)} ago` : "just now";
   const timing = {
     title: "It is decided",
-    text: `The verdict came ${formatEpochs(board.epoch - row.decided_at, epochMs)} ago, in epoch ${row.decided_at}.`,
+    text: `The verdict came ${when}, in epoch ${row.decided_at}.`,
   };
   if (row.status === "lost") {
     const text = board.leader ? `Its lead was ${lead} when its trial ended.` : "It did not win its trial.";
