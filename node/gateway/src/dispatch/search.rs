@@ -108,15 +108,20 @@ impl Search {
 
     /// Returns a miner that has room for a second request right now. Miners that were found silent
     /// come last, the most recent one last of all, so that a silent miner's other hotkeys do not
-    /// get the second request every time. Miners with less than `least_incentive` are left out.
-    pub(super) fn second(&mut self, least_incentive: u64) -> Option<Lease> {
+    /// get the second request every time.
+    ///
+    /// With `peer_of`, it takes only a miner that is about as good as that one, and is not silent.
+    pub(super) fn second(&mut self, peer_of: Option<Miner>) -> Option<Lease> {
         if self.failures.len() >= ATTEMPTS_MAX {
             return None;
         }
 
         let silent_at = |miner: &Miner| self.router.pace(&miner.hotkey, |pace| pace.silent_at);
         let mut likeliest = self.candidates.clone();
-        likeliest.retain(|miner| miner.incentive >= least_incentive);
+        if let Some(first) = peer_of {
+            let least = super::tasks::least_of_a_peer(&first);
+            likeliest.retain(|miner| miner.incentive >= least && silent_at(miner).is_none());
+        }
         let earliest = likeliest.iter().map(silent_at).min()?;
         likeliest.retain(|miner| silent_at(miner) == earliest);
 

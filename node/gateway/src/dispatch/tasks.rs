@@ -242,10 +242,10 @@ where
 
         // A caller can make an honest miner look silent, so only its equals may overtake it early.
         let is_early = first.was_silent && waited < allowed / 3;
-        let least = if is_early { least_of_a_peer(&first.lease.miner) } else { 0 };
+        let peer_of = is_early.then_some(first.lease.miner);
 
         if self.router.pace(&miner, |pace| pace.may_ask_second(waited, allowed))
-            && let Some(lease) = self.search.second(least)
+            && let Some(lease) = self.search.second(peer_of)
         {
             self.router.pace(&miner, Pace::pay_for_second);
             self.begin(lease, Some(miner));
