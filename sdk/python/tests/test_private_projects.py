@@ -337,7 +337,7 @@ def test_no_program_can_change_the_paths_from_which_a_private_scorer_loads(autho
 def test_dev_names_what_a_newcomer_forgot(author):
     project = Project(author, is_competition=True)
     entry = project.dir / "entry.py"
-    assert "as a [[node]]" in author.refusal("dev", project.dir, "--once", "--submission", entry)
+    assert "--against PATH" in author.cli.call("dev", project.dir, "--once", "--submission", entry)
 
     project = Project(author, "live")
     project.worker("validator.py", f"@g.setup\ndef load(ctx): return ctx.data / 'x'{VALIDATOR}")
