@@ -57,7 +57,7 @@ if TYPE_CHECKING:
     from .store import AnswerStore, StoredAnswer
     from .testnet import Testnet
 
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 
 __all__ = [
     "Agent",
