@@ -195,6 +195,29 @@ fn examples_parse_and_have_assertions() {
     }
 }
 
+/// People copy these files, and a file without `rules` would give them the oldest version.
+#[test]
+fn published_testnet_files_use_the_newest_rules() {
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let list = |dir: &str| std::fs::read_dir(root.join(dir)).unwrap().map(|at| at.unwrap().path());
+    let files = list("examples")
+        .chain(list("deploy/testnet"))
+        .map(|path| if path.is_dir() { path.join("testnet.toml") } else { path })
+        .chain([root.join("examples/chat/quiz.toml")])
+        .filter(|path| path.is_file() && path.extension().is_some_and(|end| end == "toml"));
+
+    let newest = i64::from(ganglion_types::internal::Rules::LATEST.number());
+    let mut checked = 0;
+    for path in files {
+        let text = std::fs::read_to_string(&path).unwrap();
+        let file: toml_edit::DocumentMut = text.parse().unwrap();
+        let rules = file.get("rules").and_then(toml_edit::Item::as_integer);
+        assert_eq!(rules, Some(newest), "{}", path.display());
+        checked += 1;
+    }
+    assert!(checked > 25, "only {checked} files were found");
+}
+
 #[test]
 fn the_marking_example_enforces_factors_on_every_validator() {
     let text = include_str!("../../../../examples/marking.toml");
