@@ -48,7 +48,7 @@ pub const ROUND_BATCHES: usize = COMMITTEE;
 /// Maximum number of operations in an inclusion list.
 pub const LIST_OPERATIONS: usize = 256;
 /// Maximum number of external registry observations in an inclusion list. This covers at least half
-/// of any committee, which is more than the third that is needed to adopt a snapshot.
+/// of any committee, which is more than the third that is needed to import a snapshot.
 pub const LIST_OBSERVATIONS: usize = LIST_OPERATIONS / 2;
 /// Maximum number of external registry snapshots in an inclusion list. No more than two can each be
 /// observed by over 1/3 of the stake.

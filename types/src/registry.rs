@@ -7,8 +7,8 @@
 //!                                       ▼
 //!                                  ListedMember, one per uid
 //! ```
-//! Committee members report the registry they read in operations. A cut adopts a snapshot that more
-//! than 1/3 of the stake reported identically. The digest covers only the chain's data and its
+//! Committee members report the registry they read in operations. A cut imports a snapshot that
+//! more than 1/3 of the stake reported identically. The digest covers only the chain's data and its
 //! location, so all nodes that read the same block compute the same digest. Rules:
 //! `docs/spec/registry.md`.
 

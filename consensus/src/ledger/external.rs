@@ -13,7 +13,7 @@ use super::hotkey_changes::registered_since;
 use super::state::{Newcomer, Participant, State, index};
 use crate::yuma::SparseRow;
 
-/// The state kept from the last adopted registry snapshot, besides participants and their stake.
+/// The state kept from the last imported registry snapshot, besides participants and their stake.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct External {
     /// The block and digest that identify the snapshot.
@@ -29,14 +29,14 @@ impl State {
         self.manifest.registry.is_some()
     }
 
-    /// The state kept from the last adopted snapshot; `None` before the first one, or if the subnet
-    /// keeps its own registry.
+    /// The state kept from the last imported snapshot; `None` before the first one, or if the
+    /// subnet keeps its own registry.
     #[must_use]
     pub const fn external(&self) -> Option<&External> {
         self.external.as_ref()
     }
 
-    /// The value of a cut's `registry` field: the digest of the last adopted snapshot, or zero if
+    /// The value of a cut's `registry` field: the digest of the last imported snapshot, or zero if
     /// there is none.
     #[must_use]
     pub fn registry_digest(&self) -> Digest {
@@ -53,7 +53,7 @@ impl State {
         if members > limit { Err(Inadmissible::RegistrySize { members, limit }) } else { Ok(()) }
     }
 
-    /// The permit of each uid according to the external chain; `None` until a snapshot is adopted,
+    /// The permit of each uid according to the external chain; `None` until a snapshot is imported,
     /// in which case Yuma assigns the permits.
     ///
     /// Only uids that have stake, have taken the validator role in this subnet, and are neither
@@ -82,7 +82,7 @@ impl State {
         Some(permits)
     }
 
-    /// Whether a committee would remain if the snapshot were adopted.
+    /// Whether a committee would remain if the snapshot were imported.
     ///
     /// With links enabled, the first snapshot must keep members with over 2/3 of the current stake.
     /// Otherwise the first validator to link its hotkey would become the entire committee.
@@ -118,7 +118,7 @@ impl State {
         })
     }
 
-    /// Replaces the participants with the members of a snapshot adopted in `epoch`.
+    /// Replaces the participants with the members of a snapshot imported in `epoch`.
     ///
     /// A hotkey that is already registered keeps its role, seed and nonce. A uid that changes hands
     /// loses its weights, bonds and other data, and all entries that refer to it are removed.
@@ -225,7 +225,7 @@ pub(super) struct Observed<'a> {
 }
 
 impl<'a> Observed<'a> {
-    /// Chooses the snapshot that the cut adopts, if any.
+    /// Chooses the snapshot that the cut imports, if any.
     ///
     /// Members with more than 1/3 of the stake must have observed it, the cut must contain it, and
     /// it must leave a committee. Among several, the newest wins, then the one observed by more

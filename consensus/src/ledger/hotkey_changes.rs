@@ -18,7 +18,7 @@ impl HotkeyChanges {
     ///
     /// In the subnet's own registry, a participant is a uid and the epoch of its registration, which
     /// a rotation keeps. In an external registry, a new hotkey at the same uid and with the same
-    /// coldkey is a hotkey swap, unless the adopted snapshot, if it is among `items`, shows a new
+    /// coldkey is a hotkey swap, unless the imported snapshot, if it is among `items`, shows a new
     /// registration.
     #[must_use]
     pub fn between(before: &State, after: &State, items: &[Item]) -> Self {
@@ -68,7 +68,7 @@ fn next_hotkey(
     is_swap.then_some(new.hotkey)
 }
 
-/// The snapshot that `after` has adopted since `before`, if one of `items` provides it.
+/// The snapshot that `after` has imported since `before`, if one of `items` provides it.
 fn adopted<'a>(before: &State, after: &State, items: &'a [Item]) -> Option<&'a ExternalRegistry> {
     let digest = Some(after.registry_digest()).filter(|new| *new != before.registry_digest())?;
     items.iter().find_map(|item| match item.body() {

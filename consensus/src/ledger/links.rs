@@ -1,8 +1,8 @@
 //! Links between sr25519 hotkeys and the keys of nodes (`docs/spec/links.md`).
 //!
 //! The ledger identifies every participant by the key that signs for it. Once a snapshot of another
-//! chain is adopted, a link therefore moves the hotkey's uid to the node's key, as a rotation does.
-//! Otherwise it only gives a participant a second address.
+//! chain is imported, a link therefore moves the hotkey's uid to the node's key, as a rotation
+//! does. Otherwise it only gives a participant a second address.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -267,14 +267,16 @@ pub enum ExtensionRefusal {
         /// The first epoch in which the link may change.
         again: Epoch,
     },
-    /// The node's key has no uid, and there is no adopted snapshot from which it could get one.
+    /// The node's key has no uid, and there is no imported snapshot from which it could get one.
     #[error(
-        "the node's key has no uid: register it first or, beside a chain, wait until the first snapshot is adopted"
+        "the node's key has no uid: register it first or, if the subnet takes its participants \
+         from another chain, wait until it has imported them"
     )]
     LinkUnregistered,
-    /// A hotkey that the adopted snapshot does not list.
+    /// A hotkey that the imported snapshot does not list.
     #[error(
-        "the wallet's hotkey has no uid in the adopted snapshot: register it on the chain, and wait for the next snapshot"
+        "the wallet's hotkey is not among the participants that the subnet has imported: \
+         register it on the chain, and wait for the next import"
     )]
     NotOnChain,
     /// The node's key has a uid or a link, or had a uid recently.
@@ -334,7 +336,7 @@ pub enum ExtensionRefusal {
     /// The subnet's rules are too old for tracks.
     #[error("tracks need rules = 4, which the subnet does not have")]
     TracksNeedRules,
-    /// The revision can be neither cancelled nor returned from.
+    /// The revision can be neither cancelled nor rolled back.
     #[error("the revision is not decided, or it is too late to revoke it")]
     NotRevocable,
     /// The subnet's rules are too old for `revoke`.

@@ -34,7 +34,7 @@ pub struct Revision {
     /// The parameter changes, in strictly ascending order of parameter number.
     pub changes: Vec<Change>,
     /// The first epoch in which the revision applies: as requested until it is approved, then
-    /// fixed, unless it must wait for a return.
+    /// fixed, unless it must wait for a rollback.
     pub effective: Epoch,
     /// The epoch of the cut that contains the proposal.
     pub proposed_at: Epoch,
@@ -76,7 +76,7 @@ pub fn closes_registration(changes: &[Change]) -> bool {
         && changes.iter().all(|change| change.value == 0 && SWITCHES.contains(&change.parameter))
 }
 
-/// The notice, in epochs, of parameters that the owner changes alone, unless it closes registration.
+/// The delay, in epochs, of parameters that the owner changes alone, unless it closes registration.
 #[must_use]
 pub fn owner_delay(state: &State) -> u64 {
     if state.rules() >= Rules::V2 { state.hyperparameters().revision_delay } else { OWNER_DELAY }
@@ -142,7 +142,7 @@ impl State {
         let own: Vec<&Revision> =
             self.revisions.values().filter(|revision| revision.proposer == *by).collect();
         let is_owner = self.manifest.owner == Some(*by);
-        // Under version 2, an approved revision does not block its proposer for the whole notice.
+        // Under version 2, an approved revision does not block its proposer for the whole delay.
         let blocking =
             own.iter().find(|revision| revision.approved_at.is_none() || self.rules() < Rules::V2);
         match blocking {

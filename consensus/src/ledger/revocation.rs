@@ -1,4 +1,4 @@
-//! Cancelling a decided revision, and returning from an upgrade (`docs/spec/operations.md`,
+//! Cancelling a decided revision, and rolling back an upgrade (`docs/spec/operations.md`,
 //! "Revoking a revision").
 //!
 //! One vote serves both, so votes that are cast just before an upgrade still count after it.
@@ -14,8 +14,8 @@ use super::stake::sum;
 use super::state::{Participant, State};
 use super::tracks::{proposed_tracks, tracks};
 
-/// The epochs from the cut that decides a return to its first epoch, in which nodes load the former
-/// programs.
+/// The epochs from the cut that decides a rollback to its first epoch, in which nodes load the
+/// former programs.
 pub const RETURN_DELAY: u64 = 3;
 
 /// The last change of the task params or, under `rules = 5`, of a track's params, for as long as it
@@ -26,13 +26,13 @@ pub struct Upgrade {
     pub revision: u64,
     /// The first epoch of the params in force.
     pub since: Epoch,
-    /// The last epoch whose cut can decide a return.
+    /// The last epoch whose cut can decide a rollback.
     pub until: Epoch,
     /// The params of the epoch before `since`; empty in a subnet without any.
     pub former: TaskParams,
     /// The tracks of that epoch if the params of one have changed, or else none.
     pub former_tracks: Tracks,
-    /// The epoch from which `former` applies again, once a return is decided.
+    /// The epoch from which `former` applies again, once a rollback is decided.
     pub returns_at: Option<Epoch>,
 }
 
@@ -107,13 +107,13 @@ impl State {
         }
     }
 
-    /// The epoch from which the former task params apply again, if a return is decided.
+    /// The epoch from which the former task params apply again, if a rollback is decided.
     pub(super) fn returns_at(&self) -> Option<Epoch> {
         last_upgrade(self)?.returns_at
     }
 
-    /// Returns the upgrade to undo, if a return takes effect after the epoch being closed. Nothing
-    /// is recorded in its place, so a return cannot be returned from.
+    /// Returns the upgrade to undo, if a rollback takes effect after the epoch being closed.
+    /// Nothing is recorded in its place, so a rollback cannot be rolled back.
     pub(super) fn take_due_return(&mut self) -> Option<Upgrade> {
         let first = self.next_epoch().next();
         let due = self.revocations.upgrade.take_if(|upgrade| upgrade.returns_at == Some(first))?;
@@ -136,7 +136,7 @@ impl State {
         if self.rules() < Rules::V5 || table.with_params_of(&former_tracks) == *table {
             former_tracks = Tracks::default();
         }
-        // A revision that changes nothing must not use up the return from the one before it.
+        // A revision that changes nothing must not use up the rollback of the one before it.
         // Nor may tracks that did not wait for it, in the epoch in which the rules rise to 5.
         if self.rules() < Rules::V4
             || self.returns_at().is_some()

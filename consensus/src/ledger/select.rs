@@ -177,7 +177,7 @@ impl Pool {
 
     /// Selects the observations of the members with the most stake, then the snapshots that more
     /// than 1/3 of the stake observed. The limit on observations covers half of the largest
-    /// committee, which can be enough to adopt a snapshot.
+    /// committee, which can be enough to import a snapshot.
     fn registry(&self, state: &State) -> Vec<ItemId> {
         let committee = state.committee();
         let total = stake_of(committee.iter().map(|member| member.stake.get()));

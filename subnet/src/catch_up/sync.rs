@@ -182,7 +182,7 @@ impl SyncState {
         }
     }
 
-    /// Whether a registered peer vouches that no epoch follows `state`. A stranger's word is not
+    /// Whether a registered peer vouches that no epoch follows `state`. Another peer's word is not
     /// enough, because keys cost nothing.
     pub(crate) fn is_vouched_for(&self, state: &State) -> bool {
         self.claims.iter().any(|(peer, claim)| {

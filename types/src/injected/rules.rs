@@ -170,9 +170,9 @@ bugs! {
     SyncIgnoresCheckpoint = "sync-ignores-checkpoint",
     /// A node that was away for longer than unbonding syncs from the first peer.
     SyncUncompared = "sync-uncompared",
-    /// A jump starts from the node's last cut although it has a later checkpoint.
+    /// Snapshot sync starts from the node's last cut although it has a later checkpoint.
     JumpIgnoresCheckpoint = "jump-ignores-checkpoint",
-    /// A jump does not look for a second history.
+    /// Snapshot sync does not look for a second history.
     JumpUncompared = "jump-uncompared",
     /// A hotkey swap on a followed chain ends a miner's lead.
     SwapEndsLead = "swap-ends-lead",
@@ -262,7 +262,7 @@ bugs! {
     TrackLostInRelaunch = "track-lost-in-relaunch",
     /// Over a third of the stake revokes a revision.
     RevokedByThird = "revoked-by-third",
-    /// A return restores the manifest's task params instead of the former ones.
+    /// A rollback restores the manifest's task params instead of the former ones.
     ReturnToGenesis = "return-to-genesis",
     /// A validator finishes all writes of a decision before it sends tasks.
     WritesBeforeTasks = "writes-before-tasks",

@@ -151,14 +151,14 @@ declare! {
     24 "immunity_period" Owner Registration => field!(hyperparameters.immunity_period) {
         unit: Epochs, bounds: bounds!("0" to "1000000", "at most 100000 with rules = 1"),
         default: "14",
-        about: "How long a new participant is replaced only if no other participant can be; \
-            from rules = 3 on, not at all.",
+        about: "How long a new participant cannot be replaced by another registration. Before \
+            rules 3, it can be replaced if few other participants can.",
         origin: "immunity_period 5000 blocks, / 360 rounded up",
     }
     25 "min_non_immune_uids" Owner Registration => field!(hyperparameters.min_non_immune_uids) {
         unit: Number("participants"), bounds: bounds!("0" to "4096"), default: "10",
-        about: "If at most this many participants are non-immune, the lowest-ranked immune one is \
-            replaced instead. No effect from rules = 3 on.",
+        about: "Has no effect under rules 3 or later. Under older rules, a participant in its \
+            immunity period can be replaced once at most this many are outside theirs.",
         origin: "min_non_immune_uids 10",
     }
     26 "min_burn" Owner Registration => field!(hyperparameters.min_burn) {
@@ -198,8 +198,8 @@ declare! {
     }
     100 "epoch_length" Committee Timing => field!(timing.epoch_ms) {
         unit: Duration, bounds: bounds!("2s" to "24h"), default: "10s",
-        about: "Time from one epoch close to the next. Rules that Bittensor applies per block \
-            apply per epoch here.",
+        about: "Time from the end of one epoch to the end of the next. Rules that Bittensor \
+            applies per block apply per epoch here.",
         origin: "tempo, 360 blocks of 12 s",
         hint: "use 10s for a testnet, 20m in production",
     }
@@ -236,7 +236,7 @@ declare! {
     }
     108 "phases.delta" Committee Timing => field!(timing.phases.delta) {
         unit: Thousandths, bounds: bounds!("5" to "500"), default: "50",
-        about: "Timeout increase for each additional agreement round.",
+        about: "Time that is added to the timeouts in each further voting round.",
     }
     110 "marking.marks" Committee Marking => marking!(marks) {
         unit: Number("tasks"), bounds: bounds!("0" to "256", "at most a quarter of batch_size"),
@@ -246,25 +246,29 @@ declare! {
     }
     111 "marking.tolerance" Committee Marking => marking!(tolerance) {
         unit: Decimal, bounds: bounds!("0.001" to "0.5"), default: "0.15",
-        about: "How far a validator's agreement may be below the standard. Use 0.01 only if the \
-            scorer gives identical scores everywhere.",
+        about: "How far a validator's agreement with the others' scores may fall below the median \
+            validator's before its dividends are reduced. Use 0.01 only if the scorer gives \
+            identical scores everywhere.",
         hint: "use 0.15, or 0.01 for an exact scorer",
     }
     112 "marking.slack" Committee Marking => marking!(slack) {
         unit: Decimal, bounds: bounds!("0.001" to "0.5"), default: "0.25",
-        about: "How far a validator's coverage may be below the standard.",
+        about: "How far a validator's coverage, the share of its due comparisons that took place, \
+            may fall below the median validator's before its dividends are reduced.",
     }
     113 "marking.least_agreement" Committee Marking => marking!(least_agreement) {
         unit: Decimal, bounds: bounds!("0" to "1"), default: "0.1",
-        about: "Lowest standard of agreement.",
+        about: "Agreement that validators are measured against if the median validator's is \
+            lower.",
     }
     114 "marking.warm_up" Committee Marking => marking!(warm_up) {
         unit: Epochs, bounds: bounds!("1" to "10000"), default: "64",
-        about: "How long a new validator's factor is 1.",
+        about: "How long cross-marking does not reduce a new validator's dividends.",
     }
     115 "marking.enforce" Committee Marking => marking!(enforce) {
         unit: Flag, default: "false",
-        about: "Whether factors are applied to dividends, or only published.",
+        about: "Whether a validator that fails cross-marking loses dividends. Otherwise the \
+            results are only published.",
     }
     116 "marking.service_factors" Committee Marking => marking!(service_factors) {
         unit: Flag, default: "false",
@@ -273,8 +277,7 @@ declare! {
     }
     117 "marking.excuse_unanswered" Committee Marking => extension!(excuse_unanswered) {
         unit: Flag, default: "false",
-        about: "Whether a miner that does not answer a validator leaves that validator's coverage \
-            as it is.",
+        about: "Whether a validator keeps its coverage when a miner does not answer its tasks.",
         omits_default: true,
     }
     120 "payout.burn" Committee Payout => payout!(burn) {
@@ -284,8 +287,8 @@ declare! {
     }
     121 "payout.leader" Committee Payout => payout!(leader) {
         unit: Flag, default: "false",
-        about: "Whether the leader rule is on. If omitted, it is true when a later field of this \
-            table or [competition] is given.",
+        about: "Whether the leader rule (winner-takes-all) is on. If omitted, it is true when a \
+            later field of this table or [competition] is given.",
     }
     122 "payout.margin" Committee Payout => payout!(margin) {
         unit: Decimal, bounds: bounds!("0.01" to "0.5"), default: "0.02",
@@ -293,33 +296,36 @@ declare! {
     }
     123 "payout.hold" Committee Payout => payout!(hold) {
         unit: Epochs, bounds: bounds!("1" to "10000"), default: "48",
-        about: "Counted epochs for which a challenger must be ahead by the margin. Under rules = 4, \
-            a submission's trial can be shorter or much longer.",
+        about: "How long a challenger must be ahead by the margin to take the lead. In a \
+            competition with rules 4 or later, a trial can be shorter or much longer, because it \
+            ends when the evidence is clear.",
     }
     124 "payout.margin_floor" Committee Payout => payout!(margin_floor) {
         unit: Decimal, bounds: bounds!("0.01" to "0.5", "at most margin"), default: "0.01",
-        about: "Margin against a leader whose lead is margin_decay epochs old.",
+        about: "The margin that a challenger needs once the leader has led for margin_decay \
+            epochs.",
     }
     125 "payout.margin_decay" Committee Payout => payout!(margin_decay) {
         unit: Epochs, bounds: bounds!("0" to "1000000"), default: "0",
-        about: "Age of a lead at which the margin has fallen to its floor; 0 keeps the margin \
-            constant.",
+        about: "Time in which the margin against a new leader falls to margin_floor; 0 keeps the \
+            margin constant.",
     }
     126 "payout.share_1" Committee Payout => payout!(shares[0]) {
         unit: Decimal, bounds: bounds!("0" to "1"), default: "1",
-        about: "The leader's share. What the four shares leave is split by incentive.",
+        about: "The leader's share of the miners' pay. Whatever the four shares leave is split \
+            among the miners by incentive.",
     }
     127 "payout.share_2" Committee Payout => payout!(shares[1]) {
         unit: Decimal, bounds: bounds!("0" to "1"), default: "0",
-        about: "Share of the last former leader.",
+        about: "Share of the previous leader.",
     }
     128 "payout.share_3" Committee Payout => payout!(shares[2]) {
         unit: Decimal, bounds: bounds!("0" to "1"), default: "0",
-        about: "Share of the second last former leader.",
+        about: "Share of the leader before the previous one.",
     }
     129 "payout.share_4" Committee Payout => payout!(shares[3]) {
         unit: Decimal, bounds: bounds!("0" to "1"), default: "0",
-        about: "Share of the third last former leader.",
+        about: "Share of the third most recent former leader.",
     }
     130 "records.per_uid" Committee Records => extension!(records_per_uid) {
         unit: Number("records"), bounds: bounds!("0" to "8"), default: "0",
@@ -374,8 +380,8 @@ declare! {
     150 "payout.burn_uid" Committee Payout => payout!(burn_uid) {
         unit: Uid, bounds: bounds!("a genesis participant's uid, or any uid of a [registry]"),
         default: "none",
-        about: "Uid that validators weigh in order to burn. Its incentive is destroyed, and it \
-            never leads.",
+        about: "Validators give weight to this uid in order to burn part of the miners' pay. Its \
+            incentive is destroyed, and it never leads.",
         omits_default: true,
     }
     151 "links.enabled" Committee Links => extension!(links) {
@@ -384,14 +390,14 @@ declare! {
     }
     160 "committee.absence_epochs" Committee Committee => extension!(committee.absence_epochs) {
         unit: Epochs, bounds: bounds!(0 or "8" to "1000000"), default: "0",
-        about: "Time without a heartbeat after which a validator loses its seat until it returns; \
-            0 is never.",
+        about: "Time without a heartbeat after which a validator loses its seat in the committee \
+            until it returns; 0 is never.",
         hint: "use 100",
     }
     161 "committee.entry_limit" Committee Committee => extension!(committee.entry_limit) {
         unit: Flag, default: "false",
-        about: "Whether stake that would lift a validator to a third is refunded. Genesis \
-            validators are exempt.",
+        about: "Whether new stake is refunded if it would give a validator a third of the \
+            committee's stake. Genesis validators are exempt.",
     }
     162 "committee.approval" Committee Committee => extension!(committee.approval) {
         unit: Flag, default: "false",
@@ -420,14 +426,14 @@ declare! {
     }
     170 "serving.least_stake" Committee Serving => extension!(least_stake) {
         unit: Decimal, bounds: bounds!("0" to "0.5"), default: "0",
-        about: "Share of the stake from which miners serve a validator's calls and those of its \
-            gateways; with 0 they serve everybody.",
+        about: "Share of the stake that a validator needs for miners to serve its calls and those \
+            of its gateways; with 0, miners serve everybody.",
         hint: "use 0.02",
     }
     180 "rules" Committee Governance => extension!(rules) {
         unit: Number("version"), bounds: bounds!("1" to "5"), default: "1",
-        about: "Version of the ledger's rules. It can be raised, but never lowered. Release 0.2.0 \
-            knows only version 1, 0.3.0 up to 2, 0.4.0 up to 3, and 0.5.0 up to 4.",
+        about: "Version of the ledger's rules. It can be raised, but never lowered. Upgrade every \
+            node before you raise it (docs/OLDER-SUBNETS.md).",
         hint: "use 5; higher versions need a newer release of Ganglion",
         since: Rules::V2,
     }
@@ -443,7 +449,8 @@ declare! {
     }
     192 "competition.environment_time" Committee Competition => competition!(environment_time_ms) {
         unit: Duration, bounds: bounds!(0 or "100ms" to "24h"), default: "0s",
-        about: "The environment's time for one submission's episodes in a round.",
+        about: "Time that the environment may spend on one submission's episodes in a scoring \
+            round.",
         since: Rules::V2,
     }
     193 "competition.private_epochs" Committee Competition => competition!(private_epochs) {

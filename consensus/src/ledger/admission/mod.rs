@@ -357,12 +357,12 @@ pub enum Inadmissible {
         /// The subnet reads only block heights that are multiples of this number.
         every: u64,
     },
-    /// The snapshot is not newer than the last adopted one.
+    /// The snapshot is not newer than the last imported one.
     #[error("block {height} is not newer than block {last}, whose registry was already applied")]
     OldRegistry {
         /// The snapshot's block height.
         height: u64,
-        /// The block height of the last adopted snapshot.
+        /// The block height of the last imported snapshot.
         last: u64,
     },
     /// The signer of a registry observation or snapshot is not a committee member.

@@ -88,7 +88,7 @@ const fn changes_registry(operation: &Operation) -> bool {
 }
 
 /// Checks a registry observation or snapshot. It must come from a committee member, be valid only
-/// in the epoch being closed, and be newer than the last adopted snapshot.
+/// in the epoch being closed, and be newer than the last imported snapshot.
 fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let source = state.manifest().registry.ok_or(Inadmissible::NoRegistry)?;
     let (height, fits) = match &op.operation {

@@ -496,7 +496,7 @@ impl Execution {
         }
     }
 
-    /// Adopts the external registry snapshot that the committee of `before` agrees on, if there is
+    /// Imports the external registry snapshot that the committee of `before` agrees on, if there is
     /// one.
     fn apply_registry_observations(&mut self, before: &State, inputs: &Inputs<'_>) {
         let receipts = inputs.observation_ids.iter().map(|id| (*id, Outcome::Applied));

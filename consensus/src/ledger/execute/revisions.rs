@@ -137,7 +137,7 @@ impl Execution {
         let restored = revoked.with_params_of(&upgrade.former_tracks);
         let has_other_params = state.task_params.as_ref().is_some_and(|now| *now != upgrade.former);
 
-        // A queued copy of the revoked params would overrule the return.
+        // A queued copy of the revoked params would overrule the rollback.
         state.revisions.retain(|number, revision| {
             let table = state.tracks.proposed.get(number).map(|table| &table.0[..]);
             let mut all = table.unwrap_or_default().iter().zip(&revoked.0).zip(&restored.0);
@@ -161,7 +161,7 @@ impl Execution {
         }
 
         let epoch = self.epoch;
-        // A voting period that is adopted below applies only from the next epoch.
+        // A voting period that is set below applies only from the next epoch.
         let pending = self.state.revisions.iter();
         let pending: Vec<_> =
             pending.map(|(id, revision)| (*id, lapses_at(&self.state, revision))).collect();
@@ -174,7 +174,7 @@ impl Execution {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             self.decide(number, &mut revision, voters);
 
-            // Other upgrades wait for a decided return. Otherwise an owner could overrule it.
+            // Other upgrades wait for a decided rollback. Otherwise an owner could overrule it.
             let has_tracks = self.state.tracks.proposed.contains_key(&number);
             if (revision.task_params.is_some() || (has_tracks && tracks_wait))
                 && revision.approved_at.is_some()
@@ -238,7 +238,7 @@ impl Execution {
         may_replace(last, table)
     }
 
-    /// Approves a revision that has enough support, and gives it its notice.
+    /// Approves a revision that has enough support, and starts its revision delay.
     fn decide(&self, number: u64, revision: &mut Revision, voters: &BTreeSet<Coldkey>) {
         if revision.approved_at.is_none() {
             revision.approvals.retain(|coldkey| voters.contains(coldkey));

@@ -75,8 +75,8 @@ pub enum Table {
     Parameters,
     /// By number, u64 BE: [`Revision`].
     Revisions,
-    /// One row with an empty key: [`External`]. The table is empty until a snapshot is adopted, and
-    /// is left out of the state root while it and all later tables are empty.
+    /// One row with an empty key: [`External`]. The table is empty until a snapshot is imported,
+    /// and is left out of the state root while it and all later tables are empty.
     External,
     /// By uid: [`MarkingRecord`]. The table is left out of the state root while it is empty.
     Marking,

@@ -9,7 +9,7 @@ use crate::fixture::{element, hot, hotkey};
 
 const CHAIN: [Hotkey; 5] = [wallet(3), wallet(0), wallet(1), wallet(2), wallet(4)];
 
-/// A subnet that has adopted a snapshot in which validators 0 to 2 act for wallets 0 to 2, at uids
+/// A subnet that has imported a snapshot in which validators 0 to 2 act for wallets 0 to 2, at uids
 /// 1 to 3.
 pub(super) fn adopted() -> Linked {
     let mut net = Linked::new(true);

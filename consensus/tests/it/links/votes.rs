@@ -1,4 +1,4 @@
-//! Revisions that node keys propose and approve beside a chain.
+//! Revisions that node keys propose and approve in a subnet with an external registry.
 
 use ganglion_consensus::ledger::{Outcome, select};
 use ganglion_types::internal::{Declaration, Rules};

@@ -50,7 +50,7 @@ pub enum AnswerOutcome {
     ScorerError,
     /// The scorer caught the miner cheating in this round, so all its answers score 0.
     Disqualified,
-    /// The miner is barred, because one of its answers crashed or stalled the scorer. It counts
+    /// The miner is suspended, because one of its answers crashed or stalled the scorer. It counts
     /// as 0 like a disqualified one, but has no score that a sheet could publish.
     Barred,
     /// The scorer did not get to it, but it still counts. For example, its miner has used up its turn.

@@ -104,7 +104,7 @@
 //!   can repeat that after each restart.
 //! * A scorer that loads in its first call loses about five rounds until that time is measured. A
 //!   culprit in those rounds costs a second search, which is not excused.
-//! * An answer is barred only on a task where another one scores above 0. Elsewhere its miner is
+//! * A miner is suspended only on a task where another answer scores above 0. Elsewhere it is
 //!   only moved back and paused for twice the usual time, which can cost a quarter of the rounds,
 //!   and needs two other answers that pass if there are several culprits.
 //! * Until its record is clean, an honest miner waits in each pause that a hotkey with half of its
@@ -112,8 +112,8 @@
 //!   finish.
 //! * Slow miners that earn scores can reduce a round to one task, which makes its scores noisy. An
 //!   honest miner that is slow itself can then lose turns to them.
-//! * A miner that switches tracks has no record on the new one, and no bar. A track's only miner is
-//!   never barred, because there is no control.
+//! * A miner that switches tracks has no record on the new one, and no suspension. A track's only
+//!   miner is never suspended, because there is no control.
 //! * A scorer that fails at random can imitate a culprit. With 64 controls, the chance is below 1
 //!   in 160 for a miner that must fail twice, and it falls with each failure that is recognised as
 //!   the scorer's own.

@@ -20,7 +20,7 @@ use crate::ledger::tracks::tracks;
 const OWNER: u16 = 3;
 const TOO_LATE: Outcome = Outcome::Failed(Failure::Extension(ExtensionRefusal::NotRevocable));
 
-/// A subnet whose members have 40, 30 and 30 at stake, with a notice of 10 epochs. Its state is
+/// A subnet whose members have 40, 30 and 30 at stake, with a delay of 10 epochs. Its state is
 /// read from its rows after every epoch, as after a restart.
 struct Net {
     subnet: Subnet,
@@ -383,7 +383,7 @@ fn new_shares_neither_use_up_a_return_nor_overrule_it() {
     net.decide(revise_task(None, table("better", 80)));
     assert_eq!(net.open_tracks(14), table("bad", 60));
 
-    // Revision 3 would bring the revoked params back, so the return drops it.
+    // Revision 3 would bring the revoked params back, so the rollback drops it.
     assert_eq!(net.revoke(&[0, 1], 1), Outcome::Applied);
     assert_eq!(net.open_tracks(17), table("good", 60));
     assert_eq!(net.open_tracks(18), table("better", 80));
@@ -392,7 +392,7 @@ fn new_shares_neither_use_up_a_return_nor_overrule_it() {
 proptest! {
     #![proptest_config(Config { cases: 48, rng_seed: RngSeed::Fixed(4), ..Config::default() })]
 
-    /// Whatever the owner proposes and members vote, params change without notice only by a return
+    /// Whatever the owner proposes and members vote, params change without delay only by a rollback
     /// that over 2/3 voted for, and then to those that the returned revision replaced.
     #[test]
     fn params_change_only_with_notice_or_by_one_return(
