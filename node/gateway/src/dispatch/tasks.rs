@@ -231,7 +231,9 @@ where
     /// It never joins the queue, where it would take the place of a task that has no miner yet.
     fn consider_second(&mut self) {
         let [first] = &mut self.running[..] else { return };
-        let (miner, waited, allowed) = (first.lease.miner.hotkey, first.lease.age(), first.allowed);
+        let miner = first.lease.miner.hotkey;
+        let waited = first.lease.age();
+        let allowed = first.allowed;
 
         // In the last third, a second request would mostly be wasted.
         if waited > allowed * 2 / 3 {
@@ -294,7 +296,8 @@ where
             return;
         }
 
-        let (router, limit) = (Arc::clone(&self.router), self.limit);
+        let router = Arc::clone(&self.router);
+        let limit = self.limit;
         tokio::spawn(async move {
             let reply = reply.await;
             record(&router, &lease, &reply, limit);

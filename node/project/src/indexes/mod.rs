@@ -149,7 +149,8 @@ impl Indexes {
     /// Returns whether these include every location that `other` is configured with, and the
     /// public index only if `other` has it too.
     pub(crate) fn covers(&self, other: &Self) -> bool {
-        let (own, others) = (self.locations(), other.locations());
+        let own = self.locations();
+        let others = other.locations();
         let adds_public = own.contains(PUBLIC) && !others.contains(PUBLIC);
         !adds_public && others.difference(&own).all(|location| location == PUBLIC)
     }

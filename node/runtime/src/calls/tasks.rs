@@ -181,8 +181,9 @@ mod tests {
             (Miner { uid, hotkey: Hotkey::new([1; 32]), incentive: 1 }, *kind, kind.to_string())
         };
         let failures = (0..).zip(kinds).map(failed).collect();
+        let answers = Vec::new();
         // The third miner was silent before.
-        let (answers, still_silent) = (Vec::new(), vec![2]);
+        let still_silent = vec![2];
         let outcome = TaskOutcome { answers, failures, still_silent, was_queued, below_floor };
         explain(&outcome, Duration::from_secs(5))
     }

@@ -167,7 +167,8 @@ impl Packages {
 
     async fn find_hidden_files(&self, set: PathBuf) {
         let Some(hidden) = blocking(move || HiddenFiles::of(&set)).await else { return };
-        let (private, public) = (hidden.warning(), hidden.public_warning());
+        let private = hidden.warning();
+        let public = hidden.public_warning();
         tracing::warn!(target: LOG, "{private}, and restart the node");
         warn_of_hidden_files(&self.0.view, HiddenFilesWarning { private, public });
     }

@@ -75,7 +75,8 @@ pub fn prize_list(state: &State, own: Option<&Refereed>, now: u64) -> PrizeList 
     let PrizesReport { subnet, parent, prizes, referees, fit } = prizes_report(state, own, now);
 
     let entries = all.iter().zip(prizes).enumerate().map(|(position, (prize, row))| {
-        let (token, phase) = (prize.token(), prize.shown_phase(now));
+        let token = prize.token();
+        let phase = prize.shown_phase(now);
         let remaining = prize.remaining(state, now);
         let credible = (prize.is_confirmed() && prize.offer.is_funded).then_some(remaining);
         PrizeEntry {

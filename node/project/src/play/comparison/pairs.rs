@@ -112,7 +112,8 @@ impl Pairs {
     /// A long secret may be a label that most tasks have, which must not count like a rare one. So
     /// an item's distance from the mean grows with its number of tasks, as in a cluster sample.
     fn item_scores(&self) -> Vec<[f64; 2]> {
-        let (items, means) = (self.items(), self.means());
+        let items = self.items();
+        let means = self.means();
         let usual_count = self.tasks.len() as f64 / items.len() as f64;
         let weighted = |(sums, count): ([f64; 2], u32)| {
             let distance =
