@@ -54,6 +54,8 @@ pub(crate) struct Criteria {
     /// Whether the call targets one miner, which gives it priority over calls that could go
     /// elsewhere.
     pub(crate) is_probe: bool,
+    /// If set, a miner that is known to need more time than this is passed over.
+    pub(crate) time_left: Option<Duration>,
 }
 
 #[derive(Debug, Default)]
@@ -176,6 +178,11 @@ impl Router {
         open.retain(|(miner, stats)| {
             miner.incentive * 100 >= best * criteria.min_percent
                 && stats.has_capacity(now)
+                && stats
+                    .pace
+                    .needs()
+                    .zip(criteria.time_left)
+                    .is_none_or(|(needs, left)| needs <= left)
                 && stats.reserved_until.is_none_or(|until| now >= until)
         });
         let least = open.iter().map(|(_, stats)| stats.in_flight).min()?;
@@ -433,7 +440,8 @@ impl Drop for Lease {
 mod tests {
     use super::*;
 
-    const ANY: Criteria = Criteria { min_percent: 80, prefix: None, is_probe: false };
+    const ANY: Criteria =
+        Criteria { min_percent: 80, prefix: None, is_probe: false, time_left: None };
 
     fn miners(incentives: &[u64]) -> Vec<Miner> {
         let miner = |(uid, incentive): (u8, &u64)| Miner {

@@ -196,6 +196,7 @@ impl Dispatcher {
             min_percent: MIN_INCENTIVE_PERCENT,
             prefix: self.prefix(request),
             is_probe: named.is_some(),
+            time_left: None,
         };
         let plan = Plan { criteria, exhaustive: false, queue_time };
         let mut search = Search::new(&self.router, &subnet, plan, |miner| {
@@ -334,6 +335,7 @@ impl Dispatcher {
             min_percent: if miners > 1 { 100 } else { MIN_INCENTIVE_PERCENT },
             prefix: None,
             is_probe: false,
+            time_left: None,
         };
         let plan = Plan { criteria, exhaustive: true, queue_time: self.timeouts.queue.min(limit) };
         let mut search =
@@ -341,6 +343,8 @@ impl Dispatcher {
         if miners <= 1 {
             search.apply_floor(&subnet);
             search.avoids_silent = true;
+            let deadline = Instant::now() + limit;
+            search.last_third = Some(deadline - limit / 3..deadline);
         }
         search
     }

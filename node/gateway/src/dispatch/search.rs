@@ -10,6 +10,7 @@
 //! * A miner that failed a call which another then answered skips 20 turns, as does one that
 //!   stalled or failed in mid-stream.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -56,6 +57,8 @@ pub struct Search {
     pub(super) below_floor: usize,
     /// Whether a silent miner gets only one request at a time; see [`Router::without_silent`].
     pub(super) avoids_silent: bool,
+    /// For a task that asks for one miner, the last third of its time; see [`Self::time_left`].
+    pub(super) last_third: Option<Range<Instant>>,
     failures: Vec<(Hotkey, Failure)>,
     waiting_since: Option<Instant>,
     /// The request's optional features.
@@ -83,6 +86,7 @@ impl Search {
             candidates,
             below_floor: 0,
             avoids_silent: false,
+            last_third: None,
             failures: Vec::new(),
             waiting_since: None,
             features: Vec::new(),
@@ -104,6 +108,17 @@ impl Search {
     pub(super) fn time_needed(&self) -> Duration {
         let needs = |miner: &Miner| self.router.pace(&miner.hotkey, |pace| pace.needs());
         self.candidates.iter().filter_map(needs).min().unwrap_or_default()
+    }
+
+    /// Returns the time within which a miner must be able to answer, once a waiting task is in its
+    /// last third. The oldest task gets the next slot, and waits as long as the quickest miner
+    /// allows, so an overloaded slower miner would otherwise get only tasks that it cannot finish.
+    /// Earlier there is no such limit, because a caller's slow input can make a miner look slow.
+    fn time_left(&self) -> Option<Duration> {
+        let now = Instant::now();
+        let last_third = self.last_third.as_ref()?;
+        let is_pressed = self.waiting_since.is_some() && now >= last_third.start;
+        is_pressed.then(|| last_third.end.saturating_duration_since(now))
     }
 
     /// Returns a miner that has room for a second request right now. Miners that were found silent
@@ -181,9 +196,9 @@ impl Search {
                 Some((_, miners)) if waited <= self.plan.queue_time / 2 => miners,
                 _ => answering.as_ref().unwrap_or(&self.candidates),
             };
-            if let Some(lease) =
-                router.pick(candidates, Criteria { min_percent, ..self.plan.criteria })
-            {
+            let time_left = self.time_left();
+            let criteria = Criteria { min_percent, time_left, ..self.plan.criteria };
+            if let Some(lease) = router.pick(candidates, criteria) {
                 self.candidates.retain(|miner| *miner != lease.miner);
                 return Ok(lease);
             }

@@ -16,10 +16,10 @@
 //!   and it gets a second request only if no other miner is left. If another miner has 80 % of its
 //!   incentive, it also gets only one task at a time.
 //!
-//! A task that waits for a free miner stops waiting once it has less time left than the quickest
-//! miner needs, because the work would be wasted, but never before two thirds of its timeout for
-//! that reason. A miner *needs* 1.5 times its usual time. The *usual time* rises at once to that of
-//! a slower answer, and moves an eighth of the way toward a faster one.
+//! In the last third of its timeout, a task that waits for a free miner passes over those that need
+//! more time than it has left, because their work would be wasted. It stops waiting once that is
+//! true of the quickest. A miner *needs* 1.5 times its usual time. The *usual time* rises at once
+//! to that of a slower answer, and moves an eighth of the way toward a faster one.
 
 use std::future::poll_fn;
 use std::sync::Arc;

@@ -130,6 +130,23 @@ async fn an_overloaded_subnet_works_at_its_capacity_and_says_that_it_is_busy() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_quicker_miner_does_not_make_an_overloaded_one_waste_its_work() {
+    for refusal in [None, Some(Failure::Unreachable), Some(Failure::Busy)] {
+        let market = Market::new(&[(100, 500), (100, 200)], 2);
+        assert_eq!(answered(&market.load(4, 0).await), 4);
+        *lock(&market.models[1].refusal) = refusal;
+        let before = market.begun()[0];
+
+        // In 30 s, the slower miner can answer 120 of the 1,200 tasks.
+        let outcomes = market.load(1_200, 25).await;
+        let answers = outcomes.iter().flat_map(|outcome| &outcome.answers);
+        let by_slower = answers.filter(|(miner, ())| miner.uid == 0).count();
+        assert!(by_slower >= 120, "{by_slower} with {refusal:?}");
+        assert_eq!(market.begun()[0] - before, by_slower, "work was wasted with {refusal:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_silent_best_miner_fails_no_task() {
     for slots in [1, 4, 1_000] {
         let market = Market::new(&[(100, SILENT), (50, 10), (1, 10)], slots);
