@@ -124,6 +124,13 @@ fn explain(outcome: &TaskOutcome<TaskAnswer>, limit: Duration) -> NoAnswer {
     };
 
     let mut error = NoAnswer::of_miners(cause, &summary, failures(outcome));
+    // A miner's refusal has no field for the time that is left, so only the rule can be given.
+    if outcome.failures.iter().any(|(_, kind, _)| *kind == Failure::Throttled) {
+        error.message.push_str(
+            "; a throttle ends by itself after 20 times the model's start-up time, or after 20 \
+             epochs if the miner lost a round, and repeats double it up to an hour",
+        );
+    }
     if outcome.below_floor > 0 && cause != NoAnswerCause::InvalidInput {
         let _ = write!(
             error.message,
@@ -227,6 +234,16 @@ mod tests {
         };
 
         assert_eq!(overall_cause(&outcome), NoAnswerCause::Timeout);
+    }
+
+    #[test]
+    fn a_throttled_caller_is_told_how_long_a_throttle_lasts() {
+        let error = explained(&[Failure::Throttled], false, 0);
+        assert!(error.message.contains("ends by itself after 20 times"), "{}", error.message);
+        // Programs recognise the failure by its exact text.
+        assert_eq!(parse_failure(&error.failures[0].reason), Some(Failure::Throttled));
+
+        assert!(!explained(&[Failure::Declined], false, 0).message.contains("throttle"));
     }
 
     #[test]
