@@ -70,6 +70,13 @@ fn texts_and_attached_fields_have_the_same_limit_of_depth() {
 }
 
 #[test]
+fn the_deepest_answer_that_a_miner_may_send_is_shown() {
+    let world = World::new(&[50], 1);
+    let output = run_against(&home(&[]), &world, &["task", "submit", "--input=\"deep\""]);
+    assert_eq!((output.code, output.out.matches('[').count()), (0, 127), "{output:?}");
+}
+
+#[test]
 fn save_names_the_formats_when_it_finds_no_file() {
     let (world, ganglion) = (World::new(&[50], 1), home(&[]));
     let output = run_against(&ganglion, &world, &["task", "submit", "--input=1", "--save=out"]);

@@ -277,7 +277,11 @@ impl AskMiners for Miners {
             assert!(serde_json::from_slice::<serde_json::Value>(&input).is_ok());
             let answer = |uid: u16| TaskAnswer {
                 // A program's own implementation may leave the signed text out.
-                output_json: if input == b"\"signed\"" { "7".into() } else { String::new() },
+                output_json: match &input[..] {
+                    b"\"signed\"" => "7".into(),
+                    b"\"deep\"" => format!("{}{}", "[".repeat(127), "]".repeat(127)),
+                    _ => String::new(),
+                },
                 caller: String::new(),
                 nonce: String::new(),
                 output: serde_json::json!({"label": 7}),

@@ -142,14 +142,28 @@ struct Call<'a> {
     miners: u16,
     timeout_ms: u64,
     track: Option<&'a str>,
+    omit_output: bool,
+}
+
+/// Parses each answer's `output` from its signed text. Inside the response, an output would be
+/// three levels deeper, which the parser refuses for the deepest ones that a miner may send.
+fn add_outputs(answers: &mut Value) {
+    let all = answers.get_mut("answers").and_then(Value::as_array_mut).into_iter().flatten();
+    for answer in all.filter_map(Value::as_object_mut) {
+        let text = answer.get("output_json").and_then(Value::as_str);
+        if let Some(output) = text.and_then(|text| text.parse::<Value>().ok()) {
+            answer.insert("output".into(), output);
+        }
+    }
 }
 
 fn call(client: &Client, args: &SubmitArgs, input: &RawValue) -> Result<Value, Failure> {
     let track = args.track.as_deref();
-    let call = Call { input, miners: args.miners, timeout_ms: args.timeout, track };
+    let call =
+        Call { input, miners: args.miners, timeout_ms: args.timeout, track, omit_output: true };
     let timeout = Duration::from_millis(args.timeout) + TIMEOUT_MARGIN;
     let began = Instant::now();
-    let answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
+    let mut answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
         if error.status() == Some(400) {
             return with_hint(
                 error,
@@ -166,6 +180,7 @@ fn call(client: &Client, args: &SubmitArgs, input: &RawValue) -> Result<Value, F
         };
         with_hint(error, 504, hint)
     })?;
+    add_outputs(&mut answers);
 
     if let Some(submission) = answers["answers"][0]["submission"].as_str() {
         output::note(&format!("answered by the hosted submission, {}", text::line(submission)));
