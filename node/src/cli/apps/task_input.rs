@@ -1,5 +1,6 @@
 //! Builds the input of `task submit` from its text and its attached files, within the limits.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use ganglion_base::footprint::{self, JsonCosts};
@@ -38,13 +39,37 @@ pub(super) fn read(
 
     let given = text::plain_spaces(&given);
     let task = parse(&given)?;
-    if !attachments.is_empty() {
-        return compact(&with_attachments(task, attachments)?);
-    }
 
     // Writing the parsed task would change numbers: 1e9 would grow to 1000000000.0, and an integer
     // above 64 bits would lose digits.
-    within_limit(compact_json(&given).unwrap_or_else(|| task.to_string()))
+    if attachments.is_empty() {
+        return within_limit(compact_json(&given).unwrap_or_else(|| task.to_string()));
+    }
+    let task = with_attachments(task, attachments)?;
+    within_limit(with_given_numbers(&task, serde_json::from_str(&given).ok()))
+}
+
+/// Writes `value` as compact JSON, and copies each number from the same place in `given`.
+fn with_given_numbers(value: &Value, given: Option<&RawValue>) -> String {
+    let Some(given) = given.map(RawValue::get) else { return value.to_string() };
+    match value {
+        Value::Number(_) => given.to_owned(),
+        Value::Array(items) => {
+            let given: Vec<&RawValue> = serde_json::from_str(given).unwrap_or_default();
+            let write =
+                |(at, item): (usize, &Value)| with_given_numbers(item, given.get(at).copied());
+            format!("[{}]", items.iter().enumerate().map(write).collect::<Vec<_>>().join(","))
+        }
+        Value::Object(fields) => {
+            let given: BTreeMap<String, &RawValue> =
+                serde_json::from_str(given).unwrap_or_default();
+            let write = |(name, field): (&String, &Value)| {
+                format!("{}:{}", json!(name), with_given_numbers(field, given.get(name).copied()))
+            };
+            format!("{{{}}}", fields.iter().map(write).collect::<Vec<_>>().join(","))
+        }
+        _ => value.to_string(),
+    }
 }
 
 /// Returns the JSON to send for `task`.
@@ -119,4 +144,23 @@ fn too_large(size: &str) -> Failure {
 fn too_deep(what: &str) -> Failure {
     Failure::input(Code::TASK_FORM, format!("{what} is nested more than {DEPTH_MAX} levels deep"))
         .with_hint("Send a task with fewer objects and arrays inside one another.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn attaching_a_file_keeps_the_digits_of_all_numbers() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("file");
+        std::fs::write(&file, "a").unwrap();
+        let given = r#" {"a": [1e9, 2, {"\"": 0.10}], "id": 123456789012345678901234567890} "#;
+
+        let sent = read(Some(given), None, &[("a.1".into(), file.clone()), ("b.c".into(), file)]);
+        assert_eq!(
+            sent.ok().unwrap().get(),
+            r#"{"a":[1e9,"YQ==",{"\"":0.10}],"b":{"c":"YQ=="},"id":123456789012345678901234567890}"#
+        );
+    }
 }
