@@ -64,6 +64,11 @@ impl Site {
         send(self.explorer, "GET", path, "").await
     }
 
+    /// Like [`Self::get`], for a visitor who has a copy with this `ETag`.
+    pub(crate) async fn revalidate(&self, path: &str, etag: &str) -> Response {
+        send(self.explorer, "GET", path, &format!("if-none-match: {etag}\r\n")).await
+    }
+
     pub(crate) async fn downloads(&self) -> Value {
         serde_json::from_slice(&self.get("/v1/downloads").await.body().await).unwrap()
     }

@@ -3,8 +3,8 @@
 use axum::body::Body;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
-use axum::http::{HeaderMap, header};
-use axum::response::IntoResponse;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use ganglion_api::internal::PackageReadme;
 use ganglion_api::package::SubnetPackages;
@@ -85,11 +85,20 @@ pub(crate) async fn get(
 pub(crate) async fn readme(
     State(app): Shared,
     path: Result<Path<String>, PathRejection>,
-) -> Result<impl IntoResponse, ApiError> {
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
     let digest = digest(&path?.0)?;
     let readme = app.read(move |app| Ok(store(app)?.readme(digest))).await?;
     let json = readme.ok_or_else(|| ApiError::not_found("this node does not hold that package"))?;
-    Ok(([(header::CONTENT_TYPE, "application/json")], json))
+
+    // The digest fixes the README and its pictures, but another release may render them differently.
+    let tag = format!("\"{}-{}\"", digest.to_hex(), env!("CARGO_PKG_VERSION"));
+    let caching = [(header::ETAG, format!("W/{tag}")), (header::CACHE_CONTROL, "no-cache".into())];
+    let known = headers.get(header::IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+    if known.is_some_and(|tags| tags.contains(&tag)) {
+        return Ok((StatusCode::NOT_MODIFIED, caching).into_response());
+    }
+    Ok((caching, [(header::CONTENT_TYPE, "application/json")], json).into_response())
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

@@ -227,6 +227,26 @@ async fn only_a_competition_offers_its_package() {
 }
 
 #[tokio::test]
+async fn a_readme_is_not_sent_again_to_a_visitor_who_has_it() {
+    let files = [("ganglion.toml", "validator = 'true'"), ("README.md", "Sort wines.")];
+    let mut subnet = Subnet::with(archive_of(&files));
+    let node = subnet.node(1, PeerKind::Founder).await;
+    until(|| node.packages.readme(subnet.digest()).is_some()).await;
+    let site = node.site(Explorer::default()).await;
+    let path = format!("/v1/package/{}/readme", subnet.digest().to_hex());
+
+    let first = site.get(&path).await;
+    let etag = first.head.lines().find_map(|line| line.strip_prefix("etag: ")).unwrap();
+    let again = site.revalidate(&path, etag).await;
+    assert_eq!(again.status, 304);
+    assert!(again.body().await.is_empty());
+
+    let older = site.revalidate(&path, &etag.replace(env!("CARGO_PKG_VERSION"), "0.1.0")).await;
+    assert_eq!(older.status, 200);
+    assert!(String::from_utf8(older.body().await).unwrap().contains("Sort wines."));
+}
+
+#[tokio::test]
 async fn an_invalid_package_is_not_listed_as_fetching() {
     let mut subnet = Subnet::competition(archive_of(&[("a", "x")]));
     let node = subnet.node(1, PeerKind::Founder).await;
