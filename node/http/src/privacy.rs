@@ -3,7 +3,7 @@
 
 use axum::http::HeaderMap;
 use ganglion_api::internal::{Privacy, private_epochs};
-use ganglion_api::rounds::RoundsWithScores;
+use ganglion_api::rounds::{RoundProblem, RoundsWithScores};
 use ganglion_api::submissions::SubmissionReports;
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::Submission;
@@ -48,16 +48,38 @@ pub(crate) fn redact_reports(reports: &mut SubmissionReports) {
     }
 }
 
+/// Replaces a message by one that names only the cause, which is a fixed code and public anyway.
+fn redact_problem(RoundProblem { cause, message }: &mut RoundProblem) {
+    *message = format!("{cause} (see `ganglion explain {cause}`); {WITHHELD}");
+}
+
 pub(crate) fn redact_rounds(all: &mut RoundsWithScores) {
     if let Some(problem) = &mut all.problem {
-        problem.message = WITHHELD.into();
+        redact_problem(problem);
     }
     for round in &mut all.rounds {
         round.miner_reasons.clear();
-        let own = round.report.problems.iter_mut().map(|problem| &mut problem.message);
+        round.report.problems.iter_mut().for_each(redact_problem);
         let miners = round.report.validator.iter_mut().flat_map(|validator| &mut validator.miners);
-        for text in own.chain(miners.filter_map(|miner| miner.problem.as_mut())) {
+        for text in miners.filter_map(|miner| miner.problem.as_mut()) {
             *text = WITHHELD.into();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_services::rounds::Cause;
+
+    use super::*;
+
+    #[test]
+    fn a_redacted_problem_names_its_cause_and_nothing_of_its_message() {
+        let mut rounds = RoundsWithScores::default();
+        rounds.problem = Some(Cause::Loading.with("reading patient-7.csv".into()));
+        redact_rounds(&mut rounds);
+
+        let expected = format!("loading (see `ganglion explain loading`); {WITHHELD}");
+        assert_eq!(rounds.problem.unwrap().message, expected);
     }
 }
