@@ -6,6 +6,7 @@ Usage: rust_api.py JSON_DIR OUT_DIR [EARLIER_OUT_DIR...]
 
 The code imports every public path, calls every function with its recorded argument and result
 types, reads every field, matches every variant, and implements every trait. It never runs.
+An array's length is part of its type, so it is checked too.
 Checks that an earlier release already has are left out.
 """
 
@@ -80,10 +81,14 @@ class Writer:
         self.check([outer, function["generics"]], ", ".join(declared), body, self_type)
 
     def constant(self, path: str, type_: Json, outer: Json, self_type: str) -> None:
-        # The length of an array is not checked. node/tests/api/main.rs pins that of `SETTINGS`.
-        render = self.renderer(self_type)
-        text = f"[{render.loose(type_['array']['type'])}; _]" if "array" in type_ else None
-        self.check([outer], "", f"let _: &{text or render.loose(type_)} = &{path};", self_type)
+        text = self.renderer(self_type).loose(type_)
+        self.check([outer], "", f"let _: &{text} = &{path};", self_type)
+
+    def alias(self, path: str, inner: Json) -> None:
+        """Signatures name only the alias, so they would accept an array of another length."""
+        own = path + self.renderer().arguments_of(inner["generics"], lifetimes=True)
+        text = self.renderer().loose(inner["type"])
+        self.check([inner["generics"]], f"v: &{own}", f"let _: &{text} = v;")
 
     def fields(self, kind: Any, self_type: str) -> Iterator[tuple[str, str]]:
         """Names and types of the public fields of a struct or variant."""
@@ -173,6 +178,8 @@ class Writer:
                     self.constant(path, inner["type"], NO_GENERICS, "")
                 elif kind in ("struct", "enum"):
                     self.data_type(path, inner)
+                elif kind == "type_alias":
+                    self.alias(path, inner)
                 elif kind == "trait":
                     self.trait(path, inner)
             except UnnameableError:

@@ -22,6 +22,7 @@ THIRD_PARTY = {
     ("serde_json", "RawValue"): "serde_json::value::RawValue",
     ("ed25519_dalek", "SigningKey"): "ed25519_dalek::SigningKey",
     ("prost", "Message"): "prost::Message",
+    ("zeroize", "Zeroizing"): "zeroize::Zeroizing",
 }
 
 

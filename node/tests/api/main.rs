@@ -2,8 +2,8 @@
 //! `cargo test --workspace --test api`.
 //!
 //! An error in a `shapes.rs` means that a released type gained a field or variant: see
-//! `additions.rs`. An error in another included file means that a path, signature, field or trait
-//! was removed or changed. Restore it, for example with a re-export or a wrapper.
+//! `additions.rs`. An error in another included file means that a path, signature, field, trait or
+//! array length was removed or changed. Restore it, for example with a re-export or a wrapper.
 
 #![allow(unused, irrefutable_let_patterns, deprecated, clippy::all, reason = "generated code")]
 #![allow(let_underscore_lock, clippy::pedantic, clippy::nursery, reason = "generated code")]
@@ -109,9 +109,6 @@ mod release_db92085a {
     recorded!("db92085a": types consensus subnet storage persist p2p chain node shapes);
     recorded!("db92085a": base worker openai packs config api gateway explorer services http runtime);
     recorded!("db92085a": sandbox testnet subtensor);
-
-    /// This array is frozen, and the generated checks accept any length.
-    const _: [ganglion::config::Setting; 65] = ganglion::config::SETTINGS;
 }
 
 /// Only the checks that the earlier releases do not have.
@@ -131,7 +128,7 @@ mod release_ad3de44f {
     }
     recorded!("ad3de44f": types consensus subnet storage persist p2p chain node shapes);
     recorded!("ad3de44f": base worker openai packs config api gateway explorer services http runtime);
-    recorded!("ad3de44f": project sandbox testnet subtensor sim sim_shapes);
+    recorded!("ad3de44f": project sandbox testnet subtensor sim sim_shapes arrays);
 }
 
 /// Hand-written checks, because the generated ones cover only the default features.
