@@ -66,7 +66,7 @@ step_bittensor_clients() {
     bittensor_env bittensor-9 bittensor==9.9.0 async-substrate-interface==1.5.2
     bittensor_env bittensor-9.0 bittensor==9.0.0 bittensor-cli==9.0.0 async-substrate-interface==1.5.2
     # The publisher's mock chain encodes with the second package.
-    bittensor_env bittensor-11 bittensor==11.3.0 async-substrate-interface==2.2.1
+    bittensor_env bittensor-11 bittensor==11.3.11 async-substrate-interface==2.2.1
     bittensor_env btcli bittensor-cli==9.23.2
     bittensor_env substrate substrate-interface==1.8.1
     bittensor_tests bittensor-9 "$BITTENSOR_TESTS"

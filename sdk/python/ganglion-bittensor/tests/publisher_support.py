@@ -263,6 +263,17 @@ class Transport:
     def clear_nonce_cache_for_account(self, address):
         pass
 
+    # SDK 11.3.11 reserves a nonce before it signs, and releases it if the call is not sent.
+
+    async def reserve_nonces(self, address, count):
+        return self._chain.get_account_next_index(address)
+
+    async def sign_without_nonce_tracking(self, call, keypair, nonce, era):
+        return self._chain.create_signed_extrinsic(call, keypair, era, nonce)
+
+    def release_nonce_reservation(self, address, first, count):
+        pass
+
     def __getattr__(self, name):
         async def call(*args, **options):
             return getattr(self._chain, name)(*args, **options)
