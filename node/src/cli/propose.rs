@@ -29,11 +29,12 @@ use crate::units::show_ms;
 #[command(after_help = "\
 Packs the project, and takes the task params from its testnet.toml, or else keeps those in force.
 It tries exactly these in a local run, as nodes will run them, with the subnet's limits, times and
-tracks. If that fails, nothing is signed. Your node must run. It gets the package, and your consent
-to run it.
+tracks. If that fails, nothing is signed. Your node must be running, because it serves the package
+to the others. Proposing also allows it to run that code.
 
-The other validators then run `ganglion review`. Tracks that differ in testnet.toml are named, and
---tracks proposes them too. `ganglion subnet revise` changes everything else, such as the times.
+The other validators then run `ganglion review`. If the tracks in testnet.toml differ from the
+subnet's, this command says so, but proposes them only with --tracks. `ganglion subnet revise`
+changes everything else, such as the times.
 
 Examples:
   ganglion propose
@@ -52,7 +53,7 @@ pub(crate) struct ProposeArgs {
     /// Remove one task param; may be repeated
     #[arg(long = "unset-param", value_name = "KEY")]
     unset: Vec<String>,
-    /// Propose the tracks of testnet.toml; those that it lacks are retired for good
+    /// Propose the tracks of testnet.toml too; a track that is missing there is retired for good
     #[arg(long)]
     tracks: bool,
     /// Propose without asking

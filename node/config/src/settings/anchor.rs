@@ -132,8 +132,8 @@ pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
     "seconds",
     "1 to 86400",
     "60",
-    "How long this node waits, per validator with more stake, before it publishes the anchor \
-     itself."
+    "How long this node waits for each validator with more stake to publish an anchor, before it \
+     does so itself. With 60, the third largest validator waits 120 seconds."
 );
 pub(super) const ANCHOR_PUBLISHERS: Setting = setting!(
     "anchor_publishers",

@@ -73,8 +73,9 @@ pub(super) const SUBMISSION_QUOTA: Setting = setting!(
     "size",
     "auto, or a size such as 200GiB",
     "\"auto\"",
-    "Disk space for other miners' submissions. Each counts twice, packed and unpacked; the leader and \
-     the trials come first. auto is 64GiB, or what the leader and the scheduled trials can need."
+    "Disk space for other miners' submissions. Each is stored both packed and unpacked. If space \
+     is short, the leader and the entries on trial are kept first. auto is 64GiB, or what the \
+     leader and the scheduled trials can need."
 );
 
 /// The competition settings. Field names match the keys in `node.toml`. An unset command is empty.

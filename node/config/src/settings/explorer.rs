@@ -46,7 +46,7 @@ pub(super) const DOWNLOAD_RATE: Setting = setting!(
     "0, or at least 1MiB",
     "\"8MiB\"",
     "Bytes per second that all of the explorer's downloads share. Keep it well below this machine's \
-     upload bandwidth, which the rounds need too. 0 turns the downloads off."
+     upload bandwidth, which the node also needs for tasks and answers. 0 turns the downloads off."
 );
 
 /// The lowest `download_rate`. Below it, the pauses within a download could reach a proxy's timeout.

@@ -17,7 +17,7 @@ pub struct ExtraConfigArgs {
     /// Run --worker-command on another machine, over SSH
     #[arg(long, value_name = "[USER@]HOST[:PORT]", help_heading = "Settings")]
     worker_host: Option<String>,
-    /// Whether to confine also packages that do not declare it [default: false]
+    /// Whether to confine every package, even one that does not ask for it [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     confine_packages: Option<String>,

@@ -12,8 +12,9 @@ pub(super) const HISTORY_EPOCHS: Setting = setting!(
     "auto, all, or 256 and more",
     "\"auto\"",
     "For how many epochs results, snapshots and witness log entries are kept. Payout proofs and the \
-     explorer's charts need the results; `prune_log` applies it to cuts too. auto is 10000 for a new data \
-     directory, and all for one that had epochs before this setting existed. An archive keeps all."
+     explorer's charts need the results; `prune_log` applies it to cuts too. auto is 10000, \
+     except in a data directory from before this setting existed, where it is all. An archive \
+     keeps all."
 );
 
 pub(super) const PRUNE_LOG: Setting = setting!(
@@ -23,9 +24,10 @@ pub(super) const PRUNE_LOG: Setting = setting!(
     "word",
     "auto, true or false",
     "\"auto\"",
-    "Whether cuts and certificates older than `history_epochs` and than unbonding are deleted, \
-     except for milestones. auto is true in a data directory that was created while its subnet had \
-     rules 3 or later. An archive never prunes, and release 0.3.0 cannot open a pruned directory."
+    "Whether the node deletes a block and its certificate once both `history_epochs` and the \
+     unbonding period have passed. It keeps the few that others need to verify the history. auto \
+     is true for a new node, except in older subnets, and an archive node never prunes. If older \
+     releases still run, see docs/OLDER-SUBNETS.md first."
 );
 
 pub(super) const REQUIRE_CHECKPOINT: Setting = setting!(
@@ -48,9 +50,10 @@ pub(super) const WAIT_IF_EMPTY: Setting = setting!(
     "true or false",
     "\"false\"",
     "Whether a validator that starts with an empty data directory, over ten minutes after genesis, \
-     signs only once a peer has confirmed the last epoch. It keeps a lost disk from forking the \
-     subnet, so set it where it outlives the disk: in the command or the environment. A late launch \
-     then needs `ganglion keys history resume --yes`."
+     signs only once a peer has confirmed the last epoch. This keeps a validator that has lost \
+     its disk from forking the subnet. Set it in the command or the environment, because \
+     node.toml is lost with the disk. If the subnet itself starts that late, its validators need \
+     `ganglion keys history resume --yes`."
 );
 
 /// The setting `history_epochs`.

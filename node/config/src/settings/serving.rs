@@ -59,9 +59,10 @@ pub(super) const WORKER_CONCURRENCY: Setting = setting!(
     "requests",
     "auto, or 1 to 1024",
     "\"auto\"",
-    "Requests that the server at worker_url works on at once; a quarter, from 1 to 16, is kept for \
-     rounds. auto asks llama-server for its slots, and assumes 1024 for other OpenAI-compatible \
-     servers and 32 for the rest."
+    "Requests that the server at worker_url works on at once. A quarter of them (1 to 16) is \
+     reserved for scored tasks, so that users' calls cannot crowd those out. auto asks \
+     llama-server for its slots, and assumes 1024 for other OpenAI-compatible servers and 32 for \
+     the rest."
 );
 pub(super) const CALL_TIME_LIMIT: Setting = setting!(
     "call_time_limit",
@@ -98,8 +99,8 @@ pub(super) const GATEWAY_STALL_TIMEOUT: Setting = setting!(
     "time",
     "1s to 24h",
     "\"1m\"",
-    "How long a miner may take for its first token, and for each further one. Keep-alives of its \
-     model server extend the latter up to three times."
+    "How long a miner may take for its first token, and for each further one. The wait for a \
+     further token can be up to three times as long while its model server sends keep-alives."
 );
 pub(super) const API_HOSTS: Setting = setting!(
     "api_hosts",
@@ -158,8 +159,9 @@ pub(super) const AUDIT_TOKEN_FILE: Setting = setting!(
     "path",
     "a file whose first line has at least 16 characters",
     "",
-    "File with a secret that a validator shares with its audit gateways. A gateway that has it lets \
-     requests with that secret name their miner, and read a sample of its users' calls."
+    "File with a secret that a validator shares with its audit gateways. With this secret, the \
+     validator can choose the miner that a probe goes to, and read a sample of the gateway's \
+     calls."
 );
 
 /// How a miner serves users' calls. Dishonest behaviour is available only in testnets.

@@ -180,7 +180,8 @@ pub(super) const MAX_CONNECTIONS: Setting = setting!(
     "connections",
     "4 to 4096",
     "128",
-    "Maximum number of peer connections. Those between committee members and other participants come on top."
+    "Maximum number of peer connections. Connections between a committee member and another \
+     participant do not count towards it."
 );
 pub(super) const METRICS_UIDS: Setting = setting!(
     "metrics_uids",
@@ -201,9 +202,10 @@ pub(super) const CHECKPOINT: Setting = setting!(
     "a cut that you trust",
     "",
     "Trusted cut (block) for joining from the peers' latest snapshot instead of syncing every epoch. \
-     It also decides which history the node follows: a node that has another cut for that epoch \
-     stops, and drops its history once a peer shows this one. A mistyped checkpoint stops it too. \
-     Get it from a trusted source; it should be younger than half the unbonding period."
+     It also decides which history the node follows. A node that has another cut for that epoch \
+     stops, and discards its history once a peer shows it this one. A mistyped checkpoint \
+     therefore stops the node too. Get it from a trusted source; it should be younger than \
+     half the unbonding period."
 );
 pub(super) const ARCHIVE: Setting = setting!(
     "archive",
@@ -212,8 +214,9 @@ pub(super) const ARCHIVE: Setting = setting!(
     "word",
     "true or false",
     "\"false\"",
-    "Whether to keep the items of every epoch and advertise this to peers. An archive also fetches \
-     the cuts and results of epochs that it skipped."
+    "Whether this is an archive node, which keeps every epoch's weights and transactions, and \
+     offers them to peers. An archive also fetches the cuts and results of epochs \
+     that it skipped."
 );
 pub(super) const SNAPSHOT_EVERY: Setting = setting!(
     "snapshot_every",
@@ -439,7 +442,7 @@ pub struct ConfigArgs {
     /// Trusted cut (block) for joining from a peer's snapshot
     #[arg(long, value_name = "EPOCH:CUTID", help_heading = "Settings")]
     pub checkpoint: Option<String>,
-    /// Whether to keep the items of every epoch: true or false [default: false]
+    /// Whether to keep every epoch in full, as an archive node: true or false [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     pub archive: Option<String>,
     /// Epochs whose results are kept: auto, all or a number [default: auto]

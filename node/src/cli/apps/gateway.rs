@@ -23,10 +23,10 @@ pub(crate) enum GatewayCommand {
     #[command(
         alias = "authorize",
         after_help = "\
-Under [serving], miners serve only validators with enough stake and the gateways that these have
-authorised. Authorise only gateways that require API keys, because anyone who can call a gateway can
-make the miners work. `ganglion status` shows a node's hotkey. The list is public, and can change
-once per epoch.
+If the subnet sets serving.least_stake, miners serve only validators with enough stake and the
+gateways that these have authorised. Authorise only gateways that require API keys, because anyone
+who can call a gateway can make the miners work. `ganglion status` shows a node's hotkey. The list
+is public, and can change once per epoch.
 
 Example:
   ganglion gateway authorise my-gateway"

@@ -21,8 +21,8 @@ const NAME_CHARS_MAX: usize = 57;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Always writes the newest rules and the recommended values, so another release may write other
-files. The other commands read them from the project. It never overwrites a file.
+The project gets this release's rules and recommended values, so another release may write different
+files. Later commands read those values from the project. It never overwrites a file.
 
 The project works as it is. Its testnet.toml has a scenario, and a miner without a model that shows
 what guessing earns. Its launch.toml has the public preset: the settings for a launch that is open

@@ -43,26 +43,28 @@ const WORST_TASK: &str = "worst-task";
 Installs the package as nodes will run it, and runs scoring rounds between its validator and the
 miners of testnet.toml. It shows their scores, metrics, times and shares of pay, and warns if pay
 would not follow the quality of the models. A miner whose name begins with `useless` shows what can
-be earned without a model. The worst task is saved with its pictures and sounds, in `worst-task` of
-the base directory. In a competition, it also estimates how long a better entry would take to win
-under launch.toml.
+be earned without a model. The worst task is saved with its pictures and sounds, in the directory
+`worst-task` under --home. In a competition, it also estimates how long a better entry would take to
+win under launch.toml.
 
-In a downloaded package, without a testnet.toml, or with --node, it uses the package and params in
-force on your running node, under that node's consent and confinement. It compares the package's
-miner with yours: the one in DIR/ganglion.toml, a command, or a submission.
+As a miner, use it to test your own model. In a downloaded package, in a directory without a
+testnet.toml, or with --node, it takes the package and params from your running node. It runs that
+code only if the node may, and confines it as the node does. It then compares the package's miner
+with yours, which is the one in DIR/ganglion.toml, a command, or a submission.
 
 With --leader or --against, it runs another entry on the same tasks as your submission, in the
-sandbox. It gives the difference with a 95 % confidence interval, and says whether that exceeds the
-margin. In a project, --submission and --against also work before any node has joined a subnet.
+sandbox. It gives the difference with a 95 % confidence interval, and says whether that is enough to
+take the lead. In a project, --submission and --against also work before any node has joined a
+subnet.
 
 With --once, the exit code is 1 if the validator, the package's miner or the best miner fails, is
 too slow or scores 0, or if make_task is not deterministic. With --json, each local run prints one
 line.
 
 With [marking], a second validator process scores some answers again, and a warning says if its
-scores differ. That warning, and those about metrics and lost rounds, may be harmless. They do not
-fail --strict, and --json has them in each track's `notes`. The same holds for the warnings that
-name what the explorer's front page would drop of README.md and sample.json.
+scores differ. That may be harmless, so it does not fail --strict. Nor do the warnings about
+metrics, lost rounds, and parts of README.md and sample.json that the explorer cannot show. With
+--json, these warnings are in each track's `notes`.
 
 Examples:
   ganglion dev
@@ -83,7 +85,7 @@ pub(crate) struct DevArgs {
     /// Also fail on a warning
     #[arg(long, requires = "once")]
     strict: bool,
-    /// Try this power of the scores, 1 to 8, instead of the one in testnet.toml
+    /// Try another exponent for turning scores into pay, 1 to 8; a higher one favours the best
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=8))]
     score_power: Option<u32>,
     /// Your entry for the competition that you have joined, or for this project

@@ -50,9 +50,10 @@ Run it twice. Without an invitation it creates your keys, and prints a line for 
 With the invitation that `ganglion launch` then prints, it shows a summary of the subnet, asks once,
 and runs your validator until Ctrl-C. The same command starts it again.
 
-The node keeps every epoch as an archive. If it starts without data over ten minutes after genesis,
-as after a lost disk, it waits for a peer before it signs. Its first start does not wait, however
-late it is, if this command created the hotkey on this machine.
+The node is an archive node, which keeps every epoch. If it starts without data more than ten
+minutes after genesis, it may have lost its disk, so it signs nothing until a peer has confirmed the
+last epoch. Its first start never waits if this command created the hotkey on this machine, because
+that key cannot have signed before.
 
 The coldkey holds your stake, and gets a password. The hotkey is stored unencrypted, so that the
 node can restart unattended. --password-file encrypts both. Back up both key files.
@@ -62,7 +63,7 @@ Examples:
   ganglion founder INVITATION
   ganglion founder INVITATION --worker-url http://127.0.0.1:8080")]
 pub(crate) struct FounderArgs {
-    /// The line that `ganglion launch` printed
+    /// The invitation that `ganglion launch` printed
     #[arg(value_name = "INVITATION")]
     invitation: Option<String>,
     #[command(flatten)]
@@ -79,7 +80,7 @@ pub(crate) struct NodeArgs {
     /// Store a new coldkey unencrypted
     #[arg(long, conflicts_with = "password_file")]
     no_password: bool,
-    /// Accept the summary without asking; this lets the first package run if it is confined
+    /// Accept the summary without asking, and run the subnet's first code if it is confined
     #[arg(long, short)]
     yes: bool,
     /// Run the package with this digest even unconfined, or `all` versions of it

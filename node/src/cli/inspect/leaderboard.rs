@@ -29,12 +29,16 @@ const ROWS_SHOWN: usize = 10;
 /// Show how good the miners' models are, who leads, and the best score over time.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A live miner's SCORE is its mean over about 16 rounds; it is `new` until it has enough for a rank.
-A submission's SCORE is its mean in its trial, and AGAINST is the leader's in the same rounds.
-LEAD is how far the first exceeds the second. Without scores, and BY VALIDATOR, it compares weights.
-The leader's own SCORE is its recent one, which challengers must beat.
-EPOCHS are the counted epochs of its streak or trial. A NAME is the miner's own record `name`;
-anyone can choose any. Waits are estimates, and the LONGEST WAIT holds if the leader stays.
+For a miner that answers tasks itself, SCORE is its mean over about 16 scoring rounds. It is `new`
+until it has enough rounds to be ranked.
+
+In a competition, SCORE is a submission's mean in its trial, AGAINST is the leader's mean in the
+same rounds, and LEAD is how far the first exceeds the second. The leader's own SCORE is its recent
+one. BY VALIDATOR compares weights instead of scores, as does LEAD where no scores are known.
+
+EPOCHS counts the epochs with new scores in which a miner has been on trial, or has stayed ahead of
+the leader. Waits in the queue are estimates, and even the LONGEST WAIT assumes that the leader
+stays. Miners choose any NAME they like, so only the hotkey identifies one.
 
 Examples:
   ganglion leaderboard

@@ -21,11 +21,11 @@ const NAME_COLUMN: usize = 3;
 Amounts are in units; consensus, trust, incentive and dividends are Yuma's fractions from 0 to 1.
 A * after the permit marks a validator that set no weights within the activity cutoff. STAKE is its
 total stake, DELEGATED the part from delegators, and TAKE the owner's commission on their rewards.
-With cross-marking, FACTOR multiplies the dividends; one in parentheses is only published.
-Under the leader rule, pay follows STANDING rather than incentive; see `ganglion leaderboard`.
-With tracks, RANK is within the miner's TRACK, and each track is paid its share.
-A name is the record `name`: anyone can choose any, so only the hotkey identifies a participant.
-LINKED is the Bittensor hotkey that the key in HOTKEY acts for; see `ganglion link`.
+With cross-marking, FACTOR multiplies the dividends, unless it is in parentheses. Under the leader
+rule, pay follows STANDING rather than incentive; see `ganglion leaderboard`. With tracks, RANK is
+within the miner's TRACK, and each track is paid its share. A name is the record `name`: anyone can
+choose any, so only the hotkey identifies a participant. LINKED is the Bittensor hotkey that the key
+in HOTKEY acts for; see `ganglion link`.
 
 Examples:
   ganglion metagraph

@@ -33,14 +33,14 @@ pub(crate) enum RegistryCommand {
     /// Read a subtensor subnet's participants and their digest at a finalized block
     #[command(after_help = "\
 A subnet whose manifest has [registry] takes its participants from there (docs/spec/registry.md).
-A member may set weights if it has a permit on the chain, has stake, and has proven its hotkey with
-an ed25519 signature or `ganglion link`. The chain does not record these proofs, so list such
-hotkeys with --proven. A subnet in subtensor's Null consensus mode is refused.
+To set weights, a member needs a permit on the chain and stake. It must also have shown that it can
+sign in Ganglion, with an ed25519 signature or `ganglion link`. The chain does not record that, so
+list such hotkeys with --proven. A subnet in subtensor's Null consensus mode is refused.
 
 Example:
   ganglion registry show --rpc wss://node.example.org --genesis 0x2f05... --netuid 11")]
     Show(ShowArgs),
-    /// Show the registry block that the subnet last adopted and the one this node last read
+    /// Show at which block the subnet last imported its participants, and what this node read
     #[command(after_help = "\
 Also shows why the node cannot use the chain, if it cannot, and the linked hotkeys.
 
@@ -67,7 +67,8 @@ pub(crate) struct ShowArgs {
     /// Read the block at this height instead
     #[arg(long, value_name = "HEIGHT", conflicts_with = "every")]
     height: Option<u64>,
-    /// A hotkey proven with a signature or a link: an address, or the name of a key file
+    /// A hotkey that its holder has used or linked in Ganglion: an address, or the name of a key
+    /// file
     #[arg(long, value_name = "HOTKEY")]
     proven: Vec<String>,
 }

@@ -14,8 +14,8 @@ use crate::cli::exit::Failure;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A validator whose node sends no heartbeat for committee.absence_epochs loses its seat (it is
-jailed), and regains it with its next heartbeat. ROOM is what may still be staked on a validator
-before the rest is refunded.
+jailed), and regains it with its next heartbeat. ROOM is the stake that a validator can still add
+before it has a third of the total; any more is refunded.
 
 Examples:
   ganglion seats

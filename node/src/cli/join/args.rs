@@ -18,9 +18,10 @@ const NAME_BYTES_MAX: usize = 64;
 #[derive(Clone, Debug, Default, Args)]
 #[command(after_help = "\
 Fetches the manifest, checks it against the subnet id, creates keys and a node, syncs, and runs
-until Ctrl-C. With a worker or --submit, it shows the price and registers. Without, it observes.
-Repeat the command to resume: it keeps the keys and the settings, and skips what is done.
-It chooses free ports. Unless the invitation is for loopback, it accepts peers on all interfaces.
+until Ctrl-C. If you give it a role, a worker or --submit, it shows the price and registers.
+Otherwise the node only observes. Repeat the command to resume: it keeps the keys and the settings,
+and skips what is done. It chooses free ports. Unless the invitation is for loopback, it accepts
+peers on all interfaces.
 
 The subnet's own code runs only if you agree, on the terminal or with --allow-code.
 In a competition, a terminal shows each change of your entry's status among the lines of the log.
@@ -36,7 +37,7 @@ Examples:
   ganglion join LINE --validate --stake 100
   ganglion join LINE --submit model.onnx")]
 pub(crate) struct JoinArgs {
-    /// The line that `ganglion subnet invite` printed
+    /// The invitation that `ganglion subnet invite` printed
     #[arg(value_name = "LINE")]
     pub(crate) line: String,
     /// Mine, by default with the subnet's own miner
@@ -62,7 +63,7 @@ pub(crate) struct JoinArgs {
     /// coldkey, created if there is none]
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) coldkey: Option<String>,
-    /// EVM account for prizes; a later `ganglion payee` prevails
+    /// EVM account for prizes; `ganglion payee` can change it later
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) payee: Option<crate::cli::wallet::payee::Payee>,
     /// Store a new coldkey unencrypted
@@ -75,7 +76,8 @@ pub(crate) struct JoinArgs {
     /// Register without asking; this does not allow any code to run
     #[arg(long, short)]
     pub(crate) yes: bool,
-    /// Follow a relaunch that this node cannot verify, because it lacks the parent's last epochs
+    /// Follow a relaunch that this node cannot verify, because it lacks the old subnet's last
+    /// epochs
     #[arg(long, conflicts_with = "validate")]
     pub(crate) unverified: bool,
     /// Pay for the registration from the coldkey's balance instead of doing proof of work

@@ -27,11 +27,10 @@ use crate::stopped::hotkey;
 pub(crate) enum HistoryCommand {
     /// Export a stopped node's slashing-protection data, and disable signing on that node
     #[command(after_help = "\
-The file records everything that the hotkey signed in its subnet's open epoch, and the item
-numbers it reserved. It is signed by the hotkey. After the export this node refuses to run, so that
-the key signs on one machine only. The file contains no key. It does contain weights that the node
-has committed but not yet revealed: without them the new machine could not reveal that commit and
-would lose an epoch's dividends.
+The file records what the hotkey has signed in the current epoch, so that the new machine cannot
+contradict it. After the export this node refuses to run, so that the key signs on one machine only.
+The file is signed by the hotkey, but contains no key. It does contain weights that the node has
+committed but not yet revealed, without which the new machine would lose an epoch's dividends.
 
 Moving a node:
   ganglion keys history export --node v1 > v1.history       old machine, with the node stopped
@@ -42,9 +41,8 @@ Moving a node:
     /// Import slashing-protection data; the node continues where the old one stopped
     #[command(after_help = "\
 The node must be stopped and use the same hotkey. It syncs as soon as it starts, and then goes on as
-after a restart. A file of release 0.3.0 or earlier lacks the votes of its epoch, so the node signs
-only from the next one, or after `ganglion keys history resume`. A file that is older than this
-key's local slashing-protection data is refused. Each key used in a data directory has its own data.
+after a restart. A file is refused if this node already has newer slashing-protection data for that
+key. If the old machine ran an older release, see docs/OLDER-SUBNETS.md.
 
 Example:
   ganglion keys history import --node v1 v1.history")]

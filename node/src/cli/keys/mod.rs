@@ -61,9 +61,10 @@ Examples:
     List,
     /// Print the tail of a validator's task-seed chain, for the manifest or for registering
     #[command(after_help = "\
-A validator reveals one element of this chain per epoch, going backwards from the tail, so its tasks
-cannot be predicted but can be verified later. The chain depends only on the hotkey and the index.
-A running validator replaces the chain by itself before it runs out.")]
+A validator draws each epoch's tasks from a secret seed. The seeds form a hash chain, whose last
+hash, the tail, is public. It reveals one seed per epoch, going backwards from the tail, so nobody
+can predict its tasks, but everybody can verify them later. The chain depends only on the hotkey and
+the index. A running validator replaces the chain by itself before it runs out.")]
     SeedTail(SeedTailArgs),
     /// Print a key's secret seed, to back it up or to use it as an ed25519 key in Substrate's tools
     #[command(after_help = "With --json, the seed is printed as a JSON string.")]

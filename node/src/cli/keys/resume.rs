@@ -19,9 +19,9 @@ use crate::node::NodeError;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A validator that has lost the record of its votes signs nothing until the others have closed that
-epoch. Use this command only if they cannot, because the quorum needs it. The node repeats the
-proposals and nil votes that its peers still show. It may contradict any other vote, and is then
-slashed. No other process may run with this key.
+epoch. Use this command only if they cannot, because they need its stake for a quorum. The node
+repeats those of its proposals and votes for no block (nil) that peers still have. If it contradicts
+any other earlier vote, it is slashed. No other process may run with this key.
 
 A validator that was restored, or started empty with `wait_if_empty`, waits until a peer confirms
 its last epoch. Resume it for a late launch, or if every node has lost its data. First check that no

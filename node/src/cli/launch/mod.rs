@@ -39,8 +39,9 @@ creates your keys, runs the project locally as nodes will run it, shows a summar
 then prints the invitation, and runs your validator until Ctrl-C. The subnet starts when founders
 with over 2/3 of the stake run theirs, however late that is.
 
-The task, its times and its rules are those of testnet.toml. Stakes and periods are those of
-launch.toml. The node is set up as `ganglion founder --help` describes.
+The task, its time limits and the version of the rules come from testnet.toml. Stakes and periods,
+such as the revision delay, come from launch.toml. The node is set up as `ganglion founder --help`
+describes.
 
 The manifest is kept as subnet.toml in the project. While that exists, this command continues that
 launch, so it can be repeated after any interruption.

@@ -38,10 +38,10 @@ pub(crate) enum AnchorCommand {
     Witnesses(ApiArgs),
     /// Submit a conflicting certified cut (block); if the proof is valid, the node freezes
     #[command(after_help = "\
-An anchor of cuts that differ from yours proves nothing without a certificate. Its publisher can
-write a proof with `ganglion epoch prove`. If the proof has a certificate from the committee that
-also closed the epoch on this node, the subnet has forked. The node does not choose a history: it
-stores both certificates, stops signing, and notifies its peers.
+Anyone can publish an anchor, so one that differs from your history proves nothing by itself. Ask
+its publisher for a proof from `ganglion epoch prove`. If the committee that certified the epoch on
+your node has also signed the block in that proof, the subnet has forked. The node does not choose a
+history: it stores both certificates, stops signing, and notifies its peers.
 
 Example:
   ganglion anchor accuse theirs.json")]

@@ -20,8 +20,8 @@ Use this when a node does not start or does not sign, shows the notice `damaged`
 db verify`. It reports each problem, repairs it and checks again. A damaged file keeps its intact
 records, and tables are rebuilt from the certificate log. Once the node runs, it asks its peers for
 what was lost. Damaged files are quarantined under a name containing `.corrupt-`, never deleted.
-Keys are not touched and the signing watermark is never lowered: the node does not sign until that
-is safe.
+The repair never changes keys, and never lets a validator sign again where it may already have
+signed.
 
 Examples:
   ganglion recover --node v1 --dry-run

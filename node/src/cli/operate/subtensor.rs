@@ -47,7 +47,7 @@ pub(crate) struct SubtensorArgs {
     /// Blocks per epoch; all neurons of a subnet need the same
     #[arg(long, value_name = "BLOCKS", default_value_t = 360, value_parser = clap::value_parser!(u16).range(1..))]
     tempo: u16,
-    /// Accept axons only on loopback, as in a testnet; without this, never there
+    /// Accept only axons with a loopback address, as in a testnet; otherwise those are refused
     #[arg(long)]
     loopback: bool,
     /// Omit trust, ranks and pruning scores, as subtensor does
@@ -56,7 +56,7 @@ pub(crate) struct SubtensorArgs {
     /// Key to act for, for a miner without a node: its name or file [default: the node's]
     #[arg(long, value_name = "NAME")]
     hotkey: Option<String>,
-    /// JSON object from addresses in the ledger to those that clients see instead
+    /// JSON file that maps addresses in the ledger to the addresses that clients see instead
     #[arg(long, value_name = "FILE")]
     aliases: Option<PathBuf>,
     /// Stop when standard input is closed

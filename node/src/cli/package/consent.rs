@@ -20,9 +20,9 @@ Unless `ganglion package show` says that it is confined, a package's code can re
 node's user. Read it first: `ganglion package download DIGEST`. With --all, whoever can revise the
 subnet's task params can run code on this machine, but cannot drop a package's confinement.
 
-A running node acts on this within a second, and retries an installation that failed. A validator
-with its own worker_command uses the digest to confirm that its worker fits that upgrade; --all does
-not confirm that.
+A running node acts on this within a second, and retries an installation that failed. If a validator
+has its own worker_command, allow each upgrade by its digest, not with --all, to confirm that your
+worker suits it.
 
 Examples:
   ganglion package allow --all
@@ -39,7 +39,8 @@ pub(crate) struct AllowArgs {
 /// Withdraw the consent to a package, and stop its code.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A digest stays withdrawn after `ganglion package allow --all`, until it is allowed by name.
+`ganglion package allow --all` does not cover a package that you have withdrawn. To run it again,
+allow it by its digest.
 
 Examples:
   ganglion package withdraw --all")]

@@ -28,11 +28,14 @@ const GRACE_MIN: u64 = 7 * DAY;
 /// Commit ERC-20 tokens to the subnet's miners
 #[derive(Debug, Args)]
 #[command(after_help = format!("\
-Deploys an escrow that releases the prize evenly, and pays miners what a quorum of
-referees reports. Run it on your own archive node, after `ganglion prize referee`: that key pays the
-gas. Your treasury's key is never needed. The command asks for the deposit once the contract is
+Deploys an escrow, a contract that holds your tokens and releases them in equal parts over the
+period. Referees are nodes that report the miners' earnings to it, and it pays once enough of them
+(the quorum) agree.
+
+Run it on your own archive node, after `ganglion prize referee`, whose key pays the gas. The key of
+the wallet with your tokens is never needed. The command asks for the deposit once the contract is
 final and a quorum has accepted. If you interrupt it after it has named the address, go on with
-`ganglion prize accept` and `show`; repeating it would deploy another contract.
+`ganglion prize accept` and `show`, because repeating it would deploy another contract.
 
 {RISKS}
 
@@ -44,7 +47,7 @@ pub(crate) struct CreateArgs {
     /// Address of the ERC-20 token
     #[arg(long, value_name = "ADDRESS")]
     token: Account,
-    /// Length of the period, such as 30d; rounded up to whole slices
+    /// How long the prize runs, such as 30d; rounded up to a multiple of --slice
     #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
     length: u64,
     /// Your wallet, which holds the tokens and gets the rest back. Only it can stop the prize, if
@@ -57,15 +60,16 @@ pub(crate) struct CreateArgs {
     /// Time between payments [default: an hour, or ten epochs if longer]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     slice: Option<u64>,
-    /// Stop delay: the time from a stop to the end [default: in a competition the whole period, so
-    /// that the prize cannot be stopped; otherwise 2d]
+    /// Stop delay: how long the prize keeps paying after you stop it [default: in a competition the
+    /// whole period, so that the prize cannot be stopped; otherwise 2d]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     notice: Option<u64>,
-    /// Time from the end to the refund, in which trials can finish; at least 7d [default: 30d, or a
-    /// week and a full queue's wait if that is longer]
+    /// Time from the prize's end until the rest is refunded, so that trials can finish; at least 7d
+    /// [default: 30d, or a week and a full queue's wait if that is longer]
     #[arg(long, value_name = "DURATION", value_parser = grace)]
     grace: Option<u64>,
-    /// Least payment before the end, in whole tokens [default: a tenth of a slice's part]
+    /// Smallest payment while the prize runs, in whole tokens; smaller amounts add up [default: a
+    /// tenth of what one slice releases]
     #[arg(long, value_name = "AMOUNT")]
     least: Option<String>,
     /// Account of a referee; repeat it, up to 7 times [default: this node, and the validators with

@@ -30,10 +30,11 @@ use crate::diagnostics::Code;
 use crate::units::show_time;
 
 const RISKS: &str = "\
-The contract has not been audited, and has never run on a live chain. A quorum of referees can take
-all that is released and unpaid, which is the whole prize unless its terms allow a stop. Too few
-referees freeze it until the refund. Validators with over half of the stake can choose the winner,
-and get none of the prize. The token's issuer may be able to freeze everything.";
+The contract has not been audited, and has never run on a live chain. A dishonest quorum can take
+whatever is released but not yet paid, and over time the whole prize, unless you can stop it. If too
+few referees run, nothing is paid until the refund. Validators with over half of the stake can
+choose the winner. Validating earns no part of the prize. The token's issuer may be able to freeze
+everything.";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PrizeCommand {

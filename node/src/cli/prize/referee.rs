@@ -18,10 +18,11 @@ const FEE_CAP_GWEI: u64 = 100;
 /// Let a node referee prizes on an EVM chain
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Creates a key that votes and pays for gas, and stores the chain's URL. The node needs no restart.
-A validator publishes the key's account, so that sponsors can name it. It spends nothing, and sends
-the chain no request, until you accept a prize. Repeat the command to change a setting; the key
-stays. `ganglion prize withdraw` returns unused gas.
+A referee reports the miners' earnings to a prize's contract. This creates the key that signs those
+reports and pays for their gas, and stores the chain's URL. The node needs no restart. A validator
+publishes the key's account, so that sponsors can name it. The node spends nothing, and sends the
+chain no request, until you accept a prize. Repeat the command to change a setting; the key stays.
+`ganglion prize withdraw` returns unused gas.
 
 Example:
   ganglion prize referee --rpc https://rpc.example")]

@@ -54,8 +54,9 @@ fn no_chain() -> Failure {
 /// Show the subnet's prizes, and check them on the chain
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Without a chain's node, this shows only what validators report. `held` is released and unpaid:
-pay that waits for trials, addresses or reports, and burned shares. A lying quorum could take it.
+Without the URL of a chain's node, this shows only what validators report. `held` is what the
+contract has released but not paid out: pay that waits for a trial, a miner's address or the
+referees, and shares that the subnet burned. A dishonest quorum of referees could take it.
 
 Examples:
   ganglion prize show
@@ -75,7 +76,7 @@ pub(crate) struct ShowArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Sends nothing. Give the printed transaction to the sponsor's wallet. A prize can be stopped only if
-its terms allow it, which in a competition takes `prize create --notice`.
+its terms allow it, and in a competition they do only if it was created with --notice.
 
 Example:
   ganglion prize stop 0x5c1d...")]

@@ -25,10 +25,13 @@ const RESERVE_TRIES: u32 = 10;
 /// Withdraw the unused coins from a referee's account
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Sends the referee's unused gas to your wallet, less the fee of that transfer. It is refused until
-every accepted prize has closed, because pay can still be due in the grace after a prize's end,
-and for an hour more if a prize still waits for its refund. The node may keep running, and stays a
+A referee pays the chain's fees (gas) from an account of its own. This command sends what is left in
+that account to your wallet, less the fee of the transfer. The node may keep running, and stays a
 referee.
+
+The command refuses while the referee may still need the coins. That is the case until every prize
+that it accepted has closed, which by default is at least 30 days after the prize's end. If the
+sponsor's refund has not been sent by then, it refuses for up to one more hour.
 
 Example:
   ganglion prize withdraw 0xAb12...")]

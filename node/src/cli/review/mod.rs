@@ -36,14 +36,14 @@ const DIFF_LINES: usize = 60;
 #[command(after_help = "\
 Shows each pending revision (governance proposal) with its diff, the last upgrade while it can be
 undone, and validators that ask to be admitted. On a terminal it asks about each; the flags give the
-same answers. It runs no code unless you try an upgrade, or allow your node to run it. Approving
-also allows it, unless it drops confinement.
+same answers. It runs no code unless you try an upgrade, or allow your node to run it. Approving an
+upgrade also allows your node to run it, unless the new code would no longer be confined.
 
-Under rules 4 or later, validators with over 2/3 of the stake can undo a revision. If it is decided
-but not yet in force, it is cancelled. If it is in force and changed the code or params, the subnet
-rolls back to the earlier ones, three epochs later. Only the latest upgrade can be rolled back, and
-only within one revision delay of taking effect. For example, with a delay of two days, an upgrade
-that takes effect on Monday can be rolled back until Wednesday. A vote cannot be taken back.
+Validators with over 2/3 of the stake can undo a revision (in subnets with rules 4 or later). If it
+is decided but not yet in force, it is cancelled. If it is in force and changed the code or params,
+the subnet rolls back to the earlier ones, three epochs later. Only the latest upgrade can be rolled
+back, and only within one revision delay of taking effect. For example, with a delay of two days, an
+upgrade that takes effect on Monday can be rolled back until Wednesday. A vote cannot be taken back.
 
 Examples:
   ganglion review

@@ -35,8 +35,8 @@ commitment in the node's ledger, and never overwrites anything. PATH becomes a d
 files, or the file itself if the submission is one file with the same extension as PATH.
 
 A submission is a stranger's code or data: run it only in a sandbox.
-Until a private one is released, only the nodes of its author and of the committee can get it.
-If a miner's latest submission is private or gone, this takes its last released winner, and says so.
+While a submission is private, only the nodes of its author and of the committee can get it. If a
+miner's latest one is private or gone, this takes its last public winner instead, and says so.
 
 Examples:
   ganglion submission download --output leader

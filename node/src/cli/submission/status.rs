@@ -28,8 +28,8 @@ use crate::units::show_bytes;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Validators keep their reports until the miner submits again, so this also works after the node was
-offline. A round appears once its weights are revealed. Reports are not signed and may be false.
-Only the author's own node gets the scorer's reasons.
+offline. A scoring round appears once the validator has revealed its weights. Reports are not
+signed, so a validator can lie in them. Only the author's own node gets the scorer's reasons.
 
 Examples:
   ganglion submission status

@@ -69,9 +69,10 @@ bytes; the node may then go offline.
 If you have allowed the subnet's code and this machine has a sandbox, a test round runs first.
 If the submission fails it, a terminal asks whether to go on; a script gets a warning and goes on.
 
-It is safe to interrupt and repeat: the same files keep their place in the queue. Other files
-replace them and go to the back, unless the submission is on trial or leads.
-Anyone can download a submission, unless the subnet sets competition.private_epochs.
+It is safe to interrupt and repeat the command, because the same files keep their place in the
+queue. Different files replace your earlier submission, and go to the back of the queue. That is
+refused while the earlier one is on trial or leads. Anyone can download a submission, unless the
+subnet sets competition.private_epochs.
 
 Examples:
   ganglion submit model.onnx
@@ -88,8 +89,8 @@ pub(crate) struct SubmitArgs {
     #[arg(long, value_name = "NAME")]
     hotkey: Option<String>,
     /// Coldkey that receives the rewards, if the hotkey has to be registered: an address or a name
-    /// [default: the one given to `join`, the local one named like the hotkey, `default`, the only
-    /// one, or a new one]
+    /// [default: the first that exists of the one given to `join`, the one named like the hotkey,
+    /// `default` and the only local one; or else a new one]
     #[arg(long, value_name = "ADDRESS")]
     coldkey: Option<String>,
     /// Store a new coldkey unencrypted

@@ -13,12 +13,13 @@ use crate::diagnostics::Code;
 use crate::invitation::{Invitation, InvitationError, PeerAddress, Scope};
 use crate::snapshots::Checkpoint;
 
-/// Print the line with which others join a running subnet.
+/// Print an invitation with which others join a running subnet.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The line has the subnet id and up to four addresses of this node and of validators connected to it.
-It contains no secret, and works for as long as one of them can be reached. Once this node has
-pruned the first epochs, the line also has the cut of its newest snapshot as a checkpoint.
+The invitation has the subnet id and up to four addresses of this node and of validators connected
+to it. It contains no secret, and works for as long as one of them can be reached. Once this node
+has deleted the first epochs, it adds a checkpoint: the id of the block at its newest snapshot,
+which newcomers trust instead of verifying the history before it.
 
 Examples:
   ganglion subnet invite
@@ -28,7 +29,7 @@ pub(crate) struct InviteArgs {
     /// Where others dial this node (HOST:PORT), or any node (a multiaddr with /p2p/); can be repeated
     #[arg(long = "address", value_name = "ADDR")]
     addresses: Vec<String>,
-    /// Cut (block) for newcomers to trust, no later than the peers' newest snapshot
+    /// Cut (block) for newcomers to trust; it must not be later than the peers' newest snapshot
     #[arg(long, value_name = "EPOCH:CUTID")]
     checkpoint: Option<Checkpoint>,
     /// Leave the checkpoint out: newcomers verify every certificate since genesis

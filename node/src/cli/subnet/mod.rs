@@ -48,14 +48,16 @@ use crate::manifest::{self, Genesis};
 pub(crate) enum SubnetCommand {
     /// Write a manifest with every setting and its description
     #[command(after_help = "\
-A task that is not built in gets round format 2, limits of 64 KiB and an empty [task.params].
---answer-time and --scoring-time choose the shortest epoch, and its phases, that give these times.
---competition chooses an epoch in which the leader and three trials can each use their time limit.
+A task that is not built in gets round format 2 (docs/spec/tasks.md), a limit of 64 KiB on each
+input and answer, and an empty [task.params]. With --answer-time and --scoring-time, the command
+chooses the shortest epoch that leaves those times. With --competition, it chooses an epoch long
+enough for the leader and three challengers to use their whole time limit.
 
-`ganglion launch` is the short way to a real launch. Here, that needs --public --rules 5: the other
-defaults are unsafe for strangers. Durations are rounded up to whole epochs, and to at least 2 for
-the revision delay (--notice) and voting, 8 for absence, 14 for immunity and, with --marking, 192
-for unbonding.
+For a real launch, `ganglion launch` is simpler. If you use this command, add --public --rules 5,
+because its other defaults are unsafe in a subnet that strangers can join.
+
+Durations are rounded up to whole epochs. The revision delay (--notice) and --voting get at least 2
+epochs, --absence 8, --immunity 14 and, with --marking, --unbonding 192.
 
 Examples:
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m
@@ -75,13 +77,13 @@ Examples:
 For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.
 
 Lists what can never be changed. Warns if periods are too short for a public subnet, if miners can
-soon earn enough to halt it, or if cross-marking or the leader rule cannot work well. Those sections
-have the values in force if --api or --node is a running node of the subnet. The rest is shown as at
-genesis.")]
+soon earn enough to halt it, or if cross-marking or the leader rule cannot work well. If --api or
+--node names a running node of the subnet, these warnings use its current values. Everything else is
+shown as it was at genesis.")]
     Show(ShowArgs),
     /// Print the subnet id of a manifest
     Id(FileArgs),
-    /// Print the line with which others join a running subnet
+    /// Print an invitation with which others join a running subnet
     Invite(self::invite::InviteArgs),
     /// Print one participant's table for a manifest
     #[command(after_help = "\
@@ -100,16 +102,18 @@ Examples:
     Parameters(revisions::ParametersArgs),
     /// Propose new parameters for a running subnet, as a revision (governance proposal)
     #[command(after_help = "\
-The owner can change market parameters alone: kappa, bonds, weights, registrations. Changes to the
-committee, stake, emission or timing, and all changes in a subnet without an owner, need approval by
-coldkeys whose validators hold more than 2/3 of the committee's stake. They take effect at least
-revision_delay epochs after that. Proposing counts as approving. `ganglion subnet parameters` shows
-who can change each parameter.
+If the subnet has an owner, the owner can change some parameters without a vote: kappa, and those of
+bonds, weights and registration. Every other change needs the approval of coldkeys whose validators
+hold more than 2/3 of the committee's stake. Proposing counts as approving.
+`ganglion subnet parameters` shows who can change each parameter.
 
-Under rules 2 or later, the owner also waits revision_delay epochs, except to close registration.
-rules can be raised but never lowered. Upgrade every node before you propose a higher version.
+A revision takes effect at least revision_delay epochs after it is decided, so that everybody can
+prepare. Only the owner's closing of registration comes sooner. If the subnet takes its participants
+from subtensor, a validator can sign with --hotkey instead of a coldkey.
 
-In a subnet with [registry] and rules >= 2, a validator can sign with its node key: --hotkey.
+The parameter `rules` can be raised, but never lowered. Before you raise it, or revise a subnet that
+has older rules or nodes of an older release, read docs/OLDER-SUBNETS.md: a node stops at a proposal
+that its release does not know.
 
 --params, --param and --unset-param replace the task params, in a subnet whose manifest has
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect
@@ -119,16 +123,15 @@ revision_delay epochs later at the earliest, and each node then passes the param
 the package before anything is signed, and must stay online until the validators have fetched it.
 Unlike `ganglion propose`, this does not try the code, and keeps the params in force.
 
---track and its companions add, change and retire tracks, under rules 4 or later. Other tracks stay
-as they are, and all shares must add up to 1. The committee decides.
+--track, --track-param and the related flags add, change and retire tracks, which always needs the
+committee's vote. Tracks that you do not name stay as they are, and all shares must add up to 1.
 
-marking.marks above 0 switches cross-marking on. In a subnet without [marking], upgrade every node
-before you propose any marking parameter.
+marking.marks above 0 switches on cross-marking, in which validators check each other's scores.
 
-payout.leader=true switches the leader rule on; from then on the owner decides nothing alone.
-With live miners, one dishonest validator can then choose the leader, so keep it off in public.
-Upgrade every node before you propose the first payout or records parameter. [competition] can be
-changed, but not added.
+payout.leader=true switches on the leader rule (winner-takes-all), after which the owner can decide
+nothing alone. Outside a competition, one dishonest validator could then choose the leader, so keep
+it off in a public subnet. A competition's values can be changed, but another kind of subnet cannot
+become a competition.
 
 Examples:
   ganglion subnet revise kappa=40000 immunity_period=30 --coldkey owner
@@ -147,7 +150,7 @@ Examples:
   ganglion subnet revisions
   ganglion subnet revisions --json")]
     Revisions(revisions::RevisionsArgs),
-    /// Approve a revision (governance proposal) for a member of the committee
+    /// Vote for a revision (governance proposal), as a validator
     #[command(after_help = "\
 Examples:
   ganglion subnet approve 3 --coldkey treasury --dry-run
@@ -156,9 +159,12 @@ Examples:
     Approve(revise::PendingArgs),
     /// Withdraw a revision (governance proposal) with the key that proposed it
     #[command(after_help = "\
-Under rules 2 or later, a revision can be withdrawn until the committee has approved it. One that
-the owner decided alone can be withdrawn until two epochs before it takes effect. Under rules 4 or
-later, the committee can cancel a decided one with `ganglion review --undo`.
+Use this to take back your own proposal while the committee has not yet approved it. If you are the
+subnet's owner and the revision needed no vote, you can withdraw it until two epochs before it takes
+effect: for one that takes effect in epoch 100, until epoch 98.
+
+After that, the revision is final, and only the committee can cancel it, with
+`ganglion review --undo`. Older subnets may lack both commands (docs/OLDER-SUBNETS.md).
 
 Examples:
   ganglion subnet withdraw 3 --coldkey treasury")]

@@ -67,12 +67,12 @@ pub(crate) struct NewArgs {
     /// or the pack's]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=8))]
     score_power: Option<u32>,
-    /// Which consensus liquid alpha uses: current, previous or auto. Without this flag it is
-    /// current and cannot be revised
+    /// Which epoch's consensus weights Yuma's liquid alpha uses: current, previous or auto. Without
+    /// this flag it is current and cannot be revised
     #[arg(long, value_name = "MODE")]
     liquid_alpha_consensus_mode: Option<ConsensusMode>,
-    /// Add cross-marking, in which validators check each other's scores. Its factors are only
-    /// published until you set enforce = true
+    /// Add cross-marking, in which validators check each other's scores. Failing that check costs
+    /// dividends only once you set enforce = true
     #[arg(long)]
     marking: bool,
     /// Let miners serve only validators with this share of the stake, such as 0.02, and their

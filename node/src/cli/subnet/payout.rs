@@ -35,20 +35,21 @@ const UPLOAD_BYTES_PER_MS: u64 = 2_500;
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PayoutFlags {
-    /// Pay only the best miner. Among live miners, one dishonest validator can choose it
+    /// Pay only the best miner. Outside a competition, one dishonest validator can choose the
+    /// winner
     #[arg(long)]
     leader: bool,
     /// How far a challenger's weight must exceed the leader's; implies --leader [default: 0.02]
     #[arg(long, value_name = "DECIMAL", value_parser = units::parse_millionths)]
     margin: Option<u32>,
-    /// Epochs for which it must do so, or with --external-weights evaluations; implies --leader
-    /// [default: 48, or 3]
+    /// Epochs for which a challenger must stay ahead by the margin; implies --leader [default: 48,
+    /// or 3 new evaluations with --external-weights]
     #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u16).range(1..=10_000))]
     hold: Option<u16>,
     /// Share of the miners' pay to destroy, such as 0.25
     #[arg(long, value_name = "DECIMAL", value_parser = units::parse_millionths)]
     burn: Option<u32>,
-    /// Uid that validators weigh in order to burn, such as the owner's
+    /// Uid whose pay is destroyed, so that validators can burn rewards by giving it weight
     #[arg(long, value_name = "UID", conflicts_with = "competition")]
     burn_uid: Option<u16>,
     /// Have validators' own programs set the weights, in place of rounds
@@ -72,7 +73,8 @@ pub(super) struct PayoutFlags {
     /// Make each task an episode of at most this many actions; needs --rules 2 or later
     #[arg(long, value_name = "N", requires = "has_competition")]
     max_steps: Option<u32>,
-    /// The environment's time for one submission's episodes in a round [default: the time limit]
+    /// Time that the environment may spend on one submission's episodes in a scoring round
+    /// [default: the time limit]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_episodes")]
     environment_time: Option<u64>,
     /// Largest packed submission [default: 256MiB]
@@ -90,7 +92,8 @@ pub(super) struct PayoutFlags {
     /// Like --privacy, but in epochs; 0 makes all submissions public
     #[arg(long, value_name = "EPOCHS", requires = "has_competition")]
     private_epochs: Option<u32>,
-    /// Expected hashes for a submission to an empty queue [default: 10000000]
+    /// Proof of work for a submission while the queue is empty, in expected hashes [default:
+    /// 10000000]
     #[arg(long, value_name = "HASHES", requires = "has_competition")]
     submission_work: Option<u64>,
     /// Epochs for validators to fetch the largest submission [default: 10]

@@ -24,8 +24,7 @@ pub(super) struct PeriodFlags {
     /// also --approval and a stake threshold of 1 %
     #[arg(long)]
     pub(super) public: bool,
-    /// Version of the ledger's rules. Use 5, or 4 with nodes of release 0.5.0 [default: 1, with
-    /// --public 2, with --track 4]
+    /// Version of the ledger's rules; use 5 [default: 1, with --public 2, with --track 4]
     #[arg(long, value_name = "VERSION", value_parser = parse_rules)]
     rules: Option<Rules>,
     /// Revision delay: the time from a revision's approval to its effect [with --public: 2d]

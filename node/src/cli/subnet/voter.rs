@@ -18,8 +18,7 @@ pub(super) const NEEDS_NEW_LAUNCH: &str = "Under rules = 1 only coldkeys vote, a
 
 #[derive(Debug, Args)]
 pub(crate) struct VoterArgs {
-    /// Node key that signs instead of a coldkey, in a subnet that follows a chain under rules = 2
-    /// or later
+    /// Hotkey that signs instead of a coldkey, if the subnet takes its participants from subtensor
     #[arg(long, value_name = "NAME", conflicts_with = "coldkey")]
     hotkey: Option<String>,
     #[command(flatten)]

@@ -31,7 +31,9 @@ pub(crate) struct StakeMove {
 #[command(after_help = "\
 The amount leaves the balance immediately and becomes stake at the end of an epoch. If more than a
 tenth of the committee's stake is queued, each epoch moves a proportional part of every request.
-With committee.entry_limit, what would lift a new validator to a third returns to the balance.
+
+With committee.entry_limit, a validator that is not a founder must stay below a third of the stake,
+and any excess returns to your balance.
 
 Examples:
   ganglion stake 12.5

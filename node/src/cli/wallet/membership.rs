@@ -43,7 +43,7 @@ pub(crate) struct ServeArgs {
 /// Give up a uid. Its stake is released after the unbonding time.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-All stake on the uid, the owner's and delegated, returns to its balances unbonding_epochs later. The
+All stake on the uid, including delegated stake, returns to its owners unbonding_epochs later. The
 next registration may reuse the uid. A uid must be held for at least four epochs. A leader that
 leaves can lose a prize that is not settled yet, so the command warns, and asks on a terminal.
 

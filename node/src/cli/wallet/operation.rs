@@ -24,9 +24,9 @@ use crate::diagnostics::Code;
 #[command(after_help = "\
 Exits with 0 only if the operation took effect.
 
-Signing commands record each operation in HOME/operations until they have reported its outcome. If a
-command ends before that, repeating it follows the same operation. Once this command has shown the
-outcome, an equal command is a new operation again.
+A command that signs an operation keeps it in HOME/operations until it has shown you the outcome. If
+it ends before that, repeating it waits for the same operation, so a transfer is not paid twice.
+Once you have been shown the outcome, the same signing command makes a new operation.
 
 Examples:
   ganglion operation 6f1c...9a2e

@@ -29,9 +29,10 @@ const PAGES_MAX: usize = 160;
 /// Set the EVM account that receives your prizes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The coldkey signs a note with the account, and the hotkey publishes it as its record `payee`.
-The newest note counts, also while your node is offline and after it has left. It redirects all
-that is still unpaid. Without an argument, this shows the notes in force.
+Your coldkey signs a payout note that names the account, and your hotkey publishes that note as its
+record `payee`. Prizes follow the newest note, even while your node is offline or after it has left
+the subnet. A new note also redirects what you have earned but not yet received. Without an
+argument, this shows the notes in force.
 
 To keep the coldkey elsewhere, sign there with --offline, and give the printed note here.
 Any participant can publish your note.

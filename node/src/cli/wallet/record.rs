@@ -21,8 +21,8 @@ use crate::diagnostics::Code;
 pub(crate) enum RecordCommand {
     /// Publish a value under a name, such as a display name or a web address
     #[command(after_help = "\
-The subnet must allow records with records.per_uid. A record can change once per epoch, and ends
-with the membership. Everyone can read it.
+The subnet must allow records with records.per_uid. A record can change once per epoch, and is
+deleted when its hotkey leaves the subnet. Everyone can read it.
 
 Examples:
   ganglion record set name 'Team Axon'

@@ -46,11 +46,11 @@ const ATTEMPTS_MAX: u32 = 8;
 #[command(after_help = "\
 Waits while the node is syncing, like every command that signs an operation (a transaction).
 
-The work is bound to a recent cut (block), the hotkey, the coldkey and the role. If a newer cut
-arrives first, the search restarts; this does not lower the chance of success. The registration is
-sent to the validators, who record it in the cut of the current epoch, and it is active from the
-next epoch. In a full subnet it replaces the participant that earned least among those that can be
-replaced, if there is one.
+The proof of work is valid only for this hotkey, coldkey and role, and for a recent cut (block). If
+a newer cut arrives first, the search restarts, which does not lower the chance of success. The
+validators record the registration in the current epoch, and it is active from the next. In a full
+subnet, it replaces the participant that earned least, but never one that is protected, such as a
+validator in the committee or a newcomer in its immunity period.
 
 With --burn the coldkey pays and signs, and the hotkey signs its consent, so both key files must be
 on this machine. The price rises with each paid registration and halves each epoch, down to a

@@ -16,9 +16,9 @@ use crate::cli::exit::Failure;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The new hotkey signs its consent to the coldkey, so its key file must be on this machine too.
-Evidence against the old hotkey can still slash the uid's stake. After unbonding_epochs
-(`ganglion subnet parameters`), the old hotkey can register again and the uid can rotate again.
-Under rules 2 or later, a uid can rotate four times in that period.
+If the old hotkey has signed conflicting votes, the uid's stake can still be slashed for that until
+unbonding_epochs have passed (`ganglion subnet parameters`). Only then can the old hotkey register
+again. A uid can rotate four times in that period, or once in a subnet with rules 1.
 
 Examples:
   ganglion keys new --role hotkey --name v1b

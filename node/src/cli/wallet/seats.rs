@@ -37,8 +37,9 @@ pub(crate) struct AdmitArgs {
 /// Stake a validator's pay automatically.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-What the validator pays its owner in each epoch then becomes stake instead of balance, queued as
-with `ganglion stake`. Delegators are still paid to their balances. Needs rewards.restaking.
+With `on`, the owner's part of the validator's rewards is added to its stake in each epoch, as if by
+`ganglion stake`. Delegators are still paid to their balances. The subnet must have the parameter
+rewards.restaking.
 
 Examples:
   ganglion restake on --hotkey v1 --coldkey treasury

@@ -14,9 +14,10 @@ use crate::cli::{Global, output};
 /// Move a miner to another track.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The miner starts again from a score of 0, and loses any lead and its place in the queue. Its
-immunity is not renewed. It cannot move while its submission is on trial. Its node restarts the
-worker for the new track. `ganglion subnet parameters` lists the tracks.
+The miner starts again from a score of 0, and loses any lead and its place in the queue. It gets no
+new immunity period, so it can be replaced in a full subnet. It cannot move while its submission is
+on trial. Its node restarts the worker for the new track. `ganglion subnet parameters` lists the
+tracks.
 
 Examples:
   ganglion set-track small --dry-run

@@ -25,8 +25,8 @@ use crate::units::show_ms;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Amounts are in units, except those of a sponsor's prize. Times are the earliest possible, because an
-epoch can last longer than its nominal length. Stake changes share one queue that moves at most a
-tenth of the committee's stake per epoch.
+epoch can last longer than its nominal length. A large change of stake takes several epochs, because
+at most a tenth of the committee's stake can move in each.
 
 Examples:
   ganglion wallet

@@ -18,7 +18,7 @@ use crate::manifest::params::Assignment;
 use crate::models::ServerOptions;
 use crate::models::calibrate::{self, Params, Plan, Report, Row};
 
-/// Measure an honest and a substituted model server, and propose a fidelity subnet's thresholds
+/// Compare an honest model server with a cheaper one, and propose thresholds that tell them apart
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Each server answers the same prompts, and the reference verifies the answers as a validator would.

@@ -86,8 +86,9 @@ a call, make_task is not deterministic, every answer scores 0, or a worker is to
 schedule that a file or flag gives. Without --validator it measures the miner on held-out tasks of
 the built-in type. With --node, the task and its params are those in force on that node.
 
-A validator with the feature live_data need not be deterministic. One with the feature weigh is
-asked for weights after each round, for up to 16 rounds until it gives some.
+If the validator's worker declares the feature live_data, its tasks need not be deterministic. If it
+declares weigh, it is asked for weights after each round, for up to 16 rounds until it gives some
+(docs/spec/worker.md).
 
 With --submission it evaluates a competition's submission as validators will: packed, unpacked,
 and loaded by the runner in the sandbox, for one round unless --rounds is given. After `join`, the

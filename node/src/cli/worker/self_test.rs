@@ -34,8 +34,8 @@ Checks the model, chat template, sampling defaults, context length and speed, an
 for each problem. With --reference it also verifies answers as a validator would. The exit code is
 1 if a check fails. The speed check loads the server fully for up to one answer time.
 
-The subnet's rules come from a node, or from --invitation or --manifest. Only a running node knows
-revised parameters and validators that joined after the launch.
+The subnet's requirements come from a node, or from --invitation or --manifest. Only a running node
+knows revised parameters and validators that joined after the launch.
 
 Examples:
   ganglion worker self-test --url http://127.0.0.1:11434 --invitation LINE
@@ -53,10 +53,10 @@ pub(super) struct SelfTestArgs {
     /// Requests that it works on at once
     #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u32).range(1..=1_024))]
     concurrency: Option<u32>,
-    /// Take the subnet's rules from the line that `ganglion subnet invite` printed
+    /// Take the subnet's requirements from an invitation
     #[arg(long, value_name = "LINE", conflicts_with = "manifest")]
     invitation: Option<String>,
-    /// Take the subnet's rules from a manifest
+    /// Take the subnet's requirements from a manifest
     #[arg(long, value_name = "FILE")]
     manifest: Option<PathBuf>,
     /// The track whose model it must serve [default: the node's, or else the first]

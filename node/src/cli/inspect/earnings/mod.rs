@@ -23,11 +23,12 @@ use crate::diagnostics::Code;
 #[command(after_help = "\
 An epoch counts if its certified time is at or after --from, and before --to. Start each period at
 the end of the last, and every epoch counts once. The node must have all of the period's results.
-With --eras it needs none: an era counts as a whole if its last epoch is in the period.
+With --eras it needs none of them, and an era counts in full if its last epoch is in the period.
 
-With --from-submission, an epoch is settled once every entry submitted by then has won, lost or
-left. It goes to the last of them that took the lead afterwards, or else follows the ledger's pay.
-Unsettled epochs are listed apart. For the same two times, totals never fall.
+With --from-submission, an entry that is submitted on Monday and wins on Thursday gets the prize
+from Monday on. An epoch's prize is therefore unsettled, and listed apart, until every entry
+submitted by then has won, lost or left. It goes to the last of them that took the lead, or else to
+whoever the ledger paid. If you repeat the command with the same two times, totals never fall.
 
 TIME is a date, which means 00:00, a date and time, a Unix time, or an age such as 7d or 12h.
 It is in UTC unless it has an offset.
@@ -52,8 +53,8 @@ pub(crate) struct EarningsArgs {
     /// competition under rules 5 that pays only the leader
     #[arg(long, requires = "pool", conflicts_with = "eras")]
     from_submission: bool,
-    /// Round the period to whole eras, whose totals every node has at any age. Needs rules 3 or
-    /// later
+    /// Round the period to whole eras (up to 4,096 epochs each), whose totals no node deletes.
+    /// Needs rules 3 or later
     #[arg(long)]
     eras: bool,
     /// Print one line of CSV per coldkey, and the summary on standard error
@@ -62,7 +63,7 @@ pub(crate) struct EarningsArgs {
     /// Leave out display names, the only part of a statement that can change later
     #[arg(long)]
     no_names: bool,
-    /// Add the EVM account that each coldkey has signed last, or has signed for this chain id
+    /// Add the EVM account that each coldkey last chose for prizes, or chose for this chain id
     #[arg(long, value_name = "CHAIN", num_args = 0..=1, default_missing_value = "0")]
     payees: Option<u64>,
     #[command(flatten)]

@@ -34,11 +34,13 @@ Examples:
   ganglion epoch show               the latest epoch
   ganglion epoch show 12 --explain  explain how each reward was calculated")]
     Show(ShowArgs),
-    /// Write a proof of one row that anyone can check with `ganglion verify`
+    /// Write a proof of one payment that anyone can check with `ganglion verify`
     #[command(after_help = "\
-By default a proof runs forwards from a checkpoint, and grows with each epoch. With --at it runs
-backwards and stays small; the node fetches old rows from an archive if it needs them. With
---anchor-rpc it runs backwards from the last final anchor of a trusted publisher on that chain.
+A proof links the payment to a block that the verifier trusts. By default that is an earlier block,
+the checkpoint, and the proof grows with each epoch in between. With --at it is a later block, and
+the proof stays small; the node fetches old data from an archive node if it needs to. --era uses
+--at latest by default. With --anchor-rpc it is the last block that a trusted publisher has anchored
+on that chain.
 
 Examples:
   ganglion epoch prove 12 m1 > proof.json
@@ -54,7 +56,7 @@ Examples:
   ganglion epoch replay 12                              on a running node, in the background
   ganglion epoch replay 12 --dir ~/.ganglion/nodes/v1   in this process, while the node is stopped")]
     Replay(audit::EpochArgs),
-    /// Export all rows that an epoch's roots commit to
+    /// Export an epoch's state and results, to compare them with `ganglion epoch diff`
     Export(audit::EpochArgs),
     /// Find the first stage and row in which an epoch differs from another node's
     #[command(after_help = "\

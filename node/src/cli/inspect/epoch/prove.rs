@@ -25,7 +25,7 @@ use crate::proof::{BuildError, FILE_BYTES_MAX, HeaderProof, ProofFile, build};
 pub(crate) struct ProveArgs {
     /// Epoch number
     epoch: u64,
-    /// Hotkey of the row to prove, or with --era a coldkey: an address or a local key name
+    /// Hotkey whose payment to prove, or with --era a coldkey: an address or a local key name
     hotkey: String,
     /// Start from this epoch's cut (block), whose id the verifier must trust; 0 is genesis
     #[arg(long, value_name = "EPOCH", default_value_t = 0, conflicts_with_all = ["anchor_rpc", "anchor_publisher"])]
@@ -33,7 +33,7 @@ pub(crate) struct ProveArgs {
     /// Prove backwards from a later cut: `latest`, `anchored` or an epoch. Needs rules 3 or later
     #[arg(long, value_name = "CUT", conflicts_with = "from_checkpoint")]
     at: Option<ProofCut>,
-    /// Prove a coldkey's pay in the whole era of the epoch, by default with --at latest
+    /// Prove a coldkey's total pay in the era (up to 4,096 epochs) that contains EPOCH
     #[arg(long, conflicts_with = "from_checkpoint")]
     era: bool,
     /// Leave out the anchor's transaction, for verifiers older than 0.6.0

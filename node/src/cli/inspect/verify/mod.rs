@@ -39,9 +39,9 @@ const PUBLISHER_NOT_CHECKED: &str =
 /// Verify a proof of one row, without a node or keys
 #[derive(Debug, Args)]
 #[command(after_help = "\
-A proof shows that the payment in one row was certified, provided that you trust one cut id: the
-checkpoint. Get the checkpoint from an independent source, never from the sender of the proof.
-Anyone can publish an anchor, so an anchor replaces the checkpoint only with --anchor-publisher.
+A proof shows that one payment was certified, provided that you trust one cut id: the checkpoint.
+Get the checkpoint from an independent source, never from the sender of the proof. Anyone can
+publish an anchor, so an anchor replaces the checkpoint only with --anchor-publisher.
 
 Examples:
   ganglion epoch prove 12 m1 > proof.json

@@ -13,7 +13,7 @@ use crate::cli::exit::Failure;
 /// Inspect, verify and back up a node's data.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DbCommand {
-    /// Summarize a data directory: epochs, sizes, signing watermark and quarantined files
+    /// Summarize a data directory: epochs, sizes, the last signed epoch and quarantined files
     #[command(after_help = "\
 Changes nothing, and works while the node is running.
 
@@ -23,10 +23,9 @@ Examples:
     Info(info::InfoArgs),
     /// Cross-check all files of a stopped node and report any damage
     #[command(after_help = "\
-Reads everything: the chain and each payload of the certificate log, certificates against their
-committees, items and their signatures, results and the state against their cuts,
-snapshots, milestones, eras, local values, agreement log and watermark. Exits with code 1 and a hint
-if a check fails.
+Reads every file, and checks that the blocks form a chain, that their signatures are valid, and that
+the stored payments and state match them. It also checks the snapshots, the summaries of old epochs
+and the slashing-protection data. Exits with code 1 and a hint if a check fails.
 
 Example:
   ganglion db verify --node v1")]
@@ -51,8 +50,13 @@ Examples:
     Export(archive::ExportArgs),
     /// Import certified epochs from an archive, verifying and executing each
     #[command(after_help = "\
-The data directory must be new (`ganglion init`) or contain earlier epochs of the same history: an
-interrupted import resumes. The import is rejected if this node signed after the archive ends.
+Reads a file that `ganglion db export` wrote. Import it into a new data directory (`ganglion init`),
+or into one that has the earlier epochs of the same history. If an import is interrupted, repeat the
+command to continue it.
+
+A validator that has already signed in a later epoch than the file's last is refused, because it
+could then contradict its own votes. Start that node instead, and it fetches the missing epochs from
+its peers.
 
 Examples:
   ganglion db import --node v2 v1.archive

@@ -18,7 +18,8 @@ use crate::cli::{Global, output};
 #[derive(Debug, Args)]
 #[command(after_help = "\
 The subnet's manifest must have `external = true` in [weights]. The node keeps the vector across
-restarts, and publishes it in every epoch until it is replaced or expires. Any scale will do.
+restarts, and publishes it in every epoch until it is replaced or expires. Only the ratios of the
+values matter.
 
 A file has {\"HOTKEY\": VALUE, ...}, or {\"uids\": [...], \"values\": [...], \"epoch\": N} with the epoch
 of the metagraph that the uids are from. The list of values may also be called \"weights\".

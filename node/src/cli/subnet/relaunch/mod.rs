@@ -52,12 +52,13 @@ pub(crate) struct RelaunchArgs {
     node: NodeArgs,
 }
 
-/// Check a successor's manifest against this node's copy of the parent
+/// Check a successor's manifest against this node's copy of the halted subnet
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Works on a running or stopped node, and changes nothing. Exits with 1 and names the differences if
 the manifest is not what `ganglion subnet relaunch` writes from this node's last certified state.
-Its author chooses only the genesis time and the validators that are left out: check those.
+Whoever wrote it was free to choose the genesis time and the validators that are left out, so check
+those yourself.
 
 Examples:
   ganglion subnet verify-successor successor.toml --node v1")]

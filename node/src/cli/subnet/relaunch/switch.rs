@@ -31,11 +31,11 @@ const PAUSE: Duration = Duration::from_millis(200);
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Checks the manifest as `ganglion subnet verify-successor` does. The node keeps its name, settings,
-keys, worker, API keys, submissions and packages. The parent's data moves to parent-ID/ in the data
-directory, and the node never signs for the parent again.
+keys, worker, API keys, submissions and packages. The data of the old subnet, the parent, moves to
+parent-ID/ in the data directory, and the node never signs for that subnet again.
 
-A running node restarts itself as the successor's, and this command returns. A stopped node is run
-in the foreground, unless it has a service. A running node gives an invitation for the others.
+A running node restarts itself in the new subnet, and this command prints an invitation for the
+others and returns. A stopped node is run in the foreground, unless it has a service.
 
 Examples:
   ganglion subnet switch successor.toml --node v1
@@ -46,7 +46,7 @@ pub(crate) struct SwitchArgs {
     /// Move a stopped node without running it
     #[arg(long)]
     no_run: bool,
-    /// Move even if the parent does not look halted
+    /// Move even if the old subnet does not look halted
     #[arg(long)]
     force: bool,
     /// Move even if this node's last cut (block) is not the one that the successor continues

@@ -46,12 +46,13 @@ pub(crate) use report::table;
 Both keys sign the link, which applies from the epoch after its cut. The node never needs the
 wallet. Repeating the command is safe: it sends only what is still missing.
 
-In a subnet that follows a chain, the node's key takes the uid, stake and permit of the wallet's
-hotkey. If that node runs no worker, it also becomes a validator. In any other subnet the key must
-be registered, and Bittensor code then sees its uid under the wallet's address.
+If the subnet takes its participants from subtensor, the node's key takes the uid, stake and permit
+of the wallet's hotkey. If that node runs no worker, it also becomes a validator. In any other
+subnet the key must be registered, and Bittensor code then sees its uid under the wallet's address.
 
-Linking another key replaces the link. A link changes at most once in unbonding_epochs. From
-rules = 2 it can change after five epochs, and beside a chain four times in that period.
+Linking another key replaces the link. After a change, you must wait five epochs for the next. If
+the participants come from subtensor, you can replace a link only four times within
+unbonding_epochs. In a subnet with rules 1, a link can change only once in that period.
 
 Examples:
   ganglion link --wallet validator --wallet-hotkey default
