@@ -55,9 +55,9 @@
       expr: ganglion_forks{job="ganglion"} > 0 unless $node $is_spare
       summary: '{{ $labels.instance }} is frozen because {{ $value }} epochs have two certified cuts'
   runbook: |
-    An epoch has two certified cuts, so over a third of the stake has signed twice, and the node is frozen. Do not restart it, and
-    delete nothing, because its data directory has the proof. Send the output of `ganglion status --json` to the other validators'
-    operators, and stop any node that shares a hotkey with another or runs from an old copy of its data.
+    An epoch has two certified cuts (blocks), so over a third of the stake has signed twice, and the node is frozen. Do not
+    restart it, and delete nothing, because its data directory has the proof. Send the output of `ganglion status --json` to the
+    other validators' operators, and stop any node that shares a hotkey with another or runs from an old copy of its data.
 
     The operators must then [agree on one history](recovery/different-results.md#a-fork). The one who has most of it runs
     `ganglion subnet relaunch --force`, and everybody moves with `ganglion subnet switch successor.toml --force`.

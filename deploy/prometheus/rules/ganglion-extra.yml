@@ -25,7 +25,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} missed epochs in the last 15 minutes"
           runbook: |-
-            A certificate was over two epoch lengths late. If one node reports this, check its peers, disk and CPU. If all do, see GanglionStakeNearHalt and GanglionRoundsHigh.
+            An epoch was certified more than two epoch lengths after its deadline. If one node reports this, check its peers, disk and CPU. If all do, see GanglionStakeNearHalt and GanglionRoundsHigh.
           explain: "ganglion explain GanglionEpochsMissed"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionepochsmissed{{ end }}
@@ -65,7 +65,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} averages more than 1.5 agreement rounds per epoch"
           runbook: |-
-            Agreement averages over 1.5 rounds. Check `ganglion epoch list`. Periodic extra rounds mean one validator is down or slow. Constant ones mean the manifest's `propose` and `vote` phases are too short.
+            The validators need more than 1.5 voting rounds on average to agree on a block, where one is normal. Look at `ganglion epoch list`. If extra rounds come at regular intervals, one validator is down or slow when its turn to propose comes. If every epoch has them, the manifest's phases `propose` and `vote` are too short.
           explain: "ganglion explain GanglionRoundsHigh"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionroundshigh{{ end }}
@@ -91,7 +91,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} certifies epochs {{ $value | humanizeDuration }} (p95) after the deadline"
           runbook: |-
-            Certification takes over 2 s (p95). Check GanglionStoreSlow, GanglionExecuteSlow and GanglionRoundsHigh. If none is firing, compare round-trip times between validators.
+            At least one epoch in twenty takes over 2 s from its deadline to its certificate. Check GanglionStoreSlow, GanglionExecuteSlow and GanglionRoundsHigh. If none is firing, compare round-trip times between validators.
           explain: "ganglion explain GanglionCertifySlow"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglioncertifyslow{{ end }}
@@ -129,7 +129,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} had void scoring rounds, in which no score changed"
           runbook: |-
-            Scoring rounds changed no scores. `ganglion rounds` shows whether the miners or the scorer failed, or the node lagged. If one validator reports this, check its connectivity, disk and load. If all do, miners are down or missing `commit_deadline`.
+            The validator's recent scoring rounds were discarded (void), so they changed no scores. `ganglion rounds` shows whether the miners or the scorer failed, or the node lagged. If one validator reports this, check its connectivity, disk and load. If all do, miners are down or missing `commit_deadline`.
           explain: "ganglion explain GanglionRoundsVoid"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionroundsvoid{{ end }}
@@ -141,7 +141,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} computed a result that differs from a {{ $labels.by }} cut"
           runbook: |-
-            The node's result differs from a cut. Compare versions first. If all nodes reject one proposer, that validator is faulty. A node that disagrees with a certified cut exits with code 4, and a restart does not help. Keep its data directory, and run `ganglion epoch replay EPOCH --dir DIR`. If all roots are equal, `ganglion recover` rebuilds its damaged tables. Otherwise report the bug, with the output of `ganglion epoch diff`.
+            The node executed a cut (block), and got another result than the cut states. Compare the nodes' versions first. If all nodes reject one proposer, that validator is faulty. A node that disagrees with a certified cut exits with code 4, and a restart does not help. Keep its data directory, and run `ganglion epoch replay EPOCH --dir DIR`. If all roots are equal, `ganglion recover` rebuilds its damaged tables. Otherwise report the bug, with the output of `ganglion epoch diff`.
           explain: "ganglion explain GanglionResultsDiffer"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionresultsdiffer{{ end }}
@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: "Anchoring on {{ $labels.instance }} needs operator action"
           runbook: |-
-            Anchoring needs attention. Run `ganglion anchor status`. If anchoring is parked, fix the reported cause and run `ganglion anchor retry`. If it is held, fund the account or raise `anchor_fee_cap`.
+            Anchoring needs attention. Run `ganglion anchor status`. If anchoring is parked, it has stopped until you act: fix the reported cause, and run `ganglion anchor retry`. If it is held, it waits for funds or lower fees: fund the account or raise `anchor_fee_cap`.
           explain: "ganglion explain GanglionAnchorParked"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionanchorparked{{ end }}
@@ -166,7 +166,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} read a registry that differs from the subnet's snapshot of the same block"
           runbook: |-
-            The node's registry differs from the subnet's. Either its RPC node is wrong or validators with over 1/3 of stake reported false data. Query another RPC node with `ganglion registry show --height`, using the block from `ganglion registry status`. If it matches the subnet, change `registry_rpc`. Otherwise send both digests to the other operators.
+            The participants that this node read from subtensor differ from those that the subnet imported at the same block. Either its RPC node is wrong or validators with over 1/3 of stake reported false data. Query another RPC node with `ganglion registry show --height`, using the block from `ganglion registry status`. If it matches the subnet, change `registry_rpc`. Otherwise send both digests to the other operators.
           explain: "ganglion explain GanglionRegistryDiffers"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionregistrydiffers{{ end }}
@@ -179,7 +179,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read the registry chain"
           runbook: |-
-            The registry chain is unreadable. The last snapshot stays in force, so stake and permits may become stale. `ganglion registry status` shows whether the `registry_rpc` node is down, serves another chain or has an outdated runtime.
+            The node cannot read the chain from which the subnet takes its participants. The last imported list stays in force, so stake and permits may become stale. `ganglion registry status` shows whether the `registry_rpc` node is down, serves another chain or has an outdated runtime.
           explain: "ganglion explain GanglionRegistryUnread"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionregistryunread{{ end }}
@@ -335,7 +335,7 @@ groups:
         annotations:
           summary: "The weights of {{ $labels.instance }} are {{ $value }} epochs old, more than half the activity cutoff"
           runbook: |-
-            A validator's weights are going stale. At `activity_cutoff` it stops earning. Check whether scoring fails (GanglionWorkerFailing, GanglionRoundsVoid) or its weights are not being applied (`ganglion_reveals_total`, `ganglion weights`).
+            A validator has set no weights for some time, and stops earning once that time reaches `activity_cutoff` epochs. Check whether scoring fails (GanglionWorkerFailing, GanglionRoundsVoid) or its weights are not being applied (`ganglion_reveals_total`, `ganglion weights`).
           explain: "ganglion explain GanglionWeightsOld"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionweightsold{{ end }}
@@ -504,7 +504,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} holds a ledger that is outgrowing its snapshot"
           runbook: |-
-            The ledger has reached a quarter of the largest snapshot; `ganglion status` shows its size. At 256 MiB, snapshots and pruning stop. Only an older subnet's ledger grows like this: raise its rules with `ganglion subnet revise rules=5`.
+            The ledger has grown to 64 MiB or more, and `ganglion status` shows its size. At 256 MiB, snapshots and pruning stop. Only an older subnet's ledger grows like this: raise its rules with `ganglion subnet revise rules=5`.
           explain: "ganglion explain GanglionStateLarge"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstatelarge{{ end }}
@@ -541,7 +541,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees a prize pay what its book does not explain"
           runbook: |-
-            A prize has paid more, or to other accounts, than this referee's book explains, so a quorum may be lying. `ganglion status` names the prize and the amount. Compare with the other referees, and tell the sponsor. `ganglion prize show ADDRESS` gives the terms. Only if they allow an early stop can the sponsor limit the loss with `ganglion prize stop ADDRESS`.
+            A prize has paid more, or to other accounts, than this referee's own record of the miners' earnings (its book) allows, so a quorum of referees may be lying. `ganglion status` names the prize and the amount. Compare with the other referees, and tell the sponsor. `ganglion prize show ADDRESS` gives the terms. Only if they allow an early stop can the sponsor limit the loss with `ganglion prize stop ADDRESS`.
           explain: "ganglion explain GanglionPrizeMismatch"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionprizemismatch{{ end }}
@@ -554,7 +554,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees a prize that is late in paying"
           runbook: |-
-            Pay has been due for over half a slice. Check that a quorum of referees runs and has gas, and that the token is not frozen. `ganglion prize show` lists the referees.
+            A prize's payment is overdue by more than half of the time between payments. With hourly payments, it is over 30 minutes late. Check that enough referees for a quorum are running and have coins for gas, and that the token's issuer has not frozen it. `ganglion prize show` lists the referees.
           explain: "ganglion explain GanglionPrizeLate"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionprizelate{{ end }}
@@ -580,7 +580,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} sees a prize that waits for frozen trials"
           runbook: |-
-            Pay waits for trials that have stopped advancing, and returns to the sponsor when the prize closes. Over half of the stake must evaluate. Run `ganglion rounds` on the validators.
+            Part of a prize cannot be paid until some trials end, and those trials have stopped advancing. If that lasts until the prize closes, the sponsor gets that part back. A trial advances only while validators with over half of the stake score it, so run `ganglion rounds` on the validators to see why they do not.
           explain: "ganglion explain GanglionPrizeFrozen"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionprizefrozen{{ end }}
@@ -593,7 +593,7 @@ groups:
         annotations:
           summary: "The referee of {{ $labels.instance }} cannot go on"
           runbook: |-
-            A referee cannot read its files, the chain or a slice, or cannot send, so it may miss false payments too. `ganglion status` gives the cause. `ganglion prize referee --rpc URL` changes the chain's node.
+            A referee cannot read its files, the chain or the earnings of a payment period, or cannot send transactions. It may then fail to report, and to notice false payments. `ganglion status` gives the cause. `ganglion prize referee --rpc URL` changes the chain's node.
           explain: "ganglion explain GanglionPrizeStalled"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionprizestalled{{ end }}
@@ -619,7 +619,7 @@ groups:
         annotations:
           summary: "Disk syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }} (p95)"
           runbook: |-
-            Disk syncs take over 0.25 s (p95). Every vote waits for one. Use a local SSD, and check for competing writers or a failing disk.
+            At least one disk sync in twenty takes over 0.25 s, and every vote has to wait for one. Use a local SSD, and check for competing writers or a failing disk.
           explain: "ganglion explain GanglionStoreSlow"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstoreslow{{ end }}
@@ -632,7 +632,7 @@ groups:
         annotations:
           summary: "Executing a cut on {{ $labels.instance }} takes {{ $value | humanizeDuration }} (p95)"
           runbook: |-
-            Executing a cut takes over 1 s (p95). The CPU is busy, throttled by a container limit, or too slow for a subnet of this size.
+            At least one cut (block) in twenty takes over 1 s to execute. The CPU is busy, throttled by a container limit, or too slow for a subnet of this size.
           explain: "ganglion explain GanglionExecuteSlow"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionexecuteslow{{ end }}
@@ -722,7 +722,7 @@ groups:
           summary: |-
             The cross-marking headroom of {{ $labels.instance }} is {{ $value | printf "%.2f" }}; at 0 its factor starts to fall
           runbook: |-
-            A validator's agreement or coverage is nearer to the floor than to the standard. Below the floor it loses dividends, once its warm-up is over and `enforce` is true. `ganglion status` names the measure. For agreement, compare the scorer's version, model and settings with the other validators'. For coverage, run `ganglion rounds` and look for `not_marked`, `scorer_slow` and missing rounds.
+            A validator is over halfway from the median validator's results in cross-marking to the point where it would lose dividends. It loses them only once its warm-up is over, and if `enforce` is true. `ganglion status` says which measure is low: agreement, which is how well its scores match the others', or coverage, which is how many of them could be compared. For agreement, compare the scorer's version, model and settings with the other validators'. For coverage, run `ganglion rounds` and look for `not_marked`, `scorer_slow` and missing rounds.
           explain: "ganglion explain GanglionMarkingHeadroomLow"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmarkingheadroomlow{{ end }}
@@ -739,7 +739,7 @@ groups:
         annotations:
           summary: "Cross-marking is suspended{{ with $labels.subnet }} in subnet {{ . }}{{ end }}, so no factor is applied"
           runbook: |-
-            Half of the active stake or more would have factor 0, so no factor is applied and copying weights pays again. `ganglion epoch show` shows which measure fails. Either the validators run different scorers, the task cannot be scored repeatably, or `least_agreement` is too high. Align the scorers, or revise the parameters with `ganglion subnet revise`.
+            Validators with half of the active stake or more fail cross-marking completely. The ledger takes that to mean that the check does not work in this subnet, and penalises nobody, so copying weights pays again. `ganglion epoch show` shows which measure fails. Either the validators run different scorers, the task cannot be scored repeatably, or `least_agreement` is too high. Align the scorers, or revise the parameters with `ganglion subnet revise`.
           explain: "ganglion explain GanglionMarkingSuspended"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmarkingsuspended{{ end }}
@@ -769,7 +769,7 @@ groups:
         annotations:
           summary: "Most epochs{{ with $labels.subnet }} in subnet {{ . }}{{ end }} do not count, so challengers hardly advance"
           runbook: |-
-            In most epochs, validators with half of the stake or more bring no new evaluation, so streaks and trials stand still. Run `ganglion rounds` on the validators to see why their rounds are void.
+            In most epochs, validators with half of the stake or more publish no new scores, so no challenger makes progress against the leader. Run `ganglion rounds` on the validators to see why their rounds are void.
           explain: "ganglion explain GanglionContestStalled"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionconteststalled{{ end }}
@@ -820,7 +820,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} skips most of its {{ $labels.source }} probes"
           runbook: |-
-            Most probes give no result, so miners can cheat users unnoticed. Check the reference model. For source `audit`, also check that `audit_gateways` are reachable and share the validator's `audit_token_file`.
+            Most of the validator's test calls (probes) give no result, so miners can cheat users unnoticed. Check the reference model. For source `audit`, also check that `audit_gateways` are reachable and share the validator's `audit_token_file`.
           explain: "ganglion explain GanglionProbesSkipped"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionprobesskipped{{ end }}
@@ -896,7 +896,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has only {{ $value }} peers in the gossip mesh of {{ $labels.topic }}"
           runbook: |-
-            A gossip mesh has under two peers. Messages arrive late. Peers may score this node poorly or run another version: see GanglionPeerScores and GanglionVersionsDiffer.
+            The node exchanges one kind of gossip message with fewer than two peers, so those messages arrive late. Peers may score this node poorly or run another version: see GanglionPeerScores and GanglionVersionsDiffer.
           explain: "ganglion explain GanglionMeshThin"
           runbook_url: |-
             {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmeshthin{{ end }}

@@ -68,7 +68,7 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} is frozen because {{ $value }} epochs have two certified cuts"
             runbook: |-
-              An epoch has two certified cuts, so over a third of the stake has signed twice, and the node is frozen. Do not restart it, and delete nothing, because its data directory has the proof. Send the output of `ganglion status --json` to the other validators' operators, and stop any node that shares a hotkey with another or runs from an old copy of its data.
+              An epoch has two certified cuts (blocks), so over a third of the stake has signed twice, and the node is frozen. Do not restart it, and delete nothing, because its data directory has the proof. Send the output of `ganglion status --json` to the other validators' operators, and stop any node that shares a hotkey with another or runs from an old copy of its data.
 
               The operators must then agree on one history. The one who has most of it runs `ganglion subnet relaunch --force`, and everybody moves with `ganglion subnet switch successor.toml --force`.
             explain: "ganglion explain GanglionForked"
@@ -437,7 +437,7 @@ spec:
           annotations:
             summary: "{{ $labels.instance }}, which is on standby or has a retired or duplicate key, is down"
             runbook: |-
-              A node without a seat is down: a standby, which now cannot take over, or one that waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is retired, or runs on another node, leave it stopped, and remove its target from Prometheus instead. After a week its role is forgotten, and it pages as GanglionDown.
+              A node that has no seat in the validator set is down: a standby, which now cannot take over, or one that waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is retired, or runs on another node, leave it stopped, and remove its target from Prometheus instead. After a week its role is forgotten, and it pages as GanglionDown.
             explain: "ganglion explain GanglionStandbyDown"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstandbydown{{ end }}
@@ -553,7 +553,7 @@ spec:
           annotations:
             summary: "The disk of {{ $labels.instance }} will be full within four days at the current rate"
             runbook: |-
-              The disk will fill within four days, and a node with a full disk cannot sign. `ganglion db info` shows what the node uses, and `df -h` what is left. Remove other programs' files, grow the volume, or set `archive = false` so that old items are pruned.
+              The disk will fill within four days, and a node with a full disk cannot sign. `ganglion db info` shows what the node uses, and `df -h` what is left. Remove other programs' files, grow the volume, or set `archive = false` so that old epochs are pruned.
             explain: "ganglion explain GanglionDiskSoonFull"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliondisksoonfull{{ end }}
@@ -583,7 +583,7 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} has {{ $value }} unanchored epochs and finalized no anchor for an hour"
             runbook: |-
-              Over 100 epochs await anchoring, which does not affect the subnet. `ganglion anchor status` shows whether the chain is unreachable, fees exceed `anchor_fee_cap` or the account is empty. If it says that anchoring is parked, fix the cause and run `ganglion anchor retry`.
+              Over 100 epochs await anchoring, which does not affect the subnet. `ganglion anchor status` shows whether the chain is unreachable, fees exceed `anchor_fee_cap` or the account is empty. If it says that anchoring is parked, which means stopped until you act, fix the cause and run `ganglion anchor retry`.
             explain: "ganglion explain GanglionAnchorLag"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionanchorlag{{ end }}
@@ -626,7 +626,7 @@ spec:
             summary: |-
               Cross-marking multiplies the dividends of {{ $labels.instance }} by {{ $value | printf "%.3f" }}
             runbook: |-
-              The validator and its delegators are losing dividends to cross-marking, and `ganglion status` names the measure. For agreement, compare the scorer's version, model and settings with the other validators'. For coverage, run `ganglion rounds`, and look for `not_marked`, `scorer_slow` and missing rounds. The measures are moving averages, so the factor recovers only gradually after a fix.
+              The validator and its delegators are losing dividends to cross-marking, and `ganglion status` says which measure is low. Low agreement means that its scores do not match the others', so compare the scorer's version, model and settings with theirs. Low coverage means that too few of its scores could be compared, so run `ganglion rounds`, and look for `not_marked`, `scorer_slow` and missing rounds. The measures are moving averages, so the factor recovers only gradually after a fix.
             explain: "ganglion explain GanglionMarkingFactorLow"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmarkingfactorlow{{ end }}
