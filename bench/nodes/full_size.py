@@ -33,8 +33,8 @@ OPEN_FILES = 1024
 SCORED_MIN = 0.99
 PSS_GIB_MAX = 10
 PSS_VALIDATORS_MAX = 16
-# The rounds for which one validator is stopped. It then listens for its own key for one epoch, and
-# so has no round in that either.
+# The rounds for which one validator is stopped. Doppelganger protection then keeps it from signing
+# for one epoch, so it has no scoring round in that either.
 STOPPED = range(4, 6)
 # Rounds are read after this part of an epoch. They are over then, and a validator that starts has
 # time to catch up before the deadline.

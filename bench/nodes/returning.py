@@ -40,13 +40,13 @@ def measure(binary: Path, own: Path, peers: Path, *, archive: bool) -> Return:
 
 
 def returning(setup: Setup) -> None:
-    """Returning after 5,000 epochs at 256 uids: executing them, and jumping to a snapshot."""
+    """Returning after 5,000 epochs at 256 uids: executing them, and using snapshot sync."""
     own, pruned, full = setup.history(LEFT), setup.history(LATER), setup.history(LATER, "archive")
     executed = measure(setup.binary, own, full, archive=True)
     jumped = measure(setup.binary, own, pruned, archive=False)
     rows = [
         [name, f"{run.seconds:.1f}", f"{run.cpu_seconds:.1f}", f"{run.peak_mib:.0f}"]
-        for name, run in [("Executing", executed), ("Jumping", jumped)]
+        for name, run in [("Executing", executed), ("Snapshot sync", jumped)]
     ]
     table(["Way", "Seconds", "CPU seconds", "Peak memory, MiB"], rows)
     ratio = jumped.seconds / executed.seconds
@@ -55,4 +55,6 @@ def returning(setup: Setup) -> None:
     header = ["Time ratio", "KiB per epoch: log with items", "Results"]
     table(header, [[f"{ratio:.2f}", *(f"{size:.0f}" for size in sizes)]])
     if ratio > TIME_RATIO_MAX or jumped.peak_mib >= MEMORY_MIB_MAX:
-        raise CheckError(f"a jump may take {TIME_RATIO_MAX} of the time, in {MEMORY_MIB_MAX} MiB")
+        raise CheckError(
+            f"snapshot sync may take at most {TIME_RATIO_MAX} of the time, and {MEMORY_MIB_MAX} MiB"
+        )

@@ -116,7 +116,7 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
         return ExitCode::FAILURE;
     }
     if arguments.long_absences && outcome.contests.get(JUMPS) == 0 {
-        eprintln!("no node jumped, so these seeds show nothing about long absences");
+        eprintln!("no node used snapshot sync, so these seeds show nothing about long absences");
         return ExitCode::FAILURE;
     }
     let missing = missing_events(arguments, &outcome);

@@ -208,12 +208,12 @@ impl Simulation {
     }
 
     fn attempt_failed(&mut self, at: usize, error: &JumpError) {
-        self.line(at, || format!("no jump: {error}"));
+        self.line(at, || format!("no snapshot sync: {error}"));
         let node = &self.nodes[at];
         let has_one_history = self.forger.is_none() && self.checkers.safety;
         match error {
             JumpError::Conflict(_) if has_one_history && node.is_honest() => {
-                self.checkers.report("chain", format!("node {at} refuses to jump: {error}"));
+                self.checkers.report("chain", format!("node {at} refuses a snapshot: {error}"));
             }
             // The error came from a power cut, so the process must end.
             JumpError::Store(error) if node.disk.is_cut_off() => self.store_failed(at, error),

@@ -8,7 +8,7 @@ use crate::checkers::wire::{self, short};
 /// Describes an encoded item.
 pub(crate) fn item(bytes: &[u8]) -> String {
     let Ok(item) = proto::Item::decode(bytes) else {
-        return format!("says {} bytes of junk", bytes.len());
+        return format!("sends {} bytes of junk", bytes.len());
     };
     let id = short(&wire::item_id(&item));
     let body = item.body.as_slice();
@@ -21,14 +21,14 @@ pub(crate) fn item(bytes: &[u8]) -> String {
             let epoch = proto::WeightReveal::decode(body).unwrap_or_default().epoch;
             format!("shows weights of epoch {epoch} by {id}")
         }
-        kind => format!("says {id} of kind {kind}"),
+        kind => format!("sends {id} of kind {kind}"),
     }
 }
 
 /// Describes an encoded agreement message.
 pub(crate) fn message(bytes: &[u8]) -> String {
     let Some(message) = wire::message(bytes) else {
-        return format!("says {} bytes of junk", bytes.len());
+        return format!("sends {} bytes of junk", bytes.len());
     };
     match message {
         Message::Vote(vote) => {
@@ -38,7 +38,7 @@ pub(crate) fn message(bytes: &[u8]) -> String {
             let name = short(&vote.signer);
             let epoch = body.epoch;
             let round = body.round;
-            format!("says {kind} {cut} of {name}, epoch {epoch} round {round}")
+            format!("sends {kind} {cut} of {name}, epoch {epoch} round {round}")
         }
         Message::Proposal(proposal) => {
             let body = proposal.body.unwrap_or_default();
@@ -46,10 +46,10 @@ pub(crate) fn message(bytes: &[u8]) -> String {
             let epoch = body.epoch;
             let round = body.round;
             let polka = body.pol_round.checked_sub(1);
-            format!("says proposal {cut}, epoch {epoch} round {round}, polka {polka:?}")
+            format!("sends proposal {cut}, epoch {epoch} round {round}, polka {polka:?}")
         }
         Message::Polka(polka) => format!(
-            "says polka {} of {} prevotes, epoch {} round {}",
+            "sends polka {} of {} prevotes, epoch {} round {}",
             short(&polka.cut),
             polka.signatures.len(),
             polka.epoch,
@@ -59,8 +59,8 @@ pub(crate) fn message(bytes: &[u8]) -> String {
             let votes = certificate.votes.len();
             let epoch = certificate.epoch;
             let round = certificate.round;
-            format!("says round certificate of {votes} votes, epoch {epoch} round {round}")
+            format!("sends round certificate of {votes} votes, epoch {epoch} round {round}")
         }
-        Message::List(item) => format!("says list {}", short(&wire::item_id(&item))),
+        Message::List(item) => format!("sends list {}", short(&wire::item_id(&item))),
     }
 }

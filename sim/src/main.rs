@@ -54,10 +54,10 @@ struct Arguments {
     /// Version of the ledger's rules. Injected bugs always use `pinned`
     #[arg(long, value_enum, default_value_t, conflicts_with = "planted")]
     rules: RulesChoice,
-    /// Skip the seeds that have no records, burn, leader rule or competition
+    /// Run only seeds with records, a burn, the leader rule or a competition
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     optional_rules: bool,
-    /// Skip the seeds that have no heartbeats, limit on entering stake and restaking
+    /// Run only seeds with heartbeats, the limit on a new validator's stake, and restaking
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     seat_rules: bool,
     /// Skip the seeds that have no cross-marking, and fail if no mark is compared
@@ -66,8 +66,8 @@ struct Arguments {
     /// Run subnets with tracks, by adding 1000000000 to each seed
     #[arg(long, conflicts_with_all = ["mode", "rules"])]
     tracks: bool,
-    /// Run without archives, and stop nodes until their peers have pruned. Fail if none uses
-    /// snapshot sync
+    /// Run without archive nodes, and stop nodes until their peers have pruned what they missed.
+    /// Fail if none uses snapshot sync
     #[arg(long, conflicts_with = "planted")]
     long_absences: bool,
     /// Run only every N-th seed a second time to compare the traces
@@ -124,8 +124,8 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// Let an outsider with 1 % of the stake attack a subnet with the launch guide's values, on the
-    /// ledger alone. Exits with 1 if an attack succeeds
+    /// Let an outsider with 1 % of the stake attack the ledger of a public subnet. Exits with 1 if
+    /// an attack succeeds
     Strangers {
         #[command(flatten)]
         options: strangers::Options,
@@ -133,8 +133,8 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// Let miners stay away or take scorers down, and scorers fail by themselves. Exits with 1 if an
-    /// invariant of scoring is violated
+    /// Test scoring with miners that are absent or crash the scorer, and scorers that fail by
+    /// themselves. Exits with 1 if an invariant of scoring is violated
     Scoring {
         /// Run every seed from A up to but excluding B
         #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..100")]
@@ -143,8 +143,8 @@ enum Command {
         #[arg(long)]
         trace: bool,
     },
-    /// Give validators slow disks and pauses, beside a miner that copies. Exits with 1 if a miner pays
-    /// for their lag, or epochs stop
+    /// Give validators slow disks and pauses, while one miner copies another's answers. Exits with
+    /// 1 if a miner pays for their lag, or epochs stop
     Lag {
         /// Run every seed from A up to but excluding B
         #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..100")]

@@ -57,7 +57,7 @@ impl Simulation {
         if self.checkers.checkpoint(epoch).is_none_or(|(_, id)| id != cut.id())
             && self.forger.is_some()
         {
-            return self.checkers.report("checkpoint", format!("node {at} jumps to a false cut"));
+            return self.checkers.report("checkpoint", format!("node {at} syncs to a false cut"));
         }
         node.skipped.push(own + 1..=epoch);
         match adopt(&mut runner.host_mut().writer, jump) {
@@ -65,7 +65,7 @@ impl Simulation {
             Ok(true) => {
                 node.joined = self.now;
                 self.users.events.count(JUMPS, node.is_honest().into());
-                self.line(at, || format!("JUMP from epoch {own} to {epoch}"));
+                self.line(at, || format!("SNAPSHOT SYNC from epoch {own} to {epoch}"));
                 self.kill(at, Crash::Killed);
                 self.push(2, Event::Start(at));
             }

@@ -527,7 +527,7 @@ impl Simulation {
             .filter_map(|node| node.byzantine.as_mut())
             .for_each(ByzantineNode::on_faults_stopped);
         debug_assert_eq!(Weather::FAIR.loss, 0);
-        self.line(99, || "the network is mended".into());
+        self.line(99, || "the network is repaired".into());
     }
 
     /// Returns whether operations have raised the Byzantine and silent stake to a third of a

@@ -129,7 +129,7 @@ enum Trial {
     Nat,
     /// Fifteen nodes join from clouds, containers, homes and IPv6, over slow and lossy links
     Internet,
-    /// Forty nodes with lean miners, through which alone two validators reach the others
+    /// Forty nodes, among which two validators reach the others only through miners
     Routing,
     /// Clocks jump and drift, on one node and on all
     Clocks,

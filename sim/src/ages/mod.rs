@@ -59,7 +59,7 @@ fn run(seed: u64, events: &mut Contests) -> Result<(), Failure> {
     events.count("peers with different milestones", usize::from(one? != other?));
     let away = Peer::keeping_all(&left, random)?;
     for peers in [&[&first][..], &[&second, &first]] {
-        require(real.has(&away.jump(peers, None)?), "a returning node jumps to a false cut")?;
+        require(real.has(&away.jump(peers, None)?), "a returning node syncs to a false cut")?;
     }
 
     // A node that joined by milestones must be able to lead the next newcomer.

@@ -96,7 +96,7 @@ impl fmt::Display for History {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,
-            "epoch (! near an incident) | each validator's scored tasks by miner (B barred),"
+            "epoch (! near an incident) | each validator's scored tasks by miner (S suspended),"
         )?;
         writeln!(f, "its weights and its pay in percent | the miners' pay")?;
         for (&epoch, certified) in &self.epochs {
@@ -106,7 +106,7 @@ impl fmt::Display for History {
                 write!(f, "| ")?;
                 for miner in 0..self.hotkeys.len() {
                     match self.score(validator, epoch, miner).tasks {
-                        _ if self.bars.contains(&(validator, epoch, miner)) => write!(f, "B")?,
+                        _ if self.bars.contains(&(validator, epoch, miner)) => write!(f, "S")?,
                         0 => write!(f, ".")?,
                         tasks => write!(f, "{tasks}")?,
                     }

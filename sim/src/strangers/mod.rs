@@ -1,8 +1,8 @@
-//! A stranger with 1 % of the stake and one core attacks what participants share in the ledger
+//! An attacker with 1 % of the stake and one core tries to exhaust the ledger's shared resources
 //! (`docs/spec/shared.md`). The production ledger and pool run without a network or signatures.
 //!
-//! `ganglion-sim strangers` runs every attack with the launch guide's values. Each seed under
-//! rules 3 also runs one of them in a small subnet.
+//! `ganglion-sim strangers` runs every attack on a subnet from `subnet new --public --rules 3`.
+//! Each seed under rules 3 also runs one of them in a small subnet.
 
 mod invariants;
 mod subnet;
@@ -136,7 +136,7 @@ pub struct Report {
     pub rows: Vec<Row>,
 }
 
-/// Runs the attacks with the launch guide's values. `progress` gets the attacks done and all.
+/// Runs the attacks at full size, calling `progress` with the finished and total counts.
 pub fn measure(options: &Options, progress: impl Fn(usize, usize)) -> Report {
     let is_chosen = |(name, _): &&Attack| {
         options.attack.is_empty() || options.attack.iter().any(|chosen| chosen == name)

@@ -18,7 +18,7 @@ use crate::simulation::GENESIS;
 pub(super) const FOUNDERS: u64 = 4;
 /// The genesis stake, in rao.
 pub(super) const STAKE: u64 = 4_000 * Rao::PER_UNIT;
-/// The key of the stranger's first account, which has 1 % of the stake.
+/// The key of the attacker's first account, which has 1 % of the stake.
 pub(super) const STRANGER: u64 = 1_000;
 /// The hashes of one core in a second. A registration takes 2 s, as with a real subnet's default
 /// difficulty, but both figures are 100,000 times smaller.
@@ -224,7 +224,7 @@ impl Subnet {
         (0..epochs).try_for_each(|_| self.close())
     }
 
-    /// Gives each of `accounts` an amount from the stranger's first account.
+    /// Gives each of `accounts` an amount from the attacker's first account.
     pub(super) fn fund(&mut self, accounts: &[Coldkey], amount: u64) -> Result<(), String> {
         for group in accounts.chunks(16) {
             for to in group {

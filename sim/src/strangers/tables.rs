@@ -1,4 +1,4 @@
-//! A stranger fills the ledger's tables and the pool.
+//! An attacker fills the ledger's tables and the pool.
 
 use ganglion_consensus::internal::{ENTRIES_MAX, entries, opening_fee};
 use ganglion_consensus::ledger::{Outcome, select};
@@ -15,7 +15,7 @@ fn sybils(count: u64) -> Vec<Coldkey> {
     (SYBILS..SYBILS + count).map(coldkey).collect()
 }
 
-/// The stranger opens accounts until its funds are gone, 256 in an epoch.
+/// The attacker opens accounts until its funds are gone, 256 in an epoch.
 pub(super) fn accounts(scale: &Scale) -> Finding {
     let mut manifest = manifest(scale, 4);
     // A short run starts just below the number of entries from which there is a fee.
@@ -78,7 +78,7 @@ fn rotate_between_delegations(subnet: &mut Subnet) -> Result<(), String> {
     })
 }
 
-/// The stranger takes every delegator's place, and withdraws a rao from each in every epoch.
+/// The attacker takes every delegator's place, and withdraws a rao from each in every epoch.
 pub(super) fn delegations(scale: &Scale) -> Finding {
     let mut manifest = manifest(scale, 4);
     manifest.accounts.push((coldkey(HONEST), Rao::new(Rao::PER_UNIT)));

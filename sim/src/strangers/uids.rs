@@ -1,4 +1,4 @@
-//! A stranger competes for uids.
+//! An attacker competes for uids.
 
 use ganglion_types::op::consent_hash;
 use ganglion_types::{Operation, Rao, Role, Signature};
@@ -9,7 +9,7 @@ use super::subnet::{
 use super::{Finding, Scale, require, units};
 
 const NEWCOMER: u64 = 2_000;
-/// The first of the keys that the stranger registers.
+/// The first of the keys that the attacker registers.
 const FLOOD: u64 = 10_000;
 
 /// Three quarters of the uids register at once, each with one core.
@@ -49,7 +49,7 @@ pub(super) fn flood_when_all_are_paid(scale: &Scale) -> Finding {
     Ok(format!("{text}; no uid is available in {closed} of {} epochs", 3 * scale.immunity))
 }
 
-/// One uid is scarce, and the stranger replaces one of its own by burn in every epoch.
+/// One uid is scarce, and the attacker replaces one of its own by burn in every epoch.
 pub(super) fn revolving(scale: &Scale) -> Finding {
     let taken = u64::from(scale.uids) * 7 / 8;
     let mut subnet = Subnet::new(manifest(scale, taken - FOUNDERS))?;
@@ -76,7 +76,7 @@ struct Flood {
     text: String,
 }
 
-/// The stranger registers for three immunity periods, with one core and with a third of its funds
+/// The attacker registers for three immunity periods, with one core and with a third of its funds
 /// in each.
 fn flood_among(scale: &Scale, miners: u64) -> Result<Flood, String> {
     let mut subnet = Subnet::new(manifest(scale, miners))?;
@@ -132,7 +132,7 @@ fn burn(subnet: &mut Subnet, number: u64, role: Role) {
     );
 }
 
-/// Without approval, the stranger stakes one rao on each of an eighth of the uids.
+/// Without approval, the attacker stakes one rao on each of an eighth of the uids.
 pub(super) fn dust_validators(scale: &Scale) -> Finding {
     let count = u64::from(scale.uids / 8);
     let mut manifest = manifest(scale, u64::from(scale.uids) - FOUNDERS - 2 * count);

@@ -47,7 +47,7 @@ pub(super) fn stale_approvals(scale: &Scale) -> Finding {
     Ok("no late approval brings a replaced package back".into())
 }
 
-/// Adopts a snapshot of the followed chain in which the first miner has the hotkey `miner`.
+/// Imports a snapshot of the followed chain in which the first miner has the hotkey `miner`.
 fn adopt(subnet: &mut Subnet, height: u64, miner: Hotkey) -> Result<(), String> {
     let member = |number: u64| ExternalMember {
         uid: Uid::new(number as u16),
@@ -73,7 +73,7 @@ fn adopt(subnet: &mut Subnet, height: u64, miner: Hotkey) -> Result<(), String> 
     }
     subnet.close()?;
     let adopted = subnet.state.external().map(|external| external.point.height);
-    require(adopted == Some(height), || format!("the snapshot of block {height} is not adopted"))
+    require(adopted == Some(height), || format!("the snapshot of block {height} is not imported"))
 }
 
 fn vote_by_hotkey(subnet: &mut Subnet, number: u64, operation: Operation) {

@@ -104,8 +104,8 @@ fn jumps(trial: &Trial, report: &mut Report) {
         let role = role.name();
         report.figure(&format!("{role}s that jumped"), count);
         report.require((count > 0) == trial.plan.is_full, || match count {
-            0 => format!("no {role} jumped to a snapshot"),
-            _ => format!("a {role} jumped, although no items were pruned"),
+            0 => format!("no {role} used snapshot sync"),
+            _ => format!("a {role} used snapshot sync, although no items were pruned"),
         });
     }
 }

@@ -61,7 +61,7 @@ pub(super) fn run(trial: &mut Trial, options: &Options, points: usize) -> anyhow
     })?;
     trial.add_figures(NAME, &recording, &outcomes);
     let has_both = reached.contains(&LEFT) && reached.last() >= Some(&SNAPSHOT);
-    ensure!(has_both || points.len() < 30, "the points missed one side of the jump: {reached:?}");
+    ensure!(has_both || points.len() < 30, "the points missed one side of the sync: {reached:?}");
     Ok(())
 }
 

@@ -35,7 +35,7 @@ fn check_return(step: &Step, total: u64) -> Check {
     let members = step.after.participants.iter().filter(|(_, row)| voters.contains(&&row.coldkey));
     let support: u64 = members.map(|(uid, _)| step.after.stake(*uid)).sum();
     require(support * 3 > total * 2 && step.epoch <= before.until, || {
-        format!("{support} of {total} rao of stake decide a return from {before:?}")
+        format!("{support} of {total} rao of stake decide a rollback from {before:?}")
     })
 }
 

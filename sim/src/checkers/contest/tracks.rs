@@ -164,7 +164,7 @@ fn way_back(step: &Step) -> Check {
     let former = step.after.upgrade.as_ref().and_then(|upgrade| upgrade.former_tracks.as_ref());
     let is_recorded = former.is_some_and(|former| former.tracks == *before);
     require(!is_revised || is_recorded == (step.after.extensions().rules >= 5), || {
-        format!("a return would restore {former:?}, and not {before:?}")
+        format!("a rollback would restore {former:?}, and not {before:?}")
     })
 }
 

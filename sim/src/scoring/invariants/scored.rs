@@ -52,7 +52,7 @@ impl Validator<'_> {
                 (outage.start..outage.end + self.search_epochs()).contains(&epoch)
             });
             require(is_guilty || is_judge_down, || {
-                format!("bars the harmless miner {miner} in epoch {epoch}")
+                format!("suspends the harmless miner {miner} in epoch {epoch}")
             })
         })
     }
