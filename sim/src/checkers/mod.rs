@@ -26,8 +26,21 @@
 //! | `eras` | each header commits to all earlier epochs under rules 3, and an era's totals are the sums of its payments |
 //! | `milestones` | nodes return and join among pruned peers, and never follow departed keys; see `ages` |
 //! | `seats` | only absent validators are unseated, never a connected honest one; no newcomer grows to a third; the emission halves on time |
+//! | `resume` | if every validator runs, the subnet continues; a validator is mute only with cause, and does not resume by itself after a vote that its watermark or a peer shows |
+//! | `restore` | no validator signs while every running node has lost its disk; the subnet continues once an intact node returns, or one is resumed |
+//! | `checkpoint` | no node stores a cut that contradicts its checkpoint, or follows departed keys without comparing; it finds a proven conflict, and catches up once a checkpoint decides |
+//! | `halt`, `store`, `start`, `liveness` | honest nodes never halt, write epochs out of order or lose retained results; they always restart without a rebuild, and resume certifying |
 //!
 //! Liveness is checked by [`crate::simulation`].
+//!
+//! A run's last phase can destroy a validator's slashing-protection data, so the checkers then make
+//! these exceptions:
+//!
+//! * A key that lost its record may contradict itself in that open epoch, reuse item numbers, and
+//!   count a supplied weight vector once more. `medium` skips its node until it has recovered.
+//! * `opening` does not demand timely reveals, and `justice` forgets pending offences when a node
+//!   is switched off.
+//! * If a lost vote makes a third of the stake faulty, only `resume` and `start` remain.
 
 pub mod chain;
 mod contest;
