@@ -208,7 +208,7 @@ fn reasons_not_ready(
 ///
 /// A halt is only a warning: a load balancer must not drop the nodes that can report it.
 fn warnings(now: &Snapshot, condition: &Condition, notices: &[Notice]) -> Vec<String> {
-    let halt = problem(notices, "halted");
+    let halt = notices.iter().find(|it| it.code == "halted").map(|it| it.text.clone());
     let low_stake = if halt.is_none() { low_stake_warning(now, condition) } else { None };
     let others = ledger_warnings(now).into_iter().chain(missed_warning(now));
     let not_scoring = notices

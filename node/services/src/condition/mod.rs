@@ -26,7 +26,7 @@ use ganglion_subnet::close::progress::ClosingProgress;
 use ganglion_subnet::internal::SigningState;
 use ganglion_subnet::{Certified, Now};
 use ganglion_types::internal::TrackId;
-use ganglion_types::{Hotkey, Item, ItemId};
+use ganglion_types::{Epoch, Hotkey, Item, ItemId};
 
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
 use self::own_work::OwnWork;
@@ -221,7 +221,9 @@ impl Monitor {
                 if signing_state(&self.view).is_some_and(SigningState::is_mute) {
                     text.insert_str(0, MUTE);
                 }
-                halt = Some((Level::Problem, text));
+                // Founders start their nodes at different times, so a late first epoch is normal.
+                let has_begun = self.state.epoch() > Epoch::GENESIS;
+                halt = Some((if has_begun { Level::Problem } else { Level::Warning }, text));
             }
         } else {
             self.tracker.reset();
@@ -338,6 +340,9 @@ const MUTE: &str = "This validator is mute. If all others run, the quorum needs 
     keys history resume --help`. ";
 
 fn halted_at(state: &State) -> String {
+    if state.epoch() == Epoch::GENESIS {
+        return "The subnet is waiting for its first epoch".into();
+    }
     let since = show_time(state.chain().time / 1_000 * 1_000);
     format!("The subnet is halted at epoch {} ({since})", state.epoch())
 }

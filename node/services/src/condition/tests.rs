@@ -195,6 +195,26 @@ fn a_node_that_starts_during_a_halt_reports_it() {
 }
 
 #[test]
+fn a_late_first_epoch_is_a_warning_and_a_later_halt_is_a_problem() {
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    let stall = |node: &mut Node| {
+        node.sign(&[1], 0);
+        node.wait(30_000);
+        node.view.notices().list().into_iter().find(|notice| notice.code == "halted").unwrap()
+    };
+
+    let late = stall(&mut node);
+    assert_eq!(late.level, Level::Warning);
+    assert!(late.text.contains("first epoch") && !late.text.contains("halted"), "{}", late.text);
+
+    node.sign(&ALL, 0);
+    node.certify(Vec::new());
+    let halt = stall(&mut node);
+    assert_eq!(halt.level, Level::Problem);
+    assert!(halt.text.contains("halted at epoch 1"), "{}", halt.text);
+}
+
+#[test]
 fn within_a_long_epoch_only_a_member_that_cannot_be_dialed_again_is_missing() {
     let mut node = Node::new(OBSERVER, 4, 3_600_000);
     node.epoch(&ALL);

@@ -423,7 +423,7 @@ impl Enrollment {
     pub(crate) fn found(&self, client: &Client) -> Result<(), Failure> {
         if client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch == 0) {
             output::note(
-                "This node has no epoch yet. The subnet is halted until founders with over 2/3 of \
+                "This node has no epoch yet. The subnet starts once founders with over 2/3 of \
                  the stake run their nodes.",
             );
         }
