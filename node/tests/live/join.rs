@@ -8,20 +8,27 @@ use ganglion::testnet::internal::{Launched, log_to};
 use crate::support::polling::until;
 use crate::support::process::{Node, subnet_of_two};
 use crate::support::run::Ganglion;
+use crate::support::terminal::Terminal;
 
 /// Ports that the system chooses.
 const PORTS: [&str; 4] = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
 
-#[test]
-fn join_registers_only_after_confirmation() {
-    let (founder, home) = (Ganglion::new(), Ganglion::new());
-    subnet_of_two(&founder, "2s");
+/// Starts the validator of a subnet in which registering takes little work.
+fn start_subnet(founder: &Ganglion) -> Node {
+    subnet_of_two(founder, "2s");
     let manifest = fs::read_to_string(founder.path("s.toml")).unwrap();
     let easy = manifest.replace("min_difficulty = 10000000", "min_difficulty = 1000");
     founder.file("s.toml", &easy, 0o600);
-    let (_, api) = Node::init(&founder, "v", "default", &[]);
-    let node = Node::run(&founder, "default", &api, &[]);
+    let (_, api) = Node::init(founder, "v", "default", &[]);
+    let node = Node::run(founder, "default", &api, &[]);
     node.until_epoch(1);
+    node
+}
+
+#[test]
+fn join_registers_only_after_confirmation() {
+    let (founder, home) = (Ganglion::new(), Ganglion::new());
+    let node = start_subnet(&founder);
     let invited = founder.run(&["subnet", "invite"]);
     assert!(invited.err.contains("works only on this machine"), "{invited:?}");
     let public = founder.run(&["subnet", "invite", "--address", "node.example.org:7800"]);
@@ -39,4 +46,26 @@ fn join_registers_only_after_confirmation() {
         assert_eq!(joining.ended(), None, "{}", fs::read_to_string(&log).unwrap());
         rows() >= 3
     });
+}
+
+#[test]
+fn a_new_coldkey_signs_the_payout_address_without_a_second_password() {
+    let founder = Ganglion::new();
+    let _node = start_subnet(&founder);
+    let home = Ganglion::new();
+    let password = home.file("password", "open sesame\n", 0o600);
+    let line = format!(
+        "join {} --worker digits-majority --yes --threads 1 --password-file {password} \
+         --payee 1:0x70997970C51812dc3A010C7d01b50e0d17dc79C8",
+        founder.ok(&["subnet", "invite"]).trim()
+    );
+    let words = Vec::from_iter(line.split(' ').chain(PORTS));
+    let mut join = Terminal::start(home.command(&words));
+
+    // Any further use of the password now fails.
+    join.until("Press Enter");
+    home.file("password", "another one\n", 0o600);
+    join.answer("Press Enter", "");
+    join.until("on chain 1 go to 0x7099");
+    join.until("Joined.");
 }

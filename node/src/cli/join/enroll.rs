@@ -132,8 +132,10 @@ impl Enrollment {
         let status = poll(&client, |report| {
             Ok(syncing::progress(&report).map_or(Step::Done(report.status), Step::Waiting))
         })?;
+        let enrolled = self.enroll(&client);
+        key_cache::forget_coldkey();
         // Keep an already registered node running after a failure, because others may depend on it.
-        match self.enroll(&client) {
+        match enrolled {
             Err(failure)
                 if status.uid.is_some() && (self.args.submit.is_none() || self.args.once) =>
             {
@@ -186,6 +188,8 @@ impl Enrollment {
             self.publish_name(client, name).unwrap_or_else(&mut go_on);
         }
         self.publish_payee(client).unwrap_or_else(&mut go_on);
+        // The next step can wait for days.
+        key_cache::forget_coldkey();
         let dir = &self.config.data_dir;
         let staked = match self.args.stake {
             Some(stake) if self.args.once => {

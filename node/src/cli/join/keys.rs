@@ -6,7 +6,7 @@ use ganglion_types::Coldkey;
 
 use super::args::JoinArgs;
 use super::terminal;
-use crate::cli::common::address;
+use crate::cli::common::{address, key_cache};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -164,6 +164,7 @@ pub(crate) fn create_coldkey(
 
     let path = global.home().key_file(KeyKind::Coldkey, COLDKEY_NAME)?;
     write(KeyKind::Coldkey, &path, &pair, &password)?;
+    key_cache::offer_coldkey(&pair);
     output::note(if is_interactive {
         "Back up that file, or keep the phrase safe: nothing else can recover your rewards."
     } else {

@@ -33,10 +33,11 @@ pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::meter::Meter;
-use crate::cli::common::{address, progress};
+use crate::cli::common::{address, key_cache, progress};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::founder;
 use crate::cli::operate::{self, init, run};
+use crate::cli::wallet::payee::Payee;
 use crate::cli::{Global, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::diagnostics::Code;
@@ -58,6 +59,10 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
     }
     let Some(manifest) = locate(global, &mut args, &mut invitation)? else { return Ok(()) };
 
+    // The address can be signed only once the node has synced, and knows the prize's chain.
+    if matches!(args.payee, Some(Payee::Unsigned(..))) {
+        key_cache::expect_coldkey();
+    }
     let (hotkey, role) = prepare(global, &mut args, &invitation, &manifest)?;
     founder::forget_new_key(global, &hotkey.hotkey());
     founder::note_if_founder(&resolve(global, &args)?, &manifest, &hotkey.hotkey());

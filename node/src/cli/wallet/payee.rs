@@ -15,12 +15,13 @@ use super::sending::{SendArgs, Sender, unless_busy};
 use crate::api::Client;
 use crate::cli::common::address::{coldkey_or_default, local_key};
 use crate::cli::common::api::with_hint;
+use crate::cli::common::key_cache;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::prize::show::own_coldkey;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::keys::{KeyFile, KeyKind, KeyPair};
+use crate::keys::{KeyKind, KeyPair};
 use crate::units::{now_ms, show_time};
 
 /// Four times the pages that a node can have.
@@ -216,7 +217,7 @@ fn sign(
     (chain, account): (u64, Account),
 ) -> Result<Note, Failure> {
     let (path, _) = local_key(global, KeyKind::Coldkey, coldkey)?;
-    let pair = KeyFile::load(&path, KeyKind::Coldkey, &password.source())?;
+    let pair = key_cache::load(&path, KeyKind::Coldkey, &password.source())?;
     Ok(Note::sign(pair.signing_key(), chain, account, now_ms()))
 }
 
