@@ -8,13 +8,13 @@ use ganglion_config::package::{self, Consent};
 use ganglion_project::internal::{Host, Reader};
 use ganglion_types::internal::{Rules, Tracks};
 use ganglion_types::package::{PARAM, PackageId};
-use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, TaskParams};
+use ganglion_types::{Epoch, ExtensionOp, Operation, TaskParams};
 
 use crate::cli::dev::joined::Joined;
 use crate::cli::dev::lineup::Project;
+use crate::cli::dev::own_subnet::OwnSubnet;
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
-use crate::cli::launch::public;
 use crate::cli::package::pack;
 use crate::cli::review::diff::{self, Diff};
 use crate::cli::subnet::voter::{Voter, VoterArgs};
@@ -131,16 +131,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
 }
 
 fn require_same_subnet(project: &Project, node: &Joined) -> Result<(), Failure> {
-    let launched = crate::manifest::load(&project.dir.join(public::MANIFEST)).ok();
-    // A relaunch changes the id, but not the name.
-    let is_other = |launched: &Manifest| {
-        launched.subnet_id().to_hex() != node.subnet
-            && (node.manifest.succession().is_none() || launched.name != node.manifest.name)
-    };
-    let task = project.tested.as_ref().map(|tested| &tested.manifest.task.task_type);
-    if launched.is_some_and(|it| is_other(&it))
-        || task.is_some_and(|task| *task != node.manifest.task.task_type)
-    {
+    if !OwnSubnet::of(&project.dir, project.tested.as_ref()).fits(&node.subnet, &node.manifest) {
         let name = ganglion_base::text::line(&node.manifest.name);
         let message =
             format!("the node belongs to {name}, but the project's subnet.toml or task does not");

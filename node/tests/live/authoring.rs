@@ -317,6 +317,36 @@ fn a_node_in_the_environment_does_not_replace_the_project() {
 }
 
 #[test]
+fn dev_tests_a_command_on_the_node_of_the_projects_subnet() {
+    let home = project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
+    let launch = |name: &str| {
+        let api = format!("127.0.0.1:{}", free_port());
+        let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
+        let report = json_of(&home, &format!("{LAUNCH} --yes --name {name} {flags}"));
+        let node = Node::run(&home, report["node"].as_str().unwrap(), &api, &[]);
+        node.until_epoch(1);
+        node
+    };
+    let dev = |flags: &str| {
+        let script = home.path("wine/multiply.sh");
+        run(&home, &format!("dev wine --once {flags} -- /bin/sh {}", script.display())).err
+    };
+    let _default = launch("beer");
+    fs::remove_file(home.path("wine/subnet.toml")).unwrap();
+    let own = launch("wine");
+
+    let notes = dev("");
+    assert!(notes.contains("in force on wine"), "{notes}");
+    let notes = dev("--node default");
+    assert!(notes.contains("in force on beer") && !notes.contains("this project's"), "{notes}");
+
+    drop(own);
+    let notes = dev("");
+    assert!(notes.contains("belongs to beer, which is not this project's subnet"), "{notes}");
+}
+
+#[test]
 fn code_and_tracks_are_played_proposed_and_undone_together() {
     let home = project();
     edit(&home, "wine/testnet.toml", "'1m'", "'2s'");

@@ -97,6 +97,11 @@ impl ApiArgs {
         flags.map(|(flag, value)| format!(" {flag} {}", shell_word(&value))).collect()
     }
 
+    /// Returns these flags with another `--node`.
+    pub(crate) fn with_node(&self, node: String) -> Self {
+        Self { node, ..self.clone() }
+    }
+
     /// Returns whether a flag or the environment names a node.
     pub(crate) fn is_given(&self) -> bool {
         self.api.is_some() || self.data_dir.is_some() || self.node != "default"

@@ -2,6 +2,7 @@
 
 pub(crate) mod joined;
 pub(crate) mod lineup;
+pub(crate) mod own_subnet;
 pub(crate) mod rival;
 pub(crate) mod stderr;
 
@@ -160,16 +161,18 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
         .with_hint("Omit --test-data, or use it in a project with a testnet.toml."));
     }
 
-    let node = if uses_node { args.api.local_config(global) } else { None };
+    let api =
+        if uses_node { own_subnet::select_node(global, &args.api, &dir) } else { args.api.clone() };
+    let node = if uses_node { api.local_config(global) } else { None };
     let host = Host::resolve(&args.host, global.home().path(), node.as_ref())?;
-    let session = Session { global, args, dir, host, uses_node, leaders: Leaders::default() };
+    let session = Session { global, args, api, dir, host, uses_node, leaders: Leaders::default() };
     if args.once {
         return report(global, args, session.play(None).await.map(Option::unwrap_or_default));
     }
 
     // No edit would cure a missing node.
     if uses_node {
-        Joined::running(global, &args.api)?;
+        Joined::running(global, &session.api)?;
     }
     loop {
         let watched = session.watch();
@@ -219,6 +222,8 @@ async fn until_edited(
 struct Session<'a> {
     global: &'a Global,
     args: &'a DevArgs,
+    /// Selects the node, which may be another than the default one of `args`.
+    api: ApiArgs,
     dir: PathBuf,
     host: Host,
     uses_node: bool,
@@ -294,7 +299,7 @@ impl Session<'_> {
 
     /// Runs the user's miner in the subnet of the node, whose revisions are read again each time.
     async fn play_joined(&self, watched: Option<&Watched>, time: Duration) -> Played {
-        let node = Joined::running(self.global, &self.args.api)?;
+        let node = Joined::running(self.global, &self.api)?;
         let name = ganglion_base::text::line(&node.manifest.name).into_owned();
         output::note(&format!("Using the package and params in force on {name}."));
         let package = node.install(self.global, &self.host).await?;
