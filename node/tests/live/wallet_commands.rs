@@ -271,6 +271,30 @@ fn rotate_moves_uid_to_new_hotkey() {
 }
 
 #[test]
+fn voters_are_warned_of_a_revision_that_turns_the_leader_rule_on() {
+    const WARNING: &str = "a single dishonest validator";
+    let world = fast_subnet(&[100; 4], 1);
+    let ganglion = home(&[0, 1, 2]);
+    let run = |line: &str| {
+        let output = run_against(&ganglion, &world, &Vec::from_iter(line.split(' ')));
+        assert_eq!(output.code, 0, "{line}: {output:?}");
+        output
+    };
+
+    run("subnet revise records.per_uid=4 --coldkey c0");
+    assert!(!run("review").out.contains(WARNING));
+    assert!(run("subnet revise payout.leader=true --coldkey c1").err.contains(WARNING));
+
+    for line in ["review", "subnet revisions"] {
+        assert_eq!(run(line).out.matches(WARNING).count(), 1, "{line}");
+    }
+    for line in ["review --approve", "subnet approve"] {
+        assert!(!run(&format!("{line} 1 --coldkey c2 --dry-run")).err.contains(WARNING), "{line}");
+        assert!(run(&format!("{line} 2 --coldkey c2 --dry-run")).err.contains(WARNING), "{line}");
+    }
+}
+
+#[test]
 fn burn_registration_respects_balance_and_max_price() {
     let (world, ganglion) = (fast_subnet(&[100], 1), home(&[1, 20, 21, 22]));
     let dry = json(

@@ -357,23 +357,33 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
             "A revision cannot add that table. `ganglion subnet new --competition` writes a new subnet.",
         ));
     }
-    let leader = Parameter::named("payout.leader").map(|parameter| parameter.number);
-    let proposed = changes.iter().find(|change| Some(change.parameter) == leader);
     let is_tuned =
         names.iter().any(|name| name.starts_with("payout.") && !name.starts_with("payout.burn"));
-    match (has_leader_rule(now), proposed.map(|change| change.value != 0)) {
-        (false, None) if is_tuned => {
-            output::note("Note: the leader rule stays off until payout.leader is true.");
-        }
-        // A competition always has the rule, so these miners are live.
-        (false, Some(true)) => {
-            output::note(
-                "Note: the miners' pay is burned until there is a first leader, for at least \
-                 payout.hold epochs. The owner will decide no revision alone.",
-            );
-            output::note(&format!("Warning: {}", cheating::LIVE_LEADER));
-        }
-        _ => {}
+    if is_tuned && !has_leader_rule(now) && proposed_leader_rule(changes).is_none() {
+        output::note("Note: the leader rule stays off until payout.leader is true.");
     }
+    warn_of_leader_rule(now, changes);
     Ok(())
+}
+
+fn proposed_leader_rule(changes: &[Change]) -> Option<bool> {
+    let number = Parameter::named("payout.leader")?.number;
+    changes.iter().find(|change| change.parameter == number).map(|change| change.value != 0)
+}
+
+/// Returns the warning for changes that turn the leader rule on. A competition always has the rule,
+/// so the subnet's miners are live.
+pub(super) fn leader_rule_warning(now: &InForce, changes: &[Change]) -> Option<&'static str> {
+    let turns_on = !has_leader_rule(now) && proposed_leader_rule(changes) == Some(true);
+    turns_on.then_some(cheating::LIVE_LEADER)
+}
+
+/// Tells a proposer or a voter what turning the leader rule on means, if these changes do that.
+pub(super) fn warn_of_leader_rule(now: &InForce, changes: &[Change]) {
+    let Some(warning) = leader_rule_warning(now, changes) else { return };
+    output::note(
+        "Note: the miners' pay is burned until there is a first leader, for at least payout.hold \
+         epochs. The owner will decide no revision alone.",
+    );
+    output::note(&format!("Warning: {warning}"));
 }

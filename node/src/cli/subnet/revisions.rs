@@ -150,10 +150,13 @@ pub(crate) fn changes(client: &Client, revision: &RevisionRow) -> Result<String,
         .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
         .collect();
     let mut text = format!("{}\n", ganglion_base::text::line(&changes.join(", ")));
-    for line in
-        consequences::durations(&client.get("/v1/parameters")?, &consequences::changes_of(revision))
-    {
+    let now: ParametersReport = client.get("/v1/parameters")?;
+    let proposed = consequences::changes_of(revision);
+    for line in consequences::durations(&now, &proposed) {
         let _ = writeln!(text, "  period     {line}");
+    }
+    if let Some(warning) = super::payout::leader_rule_warning(&now.in_force, &proposed) {
+        let _ = writeln!(text, "  warning    {warning}");
     }
     Ok(text)
 }

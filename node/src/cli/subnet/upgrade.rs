@@ -103,6 +103,7 @@ pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<ParametersReport,
     consequences::check_validators(&now, &changes)?;
     consequences::check_test_data(&voter.sender.client, &now.in_force, &changes)?;
     consequences::warn_of_privacy(&now.in_force, &changes);
+    super::payout::warn_of_leader_rule(&now.in_force, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);
     Ok(now)
