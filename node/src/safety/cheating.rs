@@ -22,10 +22,19 @@ pub(crate) fn live_leader(tables: &Extensions) -> Option<&'static str> {
 
 /// Returns one statement about registering one model several times, and one about copied weights.
 pub(crate) fn statements(manifest: &Manifest, members: &Members) -> [String; 2] {
+    let mut among_miners = among_miners(manifest);
+    if manifest.hyperparameters.extensions.competition.is_none() {
+        among_miners = format!("{among_miners} {USE_A_COMPETITION}");
+    }
     [
-        format!("Registering one model several times {}", extra_hotkeys(manifest)),
+        among_miners,
         format!("Copying other validators' weights {}", copied_weights(manifest, members)),
     ]
+}
+
+/// Returns the statement about registering one model several times, without the advice to founders.
+pub(crate) fn among_miners(manifest: &Manifest) -> String {
+    format!("Registering one model several times {}", extra_hotkeys(manifest))
 }
 
 /// Returns the part of the miners' pay, in millionths, that the leader rule leaves to be split
@@ -44,7 +53,7 @@ fn extra_hotkeys(manifest: &Manifest) -> String {
         } else {
             ": equal answers share one score, but a tiny change to each answer avoids that"
         };
-        return format!("pays{reason}. {USE_A_COMPETITION}");
+        return format!("pays{reason}.");
     };
 
     let shared = shared_part(&rule);
@@ -70,8 +79,7 @@ fn extra_hotkeys(manifest: &Manifest) -> String {
         text += " Each track pays separately, so one model can earn on several.";
     }
     if tables.competition.is_none() {
-        text += " Several registrations also help a dishonest validator to choose the leader. ";
-        text += USE_A_COMPETITION;
+        text += " Several registrations also help a dishonest validator to choose the leader.";
     }
     text
 }

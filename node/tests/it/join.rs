@@ -40,6 +40,28 @@ fn bad_input_creates_nothing() {
 }
 
 #[test]
+fn only_a_validator_gets_advice_on_the_subnets_settings() {
+    let founder = Ganglion::new();
+    let subnet = offline_subnet(&founder);
+    let notes = |role: &[&str]| {
+        let output = Ganglion::new().run(&create(&subnet, &[role, &["--no-password"]].concat()));
+        assert_eq!(output.code, 0, "{output:?}");
+        output.err
+    };
+    let validator = notes(&["--validate"]);
+    let miner = notes(&["--worker-command", "true"]);
+
+    for advice in ["Warning:", "`subnet new --", "create --competition", "enforce = true"] {
+        assert!(validator.contains(advice), "{validator}\nlacks {advice}");
+        assert!(!miner.contains(advice), "{miner}\nhas {advice}");
+    }
+    for fact in ["Founders:", "Pay:", "several times pays", "UNSAFE for strangers: "] {
+        assert!(validator.contains(fact) && miner.contains(fact), "{fact}:\n{validator}\n{miner}");
+    }
+    assert!(miner.contains("`ganglion subnet show INVITATION` has"), "{miner}");
+}
+
+#[test]
 fn keys_are_made_once_and_no_secret_is_logged() {
     let (founder, home) = (Ganglion::new(), Ganglion::new());
     let subnet = offline_subnet(&founder);

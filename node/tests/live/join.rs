@@ -67,5 +67,6 @@ fn a_new_coldkey_signs_the_payout_address_without_a_second_password() {
     home.file("password", "another one\n", 0o600);
     join.answer("Press Enter", "");
     join.until("on chain 1 go to 0x7099");
-    join.until("Joined.");
+    join.until("\r\n\r\nJoined.");
+    join.until("from a second terminal:\r\n  ganglion status");
 }

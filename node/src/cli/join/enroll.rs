@@ -157,8 +157,8 @@ impl Enrollment {
         let package = package::fetched(self, client)?;
         let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
         let mut rows = package.as_ref().map(package::description).unwrap_or_default();
-        rows.extend(summary::ledger_rows(client, &self.manifest, &registration)?);
-        summary::note_ledger(client, &self.manifest, &rows);
+        rows.extend(summary::ledger_rows(client, &self.manifest, &registration, self.role)?);
+        summary::note_ledger(client, &self.manifest, &rows, self.role);
         self.check_payee(client)?;
         package::obtain_consent(self, package.as_ref())?;
         self.test_sandbox()?;
@@ -217,9 +217,13 @@ impl Enrollment {
     }
 
     fn note_joined(&self) {
-        output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
+        let flags = summary::flags(&self.global, &self.args);
+        // The empty line sets the next step apart from the summary and the log.
+        output::note(&format!(
+            "\nJoined. The node runs until Ctrl-C; the same command starts it again.\n\
+             Next, check it from a second terminal:\n  ganglion status{flags}"
+        ));
         if crate::service::has_systemd() {
-            let flags = summary::flags(&self.global, &self.args);
             output::note(&format!(
                 "To keep it running, stop it and run `ganglion service install{flags}`."
             ));
@@ -244,13 +248,13 @@ impl Enrollment {
                 ));
             }
             return output::note(&format!(
-                "Joined. This node observes. To enter the competition, leave it running, and test and \
+                "\nJoined. This node observes. To enter the competition, leave it running, and test and \
                  submit from a second terminal:\n  ganglion dev --once --submission PATH{flags}\n  \
                  ganglion submit PATH{flags}"
             ));
         }
         output::note(
-            "This node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
+            "\nThis node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
         );
         crate::cli::model::Model::all_of(&self.manifest)
             .first()

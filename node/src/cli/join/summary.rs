@@ -13,13 +13,13 @@ use serde_json::json;
 use super::args::JoinArgs;
 use super::keys;
 use crate::api::Client;
-use crate::api::types::{Metagraph, Registration, Status};
+use crate::api::types::{Metagraph, MetagraphRow, Registration, Status};
 use crate::cli::common::api::{short, short_units, units};
 use crate::cli::exit::Failure;
 use crate::cli::inspect::scoreboard::target_text;
 use crate::cli::model::Model;
 use crate::cli::subnet::current::Current;
-use crate::cli::subnet::safety::{self, FetchWarning};
+use crate::cli::subnet::safety::{self, Audience};
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -57,18 +57,24 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>, r
         None => {}
     }
     output::note(&columns(&rows));
-    // Only validators have a say in the subnet's settings.
-    let fetch =
-        if role == Some(Role::Validator) { FetchWarning::Shown } else { FetchWarning::Omitted };
-    safety::note_with(manifest, "at genesis", fetch);
+    safety::note_with(manifest, "at genesis", audience(role));
+}
+
+fn audience(role: Option<Role>) -> Audience {
+    if role == Some(Role::Validator) { Audience::Validators } else { Audience::Others }
 }
 
 /// Prints the rows about the synced ledger. If that has other values than the manifest, this also
 /// corrects what [`note_subnet`] said about cheating.
-pub(super) fn note_ledger(client: &Client, manifest: &Manifest, rows: &[(&str, String)]) {
+pub(super) fn note_ledger(
+    client: &Client,
+    manifest: &Manifest,
+    rows: &[(&str, String)],
+    role: Option<Role>,
+) {
     output::note(&columns(rows));
     match Current::in_force(client, manifest) {
-        Ok(Some(current)) => safety::note_changes(manifest, &current),
+        Ok(Some(current)) => safety::note_changes(manifest, &current, audience(role)),
         _ => output::note("Note: `ganglion subnet show` says what cheating pays after revisions."),
     }
 }
@@ -78,6 +84,7 @@ pub(super) fn ledger_rows(
     client: &Client,
     manifest: &Manifest,
     registration: &Registration,
+    role: Option<Role>,
 ) -> Result<Vec<(&'static str, String)>, Failure> {
     let status: Status = unless_busy(|| client.get("/v1/status"))?;
     let report: SubnetReport = unless_busy(|| client.get("/v1/subnet"))?;
@@ -94,24 +101,25 @@ pub(super) fn ledger_rows(
         schedule += &format!("; answers are due after {}", show_ms(report.info.commit_deadline_ms));
     }
     let total = status.stake_total_rao;
+    let percent =
+        |row: &MetagraphRow| u128::from(row.stake_rao.0) * 100 / u128::from(total.0.max(1));
+    let mut validators = format!("{} with a stake of {} units", members.len(), short_units(total));
+    let mut details = Vec::new();
+    if role == Some(Role::Validator) {
+        let listed = members.iter().take(VALIDATORS_SHOWN);
+        details.extend(
+            listed.map(|row| format!("uid {} {} {}%", row.uid, short(&row.hotkey), percent(row))),
+        );
+        details.extend(seat_conditions(client));
+    } else if let Some(largest) = members.first() {
+        validators += &format!("; the largest has {}%", percent(largest));
+    }
     let mut rows = vec![
         ("schedule", schedule),
         ("miners", format!("{miners}; {} uids are free", registration.free)),
-        ("validators", format!("{} with a stake of {} units", members.len(), short_units(total))),
+        ("validators", validators),
     ];
-    rows.extend(members.iter().take(VALIDATORS_SHOWN).map(|row| {
-        let percent = u128::from(row.stake_rao.0) * 100 / u128::from(total.0.max(1));
-        ("", format!("uid {} {} {percent}%", row.uid, short(&row.hotkey)))
-    }));
-
-    let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
-    if seats.approval {
-        rows.push(("", "a new validator needs the committee's approval".into()));
-    }
-    if seats.stake_threshold_rao.0 > 0 {
-        let stake = units(seats.stake_threshold_rao);
-        rows.push(("", format!("a seat needs {stake} units of stake")));
-    }
+    rows.extend(details.into_iter().map(|detail| ("", detail)));
 
     let hashes = registration.difficulty;
     let price = units(registration.burn_price_rao);
@@ -130,6 +138,20 @@ pub(super) fn ledger_rows(
         rows.extend(models.iter().flat_map(Model::rows));
     }
     Ok(rows)
+}
+
+/// Returns what a new validator needs for a seat.
+fn seat_conditions(client: &Client) -> Vec<String> {
+    let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
+    let mut conditions = Vec::new();
+    if seats.approval {
+        conditions.push("a new validator needs the committee's approval".into());
+    }
+    if seats.stake_threshold_rao.0 > 0 {
+        conditions
+            .push(format!("a seat needs {} units of stake", units(seats.stake_threshold_rao)));
+    }
+    conditions
 }
 
 /// Returns the score to beat on each track that has one.

@@ -319,7 +319,7 @@ fn remainder(rules: &PayoutRules) -> Option<String> {
     })
 }
 
-pub(super) fn short_fetch(current: &Current) -> Option<String> {
+fn short_fetch(current: &Current) -> Option<String> {
     let table = current.manifest.hyperparameters.extensions.competition?;
     let epoch_ms = current.manifest.epoch_ms.max(1);
     let needed = table.max_bytes.div_ceil(UPLOAD_BYTES_PER_MS * epoch_ms);

@@ -29,7 +29,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let current = Current::of(global, &args.api, &manifest);
     let when = current.when();
     if global.json {
-        safety::note_verdict(&current, &when);
+        safety::note_verdict(&current, &when, safety::Audience::Validators);
         return output::print_json(&manifest_json(&manifest, &committee, &current));
     }
 
@@ -47,7 +47,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     periods::show(&mut text, &current);
     fields::show_fixed(&mut text, &manifest);
     output::print(&text)?;
-    safety::note_verdict(&current, &when);
+    safety::note_verdict(&current, &when, safety::Audience::Validators);
     Ok(())
 }
 
