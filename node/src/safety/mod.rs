@@ -56,6 +56,27 @@ pub(crate) fn takeovers(manifest: &Manifest) -> Vec<String> {
     manifest.accounts.iter().filter_map(warning).collect()
 }
 
+/// Warns if the subnet's only founder has too small a reserve to fund validators that could certify
+/// epochs without it.
+pub(crate) fn small_reserve(manifest: &Manifest) -> Option<String> {
+    // Otherwise the other chain has the stakes, or the balances are the parent's pay.
+    if manifest.registry.is_some() || manifest.succession().is_some() {
+        return None;
+    }
+    let [(_, stake)] = Committee::at_genesis(manifest).members[..] else { return None };
+    let balances = manifest.accounts.iter().map(|(_, balance)| balance.get());
+    let reserve = Rao::new(balances.fold(0, u64::saturating_add));
+    let needed = Rao::new(stake.get().saturating_mul(2));
+    (reserve <= needed).then(|| {
+        format!(
+            "the reserve of {reserve} units cannot fund enough validators for the subnet to run \
+             without you, because they need over {needed} units together. Before the launch, you \
+             can raise `reserve` in launch.toml, for example to {}.",
+            Rao::new(stake.get().saturating_mul(3))
+        )
+    })
+}
+
 /// Says how many founders may fail, whichever they are.
 pub(crate) fn tolerance(committee: &Committee) -> String {
     let all = committee.members.len();
@@ -165,6 +186,16 @@ mod tests {
             assert!(takeovers(&manifest)[0].contains(said), "{stake}");
             assert!(verdict(&flaws(&manifest), Rules::V4, "").contains("a founder's reserve"));
         }
+    }
+
+    #[test]
+    fn a_sole_founder_needs_a_reserve_of_over_twice_its_stake() {
+        let warns = |founders, reserve| small_reserve(&founded(founders, 1000, reserve)).is_some();
+        assert_eq!(
+            [0, 300, 2000, 2001].map(|reserve| warns(1, reserve)),
+            [true, true, true, false]
+        );
+        assert!(!warns(4, 300));
     }
 
     #[test]

@@ -211,6 +211,17 @@ fn launch_says_what_cheating_pays_and_leaves_the_warnings_in_json_as_they_were()
 }
 
 #[test]
+fn launch_tells_a_sole_founder_that_the_default_reserve_cannot_replace_it() {
+    let home = project();
+    let launch = format!("{LAUNCH} --address wine.example.org");
+    assert_fails(&home, &launch, "reserve of 300 units cannot fund enough validators");
+
+    home.file("wine/launch.toml", "reserve = '3000'\n", 0o644);
+    let output = run(&home, &format!("{launch} --yes"));
+    assert!(output.code == 0 && !output.err.contains("cannot fund"), "{output:?}");
+}
+
+#[test]
 fn launch_writes_the_tested_task_with_public_values_and_can_be_repeated() {
     let (home, second, third) = (project(), founder_line(), founder_line());
     let launch = format!("{LAUNCH} --address wine.example.org {second} {third}");

@@ -43,6 +43,9 @@ pub(super) fn confirm(
     rows.push(("anchors", "in the founders' own logs, unless they set up a chain".into()));
     rows.push(("the rest", "`ganglion subnet show` takes subnet.toml or the invitation".into()));
     output::note(&format!("\n{}", summary::columns(&rows)));
+    if let Some(warning) = crate::safety::small_reserve(manifest) {
+        output::note(&format!("Warning: {warning}"));
+    }
     safety::note(manifest, "");
 
     for warning in invitation.addresses.iter().filter_map(address_warning) {
