@@ -222,6 +222,20 @@ fn launch_tells_a_sole_founder_that_the_default_reserve_cannot_replace_it() {
 }
 
 #[test]
+fn the_summary_names_the_test_data_of_the_founders_node() {
+    let home = project();
+    let launch = format!("{LAUNCH} --address wine.example.org");
+    assert_fails(&home, &launch, "test data    none; ");
+
+    edit(&home, "wine/ganglion.toml", "confined = true", "confined = true\npublic_data = 'data'");
+    for dir in ["wine/data", "private"] {
+        fs::create_dir(home.path(dir)).unwrap();
+        home.file(&format!("{dir}/rows.csv"), dir, 0o600);
+    }
+    assert_fails(&home, &format!("{launch} --test-data private"), "private, which stays on this");
+}
+
+#[test]
 fn launch_writes_the_tested_task_with_public_values_and_can_be_repeated() {
     let (home, second, third) = (project(), founder_line(), founder_line());
     let launch = format!("{LAUNCH} --address wine.example.org {second} {third}");

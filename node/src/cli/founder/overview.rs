@@ -1,8 +1,9 @@
-//! The summary that each founder confirms. All of it comes from the manifest, so each founder sees
-//! the same, and need not trust whoever launches.
+//! The summary that each founder confirms. What it says of the subnet comes from the manifest, so
+//! each founder sees the same, and need not trust whoever launches.
 
 use ganglion_config::internal::{address_warning, declared_in, list_shares};
 use ganglion_config::package::Consent;
+use ganglion_project::internal::Host;
 use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{GenesisParticipant, Manifest, Parameter, Parameters, Role};
 
@@ -40,6 +41,7 @@ pub(super) fn confirm(
     rows.extend(rule_rows(manifest, &committee));
     rows.extend(unusual(manifest).map(|text| ("unusual", text)));
     rows.push(("archive", archive(manifest, args)));
+    rows.extend(test_data(global, args, manifest)?.map(|text| ("test data", text)));
     rows.push(("anchors", "in the founders' own logs, unless they set up a chain".into()));
     rows.push(("the rest", "`ganglion subnet show` takes subnet.toml or the invitation".into()));
     output::note(&format!("\n{}", summary::columns(&rows)));
@@ -52,6 +54,22 @@ pub(super) fn confirm(
         output::note(&format!("Warning: {warning}"));
     }
     terminal::confirm(global, args.yes, "", question)
+}
+
+/// Names the private test set of this node. Whether the scorer needs one is in the package, which a
+/// founder has not fetched yet.
+fn test_data(
+    global: &Global,
+    args: &JoinArgs,
+    manifest: &Manifest,
+) -> Result<Option<String>, Failure> {
+    let host = Host::of(&crate::cli::join::resolve(global, args)?);
+    let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
+    Ok(match host.test_data() {
+        Some(path) => Some(format!("{}, which stays on this machine", path.display())),
+        None => has_package
+            .then(|| "none; a subnet with a private test set needs --test-data PATH".into()),
+    })
 }
 
 /// Shows a multiaddr without its peer id.
