@@ -271,6 +271,20 @@ fn rotate_moves_uid_to_new_hotkey() {
 }
 
 #[test]
+fn rotate_warns_if_the_subnet_will_halt() {
+    let world = fast_subnet(&[100, 99, 99, 2], 1);
+    let ganglion = home(&[0, 1, 20]);
+    let notes = |from, coldkey| {
+        let args = ["rotate", "--from", from, "--to", "h20", "--coldkey", coldkey, "--dry-run"];
+        let output = run_against(&ganglion, &world, &args);
+        assert_eq!(output.code, 0, "{output:?}");
+        output.err
+    };
+    assert!(notes("h0", "c0").contains("has 33 % of the stake, so the subnet halts"));
+    assert!(!notes("h1", "c1").contains("halts"));
+}
+
+#[test]
 fn voters_are_warned_of_a_revision_that_turns_the_leader_rule_on() {
     const WARNING: &str = "a single dishonest validator";
     let world = fast_subnet(&[100; 4], 1);

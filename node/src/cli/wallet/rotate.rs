@@ -1,16 +1,16 @@
 //! `ganglion rotate`: replaces the hotkey of a uid.
 
 use clap::Args;
-use ganglion_types::{Operation, Role};
+use ganglion_types::{Hotkey, Operation, Role};
 use serde_json::json;
 
 use super::balances;
 use super::consent::{self, ConsentArgs, Consenter};
 use super::sending::{ColdkeyArgs, Sender};
 use crate::api::types::Metagraph;
-use crate::cli::Global;
 use crate::cli::common::api::hotkey;
 use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
 
 /// Replace a uid's hotkey, keeping its stake, weights and other state.
 #[derive(Debug, Args)]
@@ -52,7 +52,11 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         Ok(Operation::RotateHotkey { from, to, consent })
     };
 
-    sender.send_sealed(&signer, draft, seal, |sender| {
+    let warn = || {
+        warn_of_halt(&sender, &from);
+        Ok(())
+    };
+    sender.send_confirmed(&signer, draft, warn, seal, |sender| {
         let graph: Metagraph = sender.client.get("/v1/metagraph")?;
         let row = graph.rows.iter().find(|row| row.hotkey == to.to_string());
         let uid = row.map_or_else(|| "The uid".into(), |row| format!("Uid {}", row.uid));
@@ -78,4 +82,18 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         let uid = json!(row.map(|row| row.uid));
         Ok(balances::summary(text, "uid", uid))
     })
+}
+
+/// Warns if the subnet cannot certify epochs without this validator, whose node stops signing.
+fn warn_of_halt(sender: &Sender<'_>, hotkey: &Hotkey) {
+    let Some(row) = sender.member(hotkey).ok().filter(|row| row.permit) else { return };
+    let stake = u128::from(row.stake_rao.0);
+    let total = u128::from(sender.status.stake_total_rao.0.max(1));
+    if crate::safety::power(stake, total).is_some() {
+        output::note(&format!(
+            "Warning: this validator has {} % of the stake, so the subnet halts from the rotation \
+             until a node signs with the new key.",
+            stake * 100 / total
+        ));
+    }
 }
