@@ -124,6 +124,21 @@ fn dev_shows_shares_and_warns_when_pay_does_not_follow_quality() {
 }
 
 #[test]
+fn dev_shows_no_score_where_the_scorer_gave_none() {
+    let home = project();
+    let useless_score = || {
+        let table = run(&home, "dev wine --once").out;
+        let row = table.lines().find(|line| line.trim_start().starts_with("useless"));
+        row.and_then(|row| row.split_whitespace().nth(1)).map(String::from).ok_or(table.clone())
+    };
+    assert_eq!(useless_score().unwrap(), "0.000");
+
+    let failure = r#"echo '{"id":'$id',"error":{"code":-32603,"message":"no model"}}'; continue"#;
+    edit(&home, "wine/multiply.sh", r#"number secret "$line""#, failure);
+    assert_eq!(useless_score().unwrap(), "-");
+}
+
+#[test]
 fn with_marking_dev_warns_of_scores_that_do_not_repeat_and_still_passes() {
     let home = project();
     edit(&home, "wine/multiply.sh", "input=$value", "input=$((input + 1))");

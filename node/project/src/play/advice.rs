@@ -96,6 +96,17 @@ pub(super) fn of_pay(plan: &Plan, rows: &[Standing]) -> Vec<String> {
     warnings
 }
 
+/// Explains the share of the best paid row under the leader rule, if several miners run its model.
+pub(super) fn tied_leaders(plan: &Plan, rows: &[Standing]) -> Option<String> {
+    plan.rules.extensions.leader_rule()?;
+    let best = rows.first().filter(|best| best.copies > 1 && best.share > 0.0)?;
+    Some(format!(
+        "the share of {} is an average over its {} miners. Under the leader rule, only one of them \
+         leads and gets the leader's pay.",
+        best.name, best.copies
+    ))
+}
+
 /// Returns whether all miners serve one model. Pay is then for capacity, and equal scores are
 /// intended.
 fn has_one_model(plan: &Plan) -> bool {

@@ -296,9 +296,10 @@ async fn play_rival(
 
     let own = Standing { name: name.into(), copies: 1, is_main: true, ..own.standing(plan) };
     // The user cannot correct the other entry, so only the comparison mentions its problems.
-    let Standing { score, time, metrics, .. } = other.standing(plan);
+    let Standing { score, is_unscored, time, metrics, .. } = other.standing(plan);
     let name = rival.name().into();
-    let other = Standing { name, copies: 1, score, time, metrics, ..Standing::default() };
+    let other =
+        Standing { name, copies: 1, score, is_unscored, time, metrics, ..Standing::default() };
 
     let mut table = Standings::new(plan, vec![own, other], false);
     table.comparison = Some(comparison);

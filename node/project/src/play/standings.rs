@@ -35,6 +35,8 @@ pub(super) struct Standing {
     /// Whether strangers get this miner, or the user asked about it. Its problems are then errors.
     pub(super) is_main: bool,
     pub(super) score: f64,
+    /// Whether no round gave it a score, so that a `score` of 0 says nothing about the model.
+    pub(super) is_unscored: bool,
     /// The size of a submission's archive.
     pub(super) bytes: u64,
     /// A submission's score for each task of each round, in millionths.
@@ -67,8 +69,10 @@ fn metric_values(means: &Means) -> Vec<MetricValue> {
 
 impl Standing {
     pub(super) fn of(outcome: Outcome, plan: &Plan) -> Self {
+        let score = outcome.mean_score(plan);
         Self {
-            score: outcome.mean_score(plan).unwrap_or(0.0),
+            score: score.unwrap_or(0.0),
+            is_unscored: score.is_none(),
             weighed: outcome.weighing.as_ref().map(|weighing| weighing.share.unwrap_or(0.0)),
             time: outcome.needed,
             times: outcome.times(plan).into(),
@@ -127,6 +131,7 @@ impl Standings {
         notes.extend(advice::headroom_notes(&rows, &plan.reader));
         if is_whole {
             warnings.extend(advice::of_pay(plan, &rows));
+            notes.extend(advice::tied_leaders(plan, &rows));
             // Only the author, whose local run has all the miners, can change the scorer's metrics.
             notes.extend(metric_advice::warnings(&rows));
         }
@@ -211,7 +216,7 @@ impl Standings {
         let mut lines = Vec::new();
         for (row, values) in self.rows.iter().zip(&values) {
             let each = if row.copies > 1 { " each" } else { "" };
-            let score = advice::show_score(row.score);
+            let score = if row.is_unscored { "-".into() } else { advice::show_score(row.score) };
             let mut cells = vec![row.name.clone(), score];
             cells.extend(metrics.cells(values).chain([row.time.map_or("-".into(), time)]));
             cells.extend(self.pay.map(|pay| format!("{:.0} %{each}", row.share * pay * 100.0)));

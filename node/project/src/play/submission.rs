@@ -178,6 +178,7 @@ impl Contestant {
         let code = if has_answered { Code::WORKER_ZERO } else { Code::SUBMISSION_FAILED };
         Standing {
             score: self.score(),
+            is_unscored: self.void_reason().is_some(),
             time: self.peak(|round| Some(ms(round.time))).map(Duration::from_millis),
             times: self.times(plan),
             spaces: self.spaces(plan),

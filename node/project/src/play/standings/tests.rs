@@ -124,3 +124,17 @@ fn a_competition_needs_no_useless_entry() {
     plan.rules.extensions.competition = Some(ganglion_types::Competition::DEFAULT);
     assert_eq!(table(&plan, &[("a", 0.9), ("b", 0.4)]).warnings, [""; 0]);
 }
+
+#[test]
+fn a_note_says_that_only_one_of_two_equal_miners_would_lead() {
+    let notes = |plan: &Plan, copies| {
+        let row = Standing { name: "a".into(), copies, score: 0.9, ..Standing::default() };
+        Standings::new(plan, vec![row], true).notes.join("\n")
+    };
+    let mut plan = plan();
+    assert_eq!(notes(&plan, 2), "");
+
+    plan.rules.extensions.payout = Some(PayoutRules::LEADER);
+    assert!(notes(&plan, 2).contains("only one of them leads"), "{}", notes(&plan, 2));
+    assert_eq!(notes(&plan, 1), "");
+}
