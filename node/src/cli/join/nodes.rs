@@ -89,7 +89,7 @@ pub(super) fn choose_ports(
     };
     // If the whole range is taken, port 0 lets the OS choose.
     let free = |mut ports: Range<u16>| {
-        ports.find(|port| !is_reserved(*port) && is_free(*port)).unwrap_or(0)
+        ports.find(|port| !is_reserved(*port) && is_free(*port) && claim(*port)).unwrap_or(0)
     };
     let listen = |hosts: &[&str], port: u16| -> Vec<String> {
         hosts.iter().map(|host| format!("{host}/tcp/{port}")).collect()
@@ -146,4 +146,41 @@ fn is_free(port: u16) -> bool {
         .iter()
         .all(|ip| TcpListener::bind((*ip, port)).is_ok())
         && (!has_ipv6() || TcpListener::bind((Ipv6Addr::UNSPECIFIED, port)).is_ok())
+}
+
+/// Claims a port until this process ends, and returns false if another `join` has claimed it.
+///
+/// The node binds its port only later, and a `join` in another home cannot see this one's settings.
+/// An abstract socket's name is shared as widely as the port is, and leaves no file behind.
+#[cfg(target_os = "linux")]
+fn claim(port: u16) -> bool {
+    use std::os::linux::net::SocketAddrExt as _;
+    use std::os::unix::net::{self, UnixDatagram};
+
+    let name = net::SocketAddr::from_abstract_name(format!("ganglion-port-{port}"));
+    match name.and_then(|name| UnixDatagram::bind_addr(&name)) {
+        Ok(socket) => {
+            std::mem::forget(socket);
+            true
+        }
+        // A system that forbids such sockets must not make every port look taken.
+        Err(error) => error.kind() != std::io::ErrorKind::AddrInUse,
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+const fn claim(_port: u16) -> bool {
+    true
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_port_can_be_claimed_only_once() {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let port = listener.local_addr().unwrap().port();
+        assert_eq!([claim(port), claim(port)], [true, false]);
+    }
 }
