@@ -210,7 +210,12 @@ pub(super) fn round_problem(round: &Round) -> Option<RoundProblem> {
     if round.mined.answered == 0 {
         return None;
     }
-    zero_text(round).map(problem)
+    let mut text = zero_text(round)?;
+    if round.first_opened_ms.is_some() {
+        text += ". This was the first round since the node started, so its answers may not have \
+                 reached the validators in time";
+    }
+    Some(problem(text))
 }
 
 /// Converts the notice `scored_zero`, if it is set, into a problem for the round report.

@@ -184,6 +184,15 @@ fn zero_score_notice_is_stake_weighted_escalates_and_clears() {
 }
 
 #[test]
+fn a_zero_in_the_first_round_after_a_start_names_that_cause() {
+    let miner = miner();
+    miner.rounds().update(Epoch::new(1), |round| round.first_opened_ms = Some(0));
+    let text = |epoch| notice(&miner, 1, row(epoch, 0, &[])).unwrap().1;
+    assert!(text(1).contains("first round since the node started"));
+    assert!(!text(2).contains("first round since the node started"));
+}
+
+#[test]
 fn sanitises_and_truncates_malicious_reasons() {
     let miner = miner();
     let hostile = format!("\u{1b}[2J\r\n\u{202e}<b>{}", "é".repeat(1 << 18));
