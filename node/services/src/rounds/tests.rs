@@ -193,6 +193,50 @@ fn a_zero_in_the_first_round_after_a_start_names_that_cause() {
 }
 
 #[test]
+fn only_reports_from_most_of_the_stake_say_whether_a_miner_is_scored() {
+    let miner = miner();
+    let is_scored_after = |validator, epoch, mean| {
+        receive_rows(&miner, &hotkey(validator), &[row(epoch, mean, &[])]);
+        own_scores::is_scored(&miner, false)
+    };
+
+    // Validator 1 has most of the stake, and validator 2 has the rest.
+    assert!(!is_scored_after(2, 1, 900_000));
+    assert!(is_scored_after(1, 1, 900_000));
+    assert!(is_scored_after(2, 2, 0));
+    assert!(!is_scored_after(1, 2, 0));
+    assert!(!is_scored_after(2, 3, 900_000));
+}
+
+/// Returns a miner whose last certified epoch is 5, and whose immunity ends with epoch 7.
+fn newcomer(external_weights: bool) -> View {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    manifest.hyperparameters.immunity_period = 7;
+    manifest.hyperparameters.extensions.external_weights = external_weights;
+    let miner = View::new(hotkey(MINER), State::genesis(Arc::new(manifest)).unwrap());
+    open(&miner);
+    (0..5).for_each(|_| certify(&miner, Vec::new()));
+    miner
+}
+
+#[test]
+fn a_newcomer_counts_as_scored_during_its_immunity_if_answers_are_judged_later() {
+    let judged_later = newcomer(false);
+    let mut unjudged = row(4, 0, &[]);
+    unjudged.tasks = 0;
+    receive_rows(&judged_later, &hotkey(2), std::slice::from_ref(&unjudged));
+    assert!(!own_scores::is_scored(&judged_later, false), "a minority cannot defer the scores");
+    receive_rows(&judged_later, &hotkey(1), &[unjudged]);
+
+    for miner in [judged_later, newcomer(true)] {
+        for (epoch, is_immune) in [(6, true), (7, false)] {
+            certify(&miner, Vec::new());
+            assert_eq!(own_scores::is_scored(&miner, false), is_immune, "epoch {epoch}");
+        }
+    }
+}
+
+#[test]
 fn sanitises_and_truncates_malicious_reasons() {
     let miner = miner();
     let hostile = format!("\u{1b}[2J\r\n\u{202e}<b>{}", "é".repeat(1 << 18));
