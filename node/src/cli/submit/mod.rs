@@ -89,8 +89,8 @@ pub(crate) struct SubmitArgs {
     #[arg(long, value_name = "NAME")]
     hotkey: Option<String>,
     /// Coldkey that receives the rewards, if the hotkey has to be registered: an address or a name
-    /// [default: the first that exists of the one given to `join`, the one named like the hotkey,
-    /// `default` and the only local one; or else a new one]
+    /// [default: the first that exists of the one named like the hotkey, `default`, the only local
+    /// one and the one given to `join`; or else a new one]
     #[arg(long, value_name = "ADDRESS")]
     coldkey: Option<String>,
     /// Store a new coldkey unencrypted
@@ -365,6 +365,7 @@ fn warn_of_missing_keys(
         let node = (&sender.client, sender.args);
         let checked = Owner::find(args, sender).and_then(|owner| match owner {
             Owner::Known(name) => {
+                rewards::check_coldkey(global, args, &name)?;
                 Receiver::check(global, node, "coldkey", coldkey(global, &name)?).map(drop)
             }
             Owner::New => {
@@ -400,7 +401,7 @@ fn enter(
     let owner = sender.status.uid.is_none().then(|| Owner::find(args, sender)).transpose()?;
     // The round can take minutes, so a mistyped coldkey is refused before it.
     if let Some(Owner::Known(name)) = &owner {
-        coldkey(global, name)?;
+        rewards::check_coldkey(global, args, name)?;
     }
     test(args, sender)?;
 

@@ -4,11 +4,11 @@ use ganglion_base::exit::Failure;
 use ganglion_types::Hotkey;
 
 use super::{SubmitArgs, own_hotkey};
-use crate::cli::Global;
 use crate::cli::common::address::{coldkey, local_key, local_name};
 use crate::cli::join::keys;
 use crate::cli::wallet::payee::{self, Payee};
 use crate::cli::wallet::sending::Sender;
+use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::keys::KeyKind;
 
@@ -34,20 +34,20 @@ impl Owner {
             return Ok(Self::Known(name));
         }
 
-        let config = args.api.local_config(global);
-        let stored = config.map(|config| keys::stored_coldkey(&config)).transpose()?;
-        stored
-            .flatten()
-            .map_or_else(|| Self::of_home(global, args, &hotkey), |it| Ok(Self::Known(it)))
+        Self::by_default(global, args, &hotkey)
     }
 
-    fn of_home(global: &Global, args: &SubmitArgs, hotkey: &Hotkey) -> Result<Self, Failure> {
+    /// Local keys come before the one given to `join`, as they did in release 0.6.0.
+    fn by_default(global: &Global, args: &SubmitArgs, hotkey: &Hotkey) -> Result<Self, Failure> {
         let names = global.home().key_names(KeyKind::Coldkey).unwrap_or_default();
         let preferred =
             [local_name(global, KeyKind::Hotkey, hotkey.as_bytes()), Some("default".into())];
         let preferred = preferred.into_iter().flatten().find(|name| names.contains(name));
         if let Some(name) = preferred.or_else(|| (names.len() == 1).then(|| names[0].clone())) {
             return Ok(Self::Known(name));
+        }
+        if let Some(address) = given_to_join(global, args)? {
+            return Ok(Self::Known(address));
         }
 
         let hint = if !names.is_empty() {
@@ -82,6 +82,25 @@ impl Owner {
         }
         Ok(pair.coldkey().to_string())
     }
+}
+
+fn given_to_join(global: &Global, args: &SubmitArgs) -> Result<Option<String>, Failure> {
+    args.api.local_config(global).map_or(Ok(None), |config| keys::stored_coldkey(&config))
+}
+
+/// Checks the coldkey `name`, and warns if it was chosen by default although `join` had another.
+pub(super) fn check_coldkey(global: &Global, args: &SubmitArgs, name: &str) -> Result<(), Failure> {
+    let chosen = coldkey(global, name)?.to_string();
+    if args.coldkey.is_none()
+        && let Ok(Some(joined)) = given_to_join(global, args)
+        && joined != chosen
+    {
+        output::note(&format!(
+            "warning: the rewards will go to the local coldkey {name}, although `join` chose \
+             another. To use that one, add --coldkey {joined}."
+        ));
+    }
+    Ok(())
 }
 
 /// Refuses a `--payee` that could not be published, before any work is spent.

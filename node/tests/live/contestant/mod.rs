@@ -170,6 +170,20 @@ fn submit_sends_rewards_to_the_coldkey_that_a_plain_join_was_given() {
 }
 
 #[test]
+fn submit_prefers_a_local_coldkey_to_that_of_join_and_says_so() {
+    let contest = Contest::start(PATIENT);
+    contest.home.ok(&words("keys new --role coldkey --name default --no-password"));
+    let elsewhere = coldkey(40);
+    let join = contest.join(&format!("--coldkey {elsewhere}"));
+    let (_node, _) = contest.logged(join, "This node observes");
+
+    let mut submit = contest.on_terminal("submit good --yes");
+    submit.until("Its rewards go to the coldkey default.");
+    let screen = submit.screen();
+    assert!(screen.contains(&format!("add --coldkey {elsewhere}.")), "{screen}");
+}
+
+#[test]
 fn a_host_is_asked_for_consent_on_a_terminal_and_warned_otherwise() {
     let contest = Contest::start(PATIENT);
     let (node, log) = contest.logged(contest.join("--host-leader"), "This node observes");
