@@ -1,4 +1,10 @@
 //! The order in which nodes start.
+//!
+//! In a testnet of 64 nodes or more, four nodes per core start at a time, and at most 16. The next
+//! starts when one has as many peers as there are other running validators, or after 30 s. Genesis
+//! leaves time for that. If time runs short, as with an early `--genesis-in`, the rest start
+//! without waiting. Miners get one network thread (`TOKIO_WORKER_THREADS=1`), so that validators
+//! keep up.
 
 use std::time::Duration;
 
