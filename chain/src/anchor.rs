@@ -1,4 +1,7 @@
 //! The interface that a chain backend implements, and the types it returns.
+//!
+//! A backend answers from the chain alone and does not remember what it sent, because such memory
+//! would be wrong after a crash or a reorganisation, or beside a second process.
 
 use std::fmt;
 use std::future::Future;

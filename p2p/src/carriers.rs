@@ -6,6 +6,21 @@
 //!
 //! Carriers are chosen by the distance between keys, and not on request, because one peer could
 //! otherwise ask every miner.
+//!
+//! # The rule
+//!
+//! Suppose that a registered peer takes every topic, and is not connected to some member that the
+//! miner reaches. The miner becomes that peer's carrier if
+//!
+//! * it is among the 8 miners with a peer record whose keys are nearest to a validator's by XOR, or
+//!   the 3 nearest to a miner's; or
+//! * the peer is a member in its mesh of `tasks`, and at least half of its neighbouring miners that
+//!   announce `+lean`, and at least one, lack that member.
+//!
+//! If two members are not connected to each other, only the one with more missing connections to
+//! members gets carriers, or both if they miss equally many. A member that is down gets none,
+//! because no miner reaches it. No peer can make every miner a carrier: the more miners it connects
+//! to, the fewer meet the second condition.
 
 use std::collections::BTreeSet;
 

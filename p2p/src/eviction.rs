@@ -1,4 +1,13 @@
 //! Disconnects the peers beyond `max_peers`.
+//!
+//! Up to 32 connections beyond `max_peers` are admitted briefly. A node that is over its limit
+//! disconnects the peer with the lowest score, and among equal scores the newest, but never one
+//! that connected less than 3 s ago. It disconnects one per second, or as many as stay beyond the
+//! limit for those 3 s. A new peer of a full node thus receives peer records and then connects
+//! elsewhere. That peer does not redial the node for 10 s, doubling up to 5 minutes.
+//!
+//! A peer with a call under way is disconnected only if all other peers have one or are committee
+//! members.
 
 use std::time::Instant;
 

@@ -8,6 +8,26 @@
 //! A smaller mesh, or forwarding by chance everywhere, would starve poorly connected miners, and
 //! authors that sent only to their mesh would add hops to every vote. Gossipsub forwards to the
 //! whole mesh or not at all, so one peer that lacks a message costs up to 12 copies.
+//!
+//! # The rule
+//!
+//! An accepted message on `tasks`, `outputs`, `weights` or `agreement` is redundant if every other
+//! mesh peer is connected to its signer:
+//!
+//! * the signer is a member, and the peer announces a connection to it; or
+//! * the peer is a member, and the signer announces a connection to it.
+//!
+//! Anyone can join a mesh, so a peer without a uid counts only where it may be a bridge: on
+//! `agreement`, for answers of a miner that lacks a member which may be up, and for tasks and
+//! weights of a signer that lacks a third of the members. A member may be up if the node or any of
+//! its peers is connected to it, if its tasks were accepted within an hour while it was not
+//! connected, or if that mesh peer announces nothing. A false announcement can thus add copies, but
+//! hides no other peer's connection. For 3 s after a new member is seated, no message is redundant.
+//!
+//! A node forwards a redundant message with the probability 0.25 / (number of those peers), or 0.75
+//! on `agreement`, and all others always. A node that is not connected to a member thus gets that
+//! member's messages from each of its at most 12 mesh peers. A member that is down sends nothing,
+//! so it adds no traffic, except for the neighbours of nodes that announce nothing.
 
 use std::time::{Duration, Instant};
 

@@ -6,6 +6,18 @@
 //!
 //! An invalid frame is returned as a value, not as an IO error: libp2p reports read errors without
 //! the peer, so the sender could not be penalized.
+//!
+//! # Read buffers
+//!
+//! Requests that are being read or are waiting use 128 KiB that is reserved for each connection.
+//! Beyond that they share 32 MiB, of which one connection may use 4 MiB. Responses that are being
+//! read have the same budgets, except that one connection may use 16 MiB. When the 32 MiB are
+//! exhausted, the frame that has waited longest for its next 64 KiB is evicted: an evicted request
+//! is refused as busy, and an evicted response counts as timed out. A frame that still does not fit
+//! is refused as busy.
+//!
+//! Memory is allocated in steps as bytes arrive. The first step is 1 KiB, and no later step is
+//! larger than what has been read.
 
 use std::collections::HashMap;
 use std::io;

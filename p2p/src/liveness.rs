@@ -1,4 +1,24 @@
 //! Finds dead connections with pings, and closes duplicates of live ones.
+//!
+//! # Several connections to one peer
+//!
+//! A peer may have 3 connections. A peer that opens another although it has had one for 12 s has
+//! restarted or changed its address, unless it replaces a circuit or was asked to dial back. That
+//! connection may be its fourth. Once the peer has identified itself on it, all are closed and it
+//! connects afresh.
+//!
+//! Of several direct connections, the oldest is kept that answers a ping sent 12 s after the newest
+//! opened. Only one end closes the others: the one with the lower peer id, or the newer release. It
+//! waits while a request, a call channel, a relay slot or a circuit may use them.
+//!
+//! # Intervals and timeouts
+//!
+//! A node pings every 10 s the committee members, its relays, the peers with a slot at its own
+//! relay or with a call under way, and every peer if it is behind NAT. It pings the others every 60
+//! s. It closes a connection whose ping is unanswered for 30 s, or fails twice in a row. On Linux,
+//! a TCP connection also ends once sent data has gone unacknowledged for 10 s. A request that has
+//! neither completed nor failed after 60 s has silently lost its connection. The request then
+//! fails, and its peer is treated as disconnected unless it has reconnected since.
 
 use std::time::{Duration, Instant};
 

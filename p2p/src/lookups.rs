@@ -2,6 +2,11 @@
 //!
 //! A lookup can take longer than a dial may, for example if the name server drops queries for IPv6
 //! addresses. If each dial waited only for a lookup of its own, none would ever connect.
+//!
+//! Each dial asks the operating system to resolve the name, or joins the lookup of that name that
+//! is already under way. At most 128 lookups run at once, besides those of bootnodes. Up to 16
+//! addresses of a name are dialed, each 500 ms after the previous one or as soon as that fails. The
+//! first at which the expected peer answers is used.
 
 use std::collections::HashMap;
 use std::io;

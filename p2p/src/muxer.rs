@@ -2,6 +2,11 @@
 //!
 //! libp2p's own wrapper cannot set a limit: it lets the windows of a connection grow to 1 GiB. A
 //! window bounds a stream's unread bytes, not the memory they occupy.
+//!
+//! A connection buffers at most 36 MiB of received, unread data: 256 KiB on each of 128 streams,
+//! plus 4 MiB by which the windows may grow on high-latency paths. Over QUIC the total is 8 MiB.
+//! Frames smaller than 64 bytes cost more memory than they carry, so they are read with a burst of
+//! 16,384 and a rate of 2,048 per second. The rest of the connection waits behind them.
 
 use std::collections::VecDeque;
 use std::io;

@@ -6,6 +6,35 @@
 //! until two peers confirm an IPv4 address ──► slots at two relays, listed in the peer record
 //! a peer dials a slot ──► circuit through the relay ──DCUtR: both dial at once──► direct, circuit closed
 //! ```
+//!
+//! # Reachability
+//!
+//! Starting 5 s after start-up, a node asks a peer to dial it back. It does so every 20 s until
+//! three answers agree, and then every 15 minutes. Unless the node uses loopback addresses, only
+//! peers at public addresses count, because a neighbour behind the same router proves nothing; in a
+//! private network the reachability stays unknown. The request names only the listening and
+//! external ports, which the peer tries at the IP address that it observes. It closes the
+//! connection immediately. A node performs at most 30 dial-backs per minute, and 2 for one peer.
+//!
+//! The public address of a successful dial-back is *confirmed* by that peer. A node keeps 3
+//! addresses with 3 peers each, and a failed dial-back removes one peer from each address of its IP
+//! family. If most of the peers that the node dialed see it at another IPv4 address, the address is
+//! in doubt, and the node asks again at once.
+//!
+//! # Hole punching
+//!
+//! A node that is reached through a circuit offers the IP addresses at which peers observe it (the
+//! latest 20), with its listening port, and both ends dial simultaneously, up to three times. If
+//! that yields a direct connection, the circuits between the two are closed as soon as no request
+//! is in flight, and after 10 s at the latest. Dials to a peer that is already connected are
+//! limited to a burst of 6, then one every ten seconds. None goes to a loopback address unless the
+//! node itself uses loopback. A node also dials a relayed peer's direct addresses from a new port,
+//! when the circuit is 2, 4, 8 s old and so on, at most one peer per second and partners first.
+//!
+//! # Advertised addresses
+//!
+//! Among the listen addresses in a record, public ones and those of the default route go first,
+//! IPv4 and IPv6 take turns, link-local ones are left out, and loopback is a last resort.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};

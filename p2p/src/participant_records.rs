@@ -2,6 +2,10 @@
 //!
 //! Gossip costs several packets per record and node, which overloads a subnet whose nodes start
 //! together. Nodes then forward only some first records, and ask members for those that they lack.
+//!
+//! With 49 to 512 participants, a node forwards the first record that it sees of a participant
+//! outside the committee only 2 times in a row and then every 20 s, unless its mesh has an older
+//! release.
 
 use std::time::Instant;
 

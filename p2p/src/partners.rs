@@ -1,5 +1,23 @@
 //! Transfer partners: the participants that this node exchanges tasks, answers or votes with. Their connections
 //! have a separate budget, in addition to `max_peers`, and are opened before a round needs them.
+//!
+//! # Connections
+//!
+//! * Up to 384 partners stay connected. 32 more may connect, and the node may dial 32 beyond those.
+//!   Committee members are always admitted.
+//! * While the budget is exceeded, idle partners are disconnected once per second: first those that
+//!   never transferred anything, then the least recently used, and last those that cannot be dialed
+//!   back and committee members. A connection is not idle while a request or call is in flight, or
+//!   for 5 s after a `bundle` request.
+//! * A node dials its partners ahead of the round, 8 at a time, as far as the budget allows. A
+//!   member that is not behind NAT leaves another participant that it has never met 8 s to dial
+//!   first. A request to a partner that is not connected dials immediately, regardless of back-off.
+//!   If no address is known, the node asks a peer for records within 2 s.
+//!
+//! A node that is behind NAT, or does not know its reachability, redials a partner after at most 5
+//! s. A public node leaves a partner whose record names a relay 8 s to dial first, unless it has a
+//! request for that partner. A miner behind NAT therefore keeps a direct connection to every public
+//! validator.
 
 use std::cmp::Reverse;
 use std::collections::HashSet;

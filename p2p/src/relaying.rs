@@ -1,4 +1,12 @@
 //! This node as a relay for others, and its limits.
+//!
+//! # Limits of libp2p
+//!
+//! * A node asks one relay for at most 10 circuits at a time, and accepts 8 handshakes at a time
+//!   through one relay. Further dials fail at once, and are repeated after their back-off.
+//! * libp2p's relay reads at most 10 requests at a time from one connection, and closes further
+//!   streams without a reply. That costs the relay no capacity.
+//! * libp2p never frees one small entry for each attempt at hole punching.
 
 use std::collections::HashSet;
 use std::num::NonZeroU32;

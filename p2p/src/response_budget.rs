@@ -1,4 +1,12 @@
 //! Tracks responses in flight, which the requesting peer may never read.
+//!
+//! A response is buffered for at most 10 s while it is sent. Such responses use 128 KiB that is
+//! reserved for each peer. Beyond that each class shares 32 MiB, of which one address or relay may
+//! use 9 MiB (on loopback, one peer). The share is per address because keys cost nothing. A source
+//! that, in the last five minutes, left a response beyond its 128 KiB unread or took more than 5 s
+//! to read it gets another one only while at most half of the shared budget is in use. This stops
+//! the same few peers from occupying the budget. A request whose response does not fit is refused
+//! as busy.
 
 use std::collections::HashMap;
 use std::hash::Hash;

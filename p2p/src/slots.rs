@@ -1,4 +1,15 @@
 //! This node's slots (reservations) at relays, through which peers reach it if they cannot dial it.
+//!
+//! A node holds up to 2 slots (reservations) while it is behind NAT. With `nat = "auto"`, it also
+//! holds them at relays on the internet that announce `+slots`, from 7 s after its start, until two
+//! peers confirm an IPv4 address that is not in doubt. A host with only IPv6 therefore keeps them.
+//!
+//! * A node prefers bootnodes and committee members, and then relays that it dialed. Among equals,
+//!   it prefers those with addresses in both IP families, and then the nearest.
+//! * A relay that refused a slot is asked again after 30 s, or when it has reconnected. A node
+//!   behind NAT without a slot dials a bootnode or a former relay every 5 s, whatever its back-off.
+//! * A slot ends with its connection and is otherwise granted for a year, because libp2p's relay
+//!   can panic when a slot expires during a renewal.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};

@@ -7,6 +7,13 @@
 //! All connections to a peer take their messages from one queue. With two of them, a change can
 //! overtake an earlier one, or be lost when its connection closes. Such a peer gets all
 //! subscriptions again.
+//!
+//! Only subscriptions are repeated, and not their ends. A peer with two connections can miss that a
+//! node has left a topic or stopped announcing. It then keeps that subscription, which counts
+//! toward its limit, until the node disconnects, or joins and leaves that topic again. After eight
+//! such losses, it accepts no new announcement. Changes less than 2 s apart postpone the
+//! repetition. Meanwhile a miner may carry needlessly or fail to carry, and a peer may not forward
+//! a message, which then waits for anti-entropy.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};

@@ -1,6 +1,23 @@
 //! Serves bundle parts to transfer partners. All partners ask at the same moment, so their requests
 //! queue for one of a few slots. They use neither the queue nor the response memory that agreement
 //! needs.
+//!
+//! # Limits
+//!
+//! * There are 32 slots, and one partner may use 2. Further requests wait, and peers take turns.
+//!   For a peer that has no slot, only slots younger than 200 ms count.
+//! * Unregistered peers may fetch the manifest, the package and submissions. They share 6 slots,
+//!   and one address counts as one peer.
+//! * A partner is slow if it used a slot for over 2 s in the last 30 s. Slow partners share 8
+//!   slots, which limits the parts in flight on a slow uplink. For 30 s after any part of 384 KiB
+//!   was sent within 200 ms, each partner gets one slot at once.
+//! * Up to 1,024 requests wait, for 2 s each, and one partner has at most 4 waiting or being
+//!   served. Others are refused as busy, but a peer with a uid may queue one even if the queue is
+//!   full.
+//!
+//! Every peer with a uid is served like a partner when it fetches the manifest, the package or a
+//! submission. While `n` other peers read slowly, a part waits for at most 200 ms · (1 + ⌈`n` /
+//! 32⌉).
 
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::hash::Hash;

@@ -2,6 +2,8 @@
 //!
 //! The index is kept in memory and updated from the cuts on lookup, so it adds no cost to
 //! committing or syncing.
+//!
+//! The index is built at the first lookup, and covers the newest 1,048,576 items or more.
 
 use std::{collections::BTreeSet, sync::PoisonError};
 

@@ -8,6 +8,16 @@
 //!
 //! If a repair is interrupted, a second run completes it. Nothing is moved until
 //! `certificates.mended/` exists.
+//!
+//! # Replacing a whole log
+//!
+//! 1. The kept data is written to `certificates.new/`, from segment 0 and without a marker, synced,
+//!    and renamed to `certificates.mended/`.
+//! 2. The old files are moved to `certificates.corrupt-<n>/`, last segment first.
+//! 3. The new files are renamed into place, first segment first.
+//!
+//! A second run that finds `certificates.mended/` only completes the moves. As long as that
+//! directory still contains segment 0, every segment in the data directory is an old one.
 
 use std::{
     fs, io,

@@ -11,6 +11,15 @@
 //!
 //! If a switch is interrupted, the next start completes it, for any key: archived files always
 //! belong to the key in their name, and active files to the key in `signer`.
+//!
+//! # The steps of a switch
+//!
+//! 1. Unless the new key already has a watermark, the store writes that of a new node as
+//!    `watermark.of-<hotkey>`.
+//! 2. It sets the current files aside, with the suffix of the key to which they belong. A lost
+//!    watermark is set aside as an empty file and stays lost.
+//! 3. It writes `signer`.
+//! 4. It moves the new key's files into place.
 
 use std::{
     collections::BTreeSet,

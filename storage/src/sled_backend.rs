@@ -1,4 +1,4 @@
-//! The sled backend, with workarounds for sled's measured behaviour (see `docs/spec/storage.md`).
+//! The sled backend, with workarounds for sled's measured behaviour.
 //!
 //! - Its `flush` does not flush the drive's cache, so the database file is synced afterwards.
 //! - It never syncs its settings (`conf`) and does not open if they are torn, so they are synced at every open.

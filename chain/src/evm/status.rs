@@ -2,6 +2,20 @@
 //!
 //! Only the newest state is required. A default geth keeps 128 states, fewer than many chains need
 //! for finality, and has receipts only for the transactions that it has indexed.
+//!
+//! # Nonces and finality
+//!
+//! The nonce is the account's nonce at the newest block, or one above all transactions in flight.
+//! Nonces, fees and gas are queried each time and never cached.
+//!
+//! A block is final when the chain's node reports it as `finalized`, or after a configured number
+//! of blocks. An anchor is final when its block is final and canonical. A transaction is dead when
+//! a *final* block has used its nonce and the contract contains no statement.
+//!
+//! Without the final state, a nonce counts as used once a block at which it was seen to be used is
+//! final. Without a receipt, an anchor is recognised by `stated` and located in the logs, and
+//! `verify` reads the logs of the claimed block. A stated anchor that cannot be located counts as
+//! dead, and its epochs are anchored again.
 
 use alloy::eips::BlockId;
 use alloy::providers::Provider as _;

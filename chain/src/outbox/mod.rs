@@ -43,6 +43,20 @@
 //! * A held anchor is checked every `held` interval, is reported once, and continues automatically.
 //! * A permanent error parks the outbox: it pays nothing until `retry`, also across restarts. Five
 //!   consecutive dead transactions count as a refusal, which is permanent.
+//!
+//! # Order of transactions
+//!
+//! * A transaction is written to the file and synced before it is submitted. After a start, the
+//!   outbox asks the chain about each transaction before it sends anything, whatever state the file
+//!   records. A new transaction for the same payload reuses the nonce, so at most one takes effect.
+//!   A transaction for other epochs takes a nonce above all those in flight, including those that a
+//!   reorganisation has just removed from the chain.
+//! * One anchor at a time waits for inclusion, and at most 64 wait for finality. Of the node's own,
+//!   the oldest and the newest are checked every `poll` interval. If a block has disappeared, all
+//!   of them are checked.
+//! * An anchor covers everything that is queued: at least `every` epochs and at most 4,096. While
+//!   the node is syncing, it pauses for a second between steps, so that its anchors are few and
+//!   long.
 
 use std::collections::VecDeque;
 

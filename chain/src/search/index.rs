@@ -2,6 +2,12 @@
 //!
 //! The index is a cache. Its newest block is compared with the chain before each use, and losing it
 //! costs only requests.
+//!
+//! Before each use, the newest block of the last use is compared with the chain. If it has been
+//! replaced, the blocks that were not final are forgotten; if the final one has been replaced too,
+//! all are. A damaged file is ignored. A lagging EVM endpoint reports no logs for blocks that it
+//! lacks. So when finality advances, final blocks count as unread again if, at the last use, they
+//! were not final or among the newest 32. Their anchors are kept.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;

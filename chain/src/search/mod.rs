@@ -4,6 +4,14 @@
 //! read them all. It reads the blocks that are new since the last search, and goes further back
 //! only until it meets an anchor that begins no later than the wanted epochs: epochs are anchored
 //! in order, so older blocks hold only older epochs.
+//!
+//! A search may end before it is complete:
+//!
+//! * The outbox at rank 0 spends 8 s, and 64 log requests or blocks, or 2 at a rate-limited
+//!   endpoint.
+//! * The outbox at a later rank spends 40 s.
+//! * `anchor find` spends 4 s, which also go to older blocks unless the rate is limited, or 45 s if
+//!   nothing was found.
 
 mod file;
 mod index;

@@ -1,4 +1,7 @@
 //! Answers status, search and cost queries from the index, reading as few blocks as possible.
+//!
+//! The account's nonce shows whether a transaction may have been included. Only then are the blocks
+//! of its era read.
 
 use std::ops::RangeInclusive;
 use std::sync::atomic::Ordering;

@@ -18,6 +18,17 @@
 //! - The runtime sets the fee of a transaction on inclusion; `fee_max` is its estimate at the time of creation.
 //! - A failed transaction consumes its nonce. Its status is [`Status::Dead`], and the next `prepare` reports the reason
 //!   by querying the chain for the possible causes (paid commitments, registration, commitment space, balance).
+//!
+//! # Eras and nonces
+//!
+//! A transaction's era starts at the finalized block. It lasts 64 blocks, or twice the distance
+//! from the finalized to the newest block if that is more, rounded up to a power of two and at most
+//! 2,048. The transaction is dead once the last block of its era is final without it.
+//!
+//! A transaction takes the next nonce that the chain's node reports, above all transactions in
+//! flight. A replacement reuses the nonce of the transaction that it replaces, as long as that one
+//! is live, and raises the tip by an eighth of the fee. A transaction that waits for a lower nonce
+//! which no transaction uses is not replaced; it dies with its era.
 
 mod account;
 mod blocks;

@@ -7,6 +7,25 @@
 //! A flood must not make a miner appear to refuse a validator's calls. So a caller with enough
 //! stake is *guaranteed* one call at a time: that call is admitted beyond the capacity, and other
 //! calls are evicted if it is kept waiting.
+//!
+//! # Claims
+//!
+//! Idle capacity is lent to anybody. A refused caller leaves a *claim* for 0.5 s, and free slots go
+//! to claims in this order: callers within their share, callers that hold no slot, all others. A
+//! caller with any stake and no running call may exceed the capacity by one. While a caller without
+//! a slot waits, the oldest call is ended with `busy` if it has run for over 60 s and its caller
+//! holds several slots beyond its share. Within a gateway, a waiting probe gets its miner's next
+//! free slot.
+//!
+//! # Making room for a guaranteed call
+//!
+//! Every 5 s that the call has no output, earlier calls are ended with `busy`:
+//!
+//! * If the miner is beyond its capacity, that is the oldest call without a guarantee. Failing
+//!   that, it is a guaranteed one with at most a quarter of its stake; after 20 s, also one that
+//!   has had output for 15 s.
+//! * After 20 s, in any case, it is all calls without a guarantee that have no output, and the
+//!   oldest other one without a guarantee.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

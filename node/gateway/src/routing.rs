@@ -3,6 +3,16 @@
 //! Among the miners near the best incentive, those with the least load take turns (stride
 //! scheduling), and a slow or failing miner's turn comes less often. Taking turns rather than always
 //! choosing the fastest keeps equal miners equally used and every miner measured.
+//!
+//! A chat request prefers the miner that last got the same *prefix*, for its prompt cache, unless
+//! that miner has clearly more calls than the least loaded one. The prefix is the first 256 bytes
+//! of the instructions and the first turn.
+//!
+//! Otherwise the least loaded miners take turns. A miner whose average time to first token is over
+//! twice the best plus 0.1 s gets proportionally fewer turns, down to a twentieth.
+//!
+//! A miner's `busy` tells the gateway its capacity, which is remembered for 5 s. The gateway offers
+//! it one call more every 100 ms.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};

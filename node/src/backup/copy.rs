@@ -3,6 +3,12 @@
 //! The reader of a backup may stall at any time, so files are first copied one by one. Those that
 //! changed meanwhile are then taken at one moment, and copied again. Together with the unchanged
 //! ones, they are the directory as it was at that moment.
+//!
+//! A backup needs no help from the node, so it also backs up a running 0.3.0. It copies one file
+//! at a time, and then again those files of the history that changed meanwhile. The last 12 or
+//! fewer are opened at one moment, so the backup has the history as of its end. It fails if that
+//! does not succeed in 100 attempts. To read the peer records, it copies the tables to `TMPDIR`; if
+//! it cannot, it warns and continues.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

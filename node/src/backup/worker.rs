@@ -1,5 +1,10 @@
 //! Copies a worker's changing files at a moment when it writes none of them. The copy is what a
 //! crash at that moment would leave, from which a database recovers.
+//!
+//! Changing files in `worker/` are copied aside, up to 16 MiB in memory and the rest in `TMPDIR`,
+//! until none changes during a copy. The set is then what a crash would leave. After 20 s and three
+//! attempts, a warning names the files that never settled; that does not count as damage. Writes
+//! through a memory map may go unnoticed in files beyond the newest 16 MiB.
 
 use std::io::{self, Read as _, Seek as _};
 use std::path::{Path, PathBuf};

@@ -8,6 +8,20 @@
 //!   no round task while an older external call runs;
 //! * the caller of a call that crashes, overruns or stalls the worker is throttled for twenty times
 //!   the time lost, which bounds the miner's loss to 5 %.
+//!
+//! # Exact conditions
+//!
+//! * The cutoff leaves time for a restart and for twice the last round's work. If the call is still
+//!   running then, the worker is restarted.
+//! * A worker with several slots is restarted if, while an older external call is running, it
+//!   answers no round task for a quarter of their time limit and for twice their usual duration.
+//! * If the worker supports `cancel`, the external calls are cancelled first in both cases. The
+//!   worker is restarted only if one still runs 2 s later.
+//! * If a restart would end after the answers are due, the call is left to run.
+//! * After an external call has crashed or blocked the worker, it restarts without back-off, and
+//!   the round's tasks are sent again. The caller is refused for 20 times the duration of the
+//!   restart, or for 20 epochs if the restart cost the round. This penalty is at least 5 s and
+//!   doubles with each further offence, up to 1 h.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -7,6 +7,21 @@
 //! any peer ──gossip on the topic `peers`──► every peer        when a record is new
 //! records  ──► dials with backoff, while the node has too few peers
 //! ```
+//!
+//! # Dialing
+//!
+//! After a failed dial the node waits 0.5 s, doubling up to 30 s, and 5 minutes after ten
+//! consecutive failures. While the node has no connection at all, the wait is at most 4 s. At most
+//! 8 dials run concurrently. Three of every four go to previously connected peers, as long as any
+//! of those are due. A node with 16 peers uses circuits only to or as a committee member.
+//!
+//! For bootnodes and committee members the wait is at most 12 s, which keeps attempts within 30 s
+//! of each other. A node redials those that were down even if it has enough peers, because one that
+//! lost its disk learns of the history only from those that dial it.
+//!
+//! All addresses of a peer are dialed at once, and one at which another peer answers fails alone. A
+//! TCP dial comes from a new port, unless it is a hole punch: two dials between listening ports
+//! would merge into one connection, on which both ends start the handshake.
 
 mod records;
 

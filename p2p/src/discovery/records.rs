@@ -1,4 +1,10 @@
 //! Signs this node's peer record, and exchanges records with peers.
+//!
+//! After the exchange on connecting, each node asks one random peer every 30 s, or every 2 s while
+//! it has run for less than 30 s or has fewer than 4 peers. A miner that reaches all members slows
+//! down at once. Each time, a node that lacks records of participants also asks a member for 64 of
+//! them, with the extension `records`. A response with 16 new records, or a call to an unknown
+//! miner, brings the next exchange forward to 2 s.
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 

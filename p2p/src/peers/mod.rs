@@ -1,4 +1,9 @@
 //! The peer table: records, connections, back-off, rates, faults and bans.
+//!
+//! The table holds 1024 peers. When it is full, a peer that is not connected is evicted: first
+//! those that were never connected, and first those with the most failures. At most 32
+//! never-connected peers may share one /24 (or /48). Participants are exempt from that, and are
+//! evicted last.
 
 mod peer;
 mod rates;

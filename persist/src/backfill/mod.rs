@@ -10,6 +10,10 @@
 //! Only damaged records get their items back, because items are most of the data, and proofs need
 //! only cuts and results. Archives serve old rows from their existing files, since files per era
 //! would store the results twice.
+//!
+//! One pass asks up to four peers, archives and others in turn, for 64 epochs at a time. A peer may
+//! have only a part of a gap, so the node tries epochs at doubling distances from both ends. A peer
+//! that had nothing is asked again after 4 s, doubling up to an hour.
 
 mod accept;
 mod session;

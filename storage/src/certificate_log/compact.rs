@@ -7,6 +7,8 @@
 //! Segments are compacted one at a time, and never the last. A power loss leaves either the
 //! complete old file or the complete new one, so nothing else has to be durable, and a failure here
 //! does not affect other writes.
+//!
+//! A reader opens the file for each read, and so sees one version or the other.
 
 use std::{io, path::Path, sync::Arc};
 

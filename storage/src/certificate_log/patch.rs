@@ -7,6 +7,17 @@
 //!
 //! A new file keeps the links of the old one, as after compaction. Each step is atomic, and a second
 //! run completes an interrupted one.
+//!
+//! # Steps
+//!
+//! 1. The repair names the damaged epochs in `backfill/*.lost`.
+//! 2. It saves in `backfill/` each damaged record's cut and certificate, if they still match the
+//!    prefix check in the results. Most of a record is items, so they usually do.
+//! 3. It copies the damaged segment to its quarantine name.
+//! 4. It renames a new segment over it, with the intact records and a placeholder for each lost
+//!    one. The segment keeps its links, as after compaction.
+//!
+//! A damaged file header or marker is derived from the records and the neighbouring segments.
 
 use std::{collections::BTreeMap, io, path::PathBuf};
 

@@ -1,4 +1,9 @@
 //! Checks the certificate log when it is opened, and truncates a torn tail.
+//!
+//! Opening walks the chain of headers and checks the payloads within 256 MiB of the end. A starting
+//! node does so for the last 16 segments. Of the older ones it checks that all files exist, and
+//! reads a few to find where the items begin. `ganglion recover` and `ganglion db verify` walk all
+//! segments, and every record is checked again whenever it is read.
 
 use std::{ops::Range, path::Path};
 

@@ -3,6 +3,11 @@
 //! Each position is one request for one token, forced with `logit_bias`; the prompt cache makes that
 //! as cheap as generating. The probabilities that it reports are those before the bias. A token
 //! grammar would need one request only, but aborts the server on a token that splits a character.
+//!
+//! The `/completion` requests follow `/apply-template` and `/tokenize`, and each reports the 20
+//! likeliest tokens. A token that is part of a character cannot be forced: it gets its listed
+//! probability, or else the least of the 20. A server that reports an end token in `/props` is
+//! taken for `llama-server`.
 
 use ganglion_openai::ServerError;
 use serde::Deserialize;

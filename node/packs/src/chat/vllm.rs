@@ -1,4 +1,7 @@
 //! Forced decoding with vLLM's `prompt_logprobs`: one request scores many tokens.
+//!
+//! That `/v1/completions` request follows `/tokenize` and `/detokenize`, and each correction needs
+//! another.
 
 use std::collections::BTreeMap;
 

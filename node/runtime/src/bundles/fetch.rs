@@ -1,4 +1,13 @@
 //! Fetches a bundle from a peer: part by part, each verified on arrival and retried until the deadline.
+//!
+//! `bundle` requests leave 64 requests of each peer's burst allowance for other kinds, and run at
+//! up to 56 per second (28 MiB/s) per peer.
+//!
+//! A node requests 32 parts at a time, at most 2 from one peer, and peers take turns. A request
+//! that takes over 250 ms gives up its turn and continues beside the others, so a slow peer does
+//! not delay the rest. A request waits for its turn for at most a quarter of its time left. The
+//! network admits 128 work requests for each class of peers, plus one of each kind for each uid.
+//! Fetches that have had a timeout share 4 requests, which a link of 2 Mbit/s can carry.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

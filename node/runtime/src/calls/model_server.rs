@@ -2,6 +2,20 @@
 //!
 //! The node sends users' calls to it directly, which avoids a hop through the worker process and
 //! lets a slow client block only its own call. Round tasks go through the worker.
+//!
+//! # Protecting the round
+//!
+//! If no task of a round ends for a while, the node ends some users' calls with `busy`. `T` is the
+//! time for the batch.
+//!
+//! * If the server's number of slots is unknown, it acts after `T/4`. It ends all but 16 of the
+//!   calls that have waited `T/4`, at least 2 s, for their first output, and their gateways fail
+//!   over. Until the batches are done, at most 16 may wait.
+//! * If the number is known, it acts after `T/2`. It ends the calls older than `T/2`: all of them
+//!   if there is one slot, and otherwise those that ask for several choices. It also ends as many
+//!   as run beyond the capacity, those without a guarantee first.
+//!
+//! A guaranteed call without output is spared for 4 s, and always on a server of unknown size.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, PoisonError, RwLock};

@@ -6,6 +6,25 @@
 //!
 //! In order of arrival, a validator with next to no stake could occupy the worker. Strict priority
 //! would starve small validators, and fixed quotas would leave the worker idle.
+//!
+//! # Details
+//!
+//! One call beyond `max_concurrency` waits at the worker, and an input is fetched before its task
+//! asks for a turn. While time is short, a validator keeps up to one call of its unused share for
+//! the next round, so one that is due half a task gets an answer in every other round.
+//!
+//! * A validator waits while others that together have over 10 times its stake are expected but
+//!   have no task waiting. A validator is expected if it sent a batch in this or the last two
+//!   rounds, until its last task has asked for a turn. This wait ends after three quarters of the
+//!   time from the round's first batch to the deadline.
+//! * A batch whose task has crashed the worker goes last in that round.
+//! * A validator with under 5 % of the stake sits out rounds if its task crashed the worker. The
+//!   same holds if its call was cut off by the deadline and the worker is still busy when the next
+//!   round begins, unless it was already busy when that round began. Of several such calls, only
+//!   the longest counts, and only if it took four times the mean. It sits out 1 round, then 3, 7
+//!   and so on up to 255. The count starts again after 255 rounds without an offence. A blocked
+//!   worker is restarted unless the call ends within the worker's startup time. External tasks do
+//!   not count as busy.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -12,6 +12,20 @@
 //!
 //! A [snapshot sync](crate::returning) also reopens the store, but without a suspension.
 //! Reopening completes the snapshot sync, as it would after a crash.
+//!
+//! # While the disk takes no writes
+//!
+//! 1. The node deletes `ballast`, closes the store and reopens it for reading in the freed space.
+//!    This is necessary because sled refuses some reads after one of its writes has failed. On a
+//!    read-only medium reopening is impossible, so the node keeps reading through the old handles,
+//!    and the API returns 503 for whatever sled refuses.
+//! 2. Every 2 s the node tries to write and sync a test file. Its size is 8 MiB plus the sizes of
+//!    the ballast and of the files to be rewritten.
+//! 3. Once that succeeds, the node closes the store. It copies the watermark, the agreement logs,
+//!    and the last segment and results file to new files, syncs them and renames them. Another sync
+//!    of the same files would not write pages that a failed sync left marked clean. `state/` is not
+//!    copied, because it can be rebuilt from the log.
+//! 4. The store is opened as at start-up.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

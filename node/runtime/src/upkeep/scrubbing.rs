@@ -1,5 +1,8 @@
 //! Slowly reads the files of the history, so that damage is reported while peers and backups still
 //! have what it cost.
+//!
+//! A pass also reads one epoch of each segment, to find missing files. It then rests for a second
+//! per 64 KiB read: at least 20 s, and at most a day.
 
 use std::path::PathBuf;
 use std::time::Duration;

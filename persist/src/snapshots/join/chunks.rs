@@ -1,4 +1,9 @@
 //! Downloads the chunks of one snapshot from all peers that offer it, each chunk from one peer.
+//!
+//! The node fetches chunks from all peers that make the offer, one at a time from each and at most
+//! 4 at a time in total, and checks each chunk's length and digest. A chunk that does not match is
+//! requested from another peer. If the chunks are incomplete after 30 s, the node tries the next
+//! offer, and in the next round every offer gets twice the time.
 
 use std::collections::VecDeque;
 

@@ -12,6 +12,26 @@
 //!
 //! Peers and time are accessed only through [`Surroundings`]: the real network and clock in a node,
 //! simulated ones in the simulator.
+//!
+//! # Choosing offers and peers
+//!
+//! The node asks all peers at once for their snapshots. After the first offer, the other peers have
+//! one more second. Equal headers count as one offer made by several peers. Only offers for the
+//! checkpoint's epoch or a later one are tried. The node first tries the offer for which it has
+//! chunks from an earlier attempt, then the one that most peers make, and among those the newest.
+//! Popularity comes before age because honest peers make the same offer, and an offer with
+//! fabricated chunks can waste the time allowed for chunks.
+//!
+//! Peers serve cuts one after another, each for at most 30 s per round. Verified cuts are kept,
+//! whichever peer served them. If an offer arrives for an epoch that the chain has already passed,
+//! the node builds a second chain from the start.
+//!
+//! A peer that sends invalid data is penalized and is not used again in this round; the log names
+//! the peer and the reason. If the rows of an offer are not a valid state, this applies to every
+//! peer that made the offer. A peer that is silent for 10 s or has used up its time is not used
+//! again in this round either, but is not penalized. After the round, all of these peers are
+//! skipped for 30 s unless there are no others. If peers respond but offer nothing for 60 s, the
+//! node gives up and reports it.
 
 pub(crate) mod catch_up;
 mod checkpoint_chain;

@@ -12,6 +12,10 @@
 //! committee has built, since that quorum could certify any history anyway. Verifying every
 //! certificate would trust no less, and would fail if no peer has one of them. A join from a
 //! distant checkpoint uses this module too, so that these checks exist only once.
+//!
+//! A checkpoint's own snapshot is tried first, then those that bootnodes or former members offer,
+//! then the rest, each newest first. In each group, an offer goes last if former members with over
+//! 1/3 of the stake are ahead of the node, but more than two epochs short of it.
 
 mod cross_check;
 pub(crate) mod guiding;
