@@ -7,6 +7,9 @@
 //!
 //! Records start at multiples of 256, so damage costs only the records that it touches. A later
 //! record of a key replaces an earlier one. The index is built at the first use, not at start-up.
+//!
+//! The milestones and the eras' pay are one such file each, so that the number of files in a data
+//! directory levels off.
 
 pub(crate) mod check;
 
