@@ -19,14 +19,6 @@ impl Listed<'_> {
         rest * u128::from(MILLION.saturating_sub(burn)) / u128::from(MILLION)
     }
 
-    /// Returns the phase that people see. A minority can invent a prize that has ended, too.
-    pub(super) fn shown_phase(&self, now: u64) -> Phase {
-        match self.phase(now) {
-            Phase::Ended if !self.is_confirmed() => Phase::Unconfirmed,
-            phase => phase,
-        }
-    }
-
     fn summary(&self, remaining: u128, now: u64) -> String {
         let offer = &self.offer;
         let amount = self.token().amount(offer.amount);
@@ -137,6 +129,7 @@ mod tests {
         for (node, state) in [(1, "ended"), (2, "unconfirmed")] {
             let listed = prize_list(&state_with(&[(node, &ended)]), None, DAY).prizes;
             assert_eq!(listed[0].state, state);
+            assert!(listed[0].row.offer.contains(&format!("; {state}")), "{listed:?}");
         }
     }
 

@@ -54,6 +54,14 @@ impl Phase {
         }
     }
 
+    /// Returns the phase that people see. A minority can invent a prize that has ended, too.
+    fn shown(offer: &Offer, now: u64, is_confirmed: bool) -> Self {
+        match Self::of(offer, now, is_confirmed) {
+            Self::Ended if !is_confirmed => Self::Unconfirmed,
+            phase => phase,
+        }
+    }
+
     /// Returns its name in the API.
     pub(super) const fn name(self) -> &'static str {
         match self {
@@ -76,7 +84,8 @@ impl Phase {
     }
 }
 
-/// Says what a prize pays at the time `now`. Only one that `is_certain` is called committed.
+/// Says what a prize pays at the time `now`. Only one that `is_certain` is called committed or
+/// ended.
 #[must_use]
 pub fn offer_text(offer: &Offer, chain_id: u64, now: u64, is_certain: bool) -> String {
     let Offer { token, amount, decimals, start, length, ends_at, .. } = *offer;
@@ -90,7 +99,7 @@ pub fn offer_text(offer: &Offer, chain_id: u64, now: u64, is_certain: bool) -> S
     } else {
         String::new()
     };
-    format!("{what}{from}{stop}; {}", Phase::of(offer, now, is_certain).text(offer))
+    format!("{what}{from}{stop}; {}", Phase::shown(offer, now, is_certain).text(offer))
 }
 
 fn pays_only_leader(state: &State) -> bool {
@@ -175,6 +184,10 @@ impl Listed<'_> {
 
     pub(super) fn phase(&self, now: u64) -> Phase {
         Phase::of(&self.offer, now, self.is_confirmed())
+    }
+
+    pub(super) fn shown_phase(&self, now: u64) -> Phase {
+        Phase::shown(&self.offer, now, self.is_confirmed())
     }
 
     pub(super) fn token(&self) -> Token {
