@@ -49,7 +49,7 @@ def fund(net: Subnet) -> None:
     prize, sponsor = net.prize, net.sponsor
     prize.deposit(DEPOSIT - 1)
     text = sponsor.cli.call("prize", "show", prize.address)
-    says("`show` flags a short deposit", text, r"^funded +NO\. Send 0\.000001 ")
+    says("`show` flags a short deposit", text, r"^funded +NO\. .* send 0\.000001 ")
     expect("nothing says committed", "committed" not in text + sponsor.cli.call("status"), text)
     prize.deposit(1)
     await_reports(sponsor)

@@ -116,7 +116,8 @@ class Subnet:
         for terminal in terminals:
             says("a founder is asked to accept", terminal.finish(), "7200 of token", r"Accept\?")
         text = creating.finish()
-        says("the sponsor is asked for the deposit", text, rf"Send 7200 of token \S+ to {address}")
+        request = rf"[Ss]end 7200 of token \S+ to {address}"
+        says("the sponsor is asked for the deposit", text, request)
         says("and warned", text, "not been audited", "never run on a live chain", "any 3 of")
         self.prize = Prize(self.chain, self.sponsor.cli.json("prize", "show", address)["prizes"][0])
         return text

@@ -185,7 +185,7 @@ impl Prize {
         Ok(())
     }
 
-    /// Asks for the deposit, but only once that is safe.
+    /// Asks for the deposit, but only once that is safe. Miners and referees read this line too.
     fn funding(&self) -> String {
         let Self { address, terms, holdings, .. } = self;
         let missing = self.tokens(holdings.shortfall(terms));
@@ -199,7 +199,8 @@ impl Prize {
             "NOT YET: the deposit is not known to be final".into()
         } else if holdings.is_ready(terms) {
             format!(
-                "NO. Send {missing} of token {} to {address} on chain {} only, from any wallet",
+                "NO. If you are the sponsor, send {missing} of token {} to {address} on chain {} \
+                 only, from any wallet",
                 terms.token, terms.chain_id
             )
         } else {
@@ -302,6 +303,19 @@ mod tests {
     use super::*;
 
     const DAY: u64 = 24 * 60 * 60;
+
+    #[test]
+    fn only_the_sponsor_is_asked_for_the_deposit() {
+        let prize = Prize {
+            address: Account([1; 20]),
+            terms: Terms { amount: 7_200, quorum: 1, ..Terms::default() },
+            decimals: 0,
+            head: Head::default(),
+            holdings: Holdings { ends_at: DAY, accepted: 1, is_final: true, ..Holdings::default() },
+        };
+        let line = prize.funding();
+        assert!(line.starts_with("NO. If you are the sponsor, send 7200 of token"), "{line}");
+    }
 
     #[test]
     fn a_stop_brings_the_shown_refund_forward() {
