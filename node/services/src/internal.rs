@@ -34,7 +34,7 @@ pub mod prizes {
     pub use crate::prizes::notes::Notes;
     pub use crate::prizes::pay::{Miner, Stretch, Unsettled, pay_report};
     pub use crate::prizes::record::{Offer, REFEREE_RECORD, RefereeRecord};
-    pub use crate::prizes::report::{fit, offer_text, prizes_report, show_span};
+    pub use crate::prizes::report::{default_slice, fit, offer_text, prizes_report, show_span};
     pub use crate::prizes::review::{
         Doubt, can_stop, doubts, gas_budget, short_grace_text, unfit_text, validator_of,
     };

@@ -110,6 +110,40 @@ fn unsettled_pay_is_the_leaders_if_the_entry_loses_and_the_entrys_if_it_wins() {
 }
 
 #[test]
+fn slices_without_an_epoch_add_nothing_to_unsettled_pay() {
+    const HOUR: u64 = 3_600;
+    let world = during_a_trial();
+    (0..2).for_each(|validator| report(&world, validator));
+    // The halt begins and ends within a slice, so it spans nine whole ones.
+    world.close_after(10 * HOUR * 1_000);
+
+    let assert_unpaid = |seconds: u64| {
+        let whole = waited(&world).parse::<u64>().unwrap() - 10 + 10 * HOUR;
+        let [leader, rival] = [2, 3].map(|number| pay(&world, number).remove(0));
+        for amount in [leader.unsettled, rival.if_wins] {
+            let amount: u64 = amount.unwrap().parse().unwrap();
+            assert!(amount.abs_diff(whole - seconds) <= 1, "{amount} of {whole}");
+        }
+    };
+    // Later, the halt is only one of the epochs of a run.
+    for epochs in [0, 150] {
+        while world.close().get() < epochs {}
+        assert_unpaid(9 * HOUR);
+    }
+
+    // A referee knows that this prize has slices of five hours, of which one had no epoch.
+    let terms = Terms { chain_id: 8_453, amount: SECONDS.into(), end: SECONDS, ..Terms::default() };
+    let summary = Summary {
+        terms: Terms { slice: 5 * HOUR, from_submission: true, ..terms },
+        holdings: Holdings { ends_at: SECONDS, is_funded: true, ..Holdings::default() },
+        ..Summary::default()
+    };
+    *refereed(&world.view) =
+        Some(Refereed { prizes: [(PRIZE, (summary, 0))].into(), ..Refereed::default() });
+    assert_unpaid(5 * HOUR);
+}
+
+#[test]
 fn a_referee_shows_what_is_paid_rounded_and_keeps_json_exact() {
     let world = during_a_trial();
     let paid = 1_799_999_999_999_999_999_280;

@@ -128,13 +128,17 @@ pub(crate) struct Chain {
 impl Chain {
     /// Closes an epoch with all admissible items in the pool.
     pub(crate) fn close(&mut self) -> Epoch {
+        self.close_after(10_000)
+    }
+
+    fn close_after(&mut self, after_ms: u64) -> Epoch {
         let state = self.view.now().state;
         let admitted = |item: &Item| ganglion_consensus::ledger::admissible(&state, item).is_ok();
         let mut items: Vec<Item> = self.pool.drain(..).filter(admitted).collect();
         items.sort_by_key(Item::id);
         items.dedup_by_key(|item| item.id());
         let epoch = state.next_epoch();
-        let mut commit = certify(&state, 10_000, items);
+        let mut commit = certify(&state, after_ms, items);
         let state = Arc::clone(&commit.state);
         if std::mem::take(&mut self.corrupt) {
             let (table, key) = (5, vec![0, 0]);
@@ -443,6 +447,11 @@ impl World {
 
     pub(crate) fn close(&self) -> Epoch {
         self.chain.lock().unwrap().close()
+    }
+
+    /// Closes an epoch that has taken `after_ms`, as one does in a halt.
+    pub(crate) fn close_after(&self, after_ms: u64) -> Epoch {
+        self.chain.lock().unwrap().close_after(after_ms)
     }
 
     /// Submits a genesis validator's weights for the epoch being closed.

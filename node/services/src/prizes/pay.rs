@@ -13,7 +13,7 @@ use ganglion_types::{Coldkey, Role, Uid};
 use super::headline::headline;
 use super::names::{Token, chain_text};
 use super::record::Offer;
-use super::report::{Listed, Phase, counts_from_submission, listed};
+use super::report::{Listed, Phase, counts_from_submission, default_slice, listed};
 use super::{kept_notes, refereed};
 use crate::view::View;
 
@@ -26,6 +26,8 @@ pub struct Stretch {
     pub epochs: RangeInclusive<u64>,
     /// The time that they took, in Unix milliseconds.
     pub time: Range<u64>,
+    /// The time that the slowest of them took. It includes a halt, if there was one.
+    pub slowest: Range<u64>,
     /// The part's size, in millionths of the prize for that time.
     pub share: u64,
     /// Who gets it if the waiting entries lose.
@@ -33,9 +35,17 @@ pub struct Stretch {
 }
 
 impl Stretch {
-    /// Returns the milliseconds of a prize's period that it covers from the epoch `first` on, times
-    /// its share.
-    fn weight(&self, first: u64, offer: &Offer) -> u128 {
+    /// Returns the milliseconds of the slices in which no epoch ended. The escrow pays nothing for
+    /// them. `start` is that of the first slice, and `slice` is their length.
+    fn empty_slices(&self, start: u128, slice: u128) -> Range<u128> {
+        let first = (u128::from(self.slowest.start) + 1).saturating_sub(start).div_ceil(slice);
+        let next_paid = u128::from(self.slowest.end).saturating_sub(start) / slice;
+        start + first * slice..start + next_paid * slice
+    }
+
+    /// Returns the paid milliseconds of a prize's period that it covers from the epoch `first` on,
+    /// times its share. `slice` is in seconds.
+    fn weight(&self, first: u64, offer: &Offer, slice: u64) -> u128 {
         let count = self.epochs.end() + 1 - self.epochs.start();
         let skipped = first.saturating_sub(*self.epochs.start()).min(count);
         let length = u128::from(self.time.end.saturating_sub(self.time.start));
@@ -43,8 +53,10 @@ impl Stretch {
 
         let [start, end] = [offer.start, offer.ends_at.min(offer.start + offer.length)]
             .map(|time| u128::from(time) * 1_000);
-        let covered = end.min(self.time.end.into()).saturating_sub(from.max(start));
-        covered * u128::from(self.share)
+        let covered = from.max(start)..end.min(self.time.end.into());
+        let empty = self.empty_slices(start, u128::from(slice.max(1)) * 1_000);
+        let unpaid = empty.end.min(covered.end).saturating_sub(empty.start.max(covered.start));
+        (covered.end.saturating_sub(covered.start) - unpaid) * u128::from(self.share)
     }
 }
 
@@ -90,10 +102,21 @@ impl Unsettled {
     }
 
     /// Sums a prize's stretches from each track's date on: those of one owner, or all.
-    fn sum(&self, offer: &Offer, dates: &Dates, owner: Option<Coldkey>) -> u128 {
+    fn sum(
+        &self,
+        state: &State,
+        prize: &Listed<'_>,
+        dates: &Dates,
+        owner: Option<Coldkey>,
+    ) -> u128 {
+        let offer = &prize.offer;
+        // The validators' records do not give the length of a slice, so only a referee knows it.
+        let assumed = default_slice(state.timing().epoch_ms.div_ceil(1_000));
+        let slice = prize.reading.map_or(assumed, |summary| summary.terms.slice);
+
         let own = self.stretches.iter().filter(|it| owner.is_none() || it.owner == owner);
         let weight: u128 =
-            own.filter_map(|it| Some(it.weight(*dates.get(&it.track)?, offer))).sum();
+            own.filter_map(|it| Some(it.weight(*dates.get(&it.track)?, offer, slice))).sum();
 
         // The whole period is one slice of 10^18 shares, and weighs 10^9 a second.
         let share = weight * 1_000_000_000 / u128::from(offer.length.max(1));
@@ -120,7 +143,7 @@ impl Miner {
     fn held(self, state: &State, unsettled: &Unsettled, prize: &Listed<'_>) -> Open {
         let own_track = self.uid.map(|uid| TrackState::of_miner(state, uid));
         let dates = dates(state, |uid| own_track.is_none_or(|track| track.contains(uid)));
-        let units = unsettled.sum(&prize.offer, &dates, Some(self.coldkey));
+        let units = unsettled.sum(state, prize, &dates, Some(self.coldkey));
 
         // Of epochs that this node cannot read, the leader is the likely owner.
         let has_gap = dates.iter().any(|(track, date)| {
@@ -138,7 +161,7 @@ impl Miner {
     /// Returns what its waiting entries would get for their wait so far.
     fn claimed(self, state: &State, unsettled: &Unsettled, prize: &Listed<'_>, now: u64) -> Open {
         let dates = dates(state, |uid| self.has(state, uid));
-        let units = unsettled.sum(&prize.offer, &dates, None);
+        let units = unsettled.sum(state, prize, &dates, None);
         match units {
             _ if dates.values().any(|date| unsettled.is_unknown_from(*date)) => Open::Unknown,
             0 if dates.is_empty() || prize.phase(now) == Phase::Ended => Open::Nothing,

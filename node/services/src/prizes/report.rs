@@ -26,6 +26,12 @@ pub fn show_span(seconds: u64) -> String {
     show_ms((seconds / unit * unit).saturating_mul(1_000))
 }
 
+/// Returns the length of a slice that `prize create` chooses by default. Both times are seconds.
+#[must_use]
+pub fn default_slice(epoch: u64) -> u64 {
+    epoch.saturating_mul(10).max(60 * 60)
+}
+
 /// How far a miner can rely on a prize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {

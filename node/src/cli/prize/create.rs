@@ -5,7 +5,7 @@ use ganglion_api::internal::PrizesReport;
 use ganglion_chain::internal::prize::{
     Account, COIN_DECIMALS, SLICES_MAX, Sponsoring, Terms, parse_tokens, show_tokens,
 };
-use ganglion_services::internal::prizes::{Accepted, doubts, gas_budget, show_span};
+use ganglion_services::internal::prizes::{Accepted, default_slice, doubts, gas_budget, show_span};
 use ganglion_types::SubnetId;
 
 use super::deploy::Deployment;
@@ -144,7 +144,7 @@ impl CreateArgs {
         };
         let amount = units(&self.amount)?;
 
-        let slice = self.slice.unwrap_or(HOUR.max(10 * report.fit.epoch));
+        let slice = self.slice.unwrap_or_else(|| default_slice(report.fit.epoch));
         let slices = self.length.div_ceil(slice);
         if slices > SLICES_MAX {
             return Err(invalid(format!(

@@ -4,7 +4,7 @@
 //! only some results, once an epoch. Little is lost, because the owner changes only when a lead ends
 //! or the leader fails.
 
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 use std::sync::{Arc, Mutex};
 
 use ganglion_base::internal::lock;
@@ -73,15 +73,47 @@ fn read_run(
         _ => cut_time(reader, Epoch::new(epoch)).map_err(Failure::Store)?.ok_or(None::<Failure>),
     };
     let time = time_of(epochs.start() - 1)?..time_of(*epochs.end())?;
+    let slowest = slowest_epoch(&epochs, time.clone(), time_of)?;
     let result = certified_result(reader, Epoch::new(*epochs.end())).map_err(Failure::Store)?;
 
     let mut stretches = Vec::new();
     for (recipient, share) in settlement.divide(&result, MILLION.into())? {
         if let Recipient::Unsettled(track) = recipient {
             let owner = settlement.owner(&result, track)?;
-            let (epochs, time) = (epochs.clone(), time.clone());
-            stretches.push(Stretch { track, epochs, time, share, owner });
+            stretches.push(Stretch {
+                track,
+                epochs: epochs.clone(),
+                time: time.clone(),
+                slowest: slowest.clone(),
+                share,
+                owner,
+            });
         }
     }
     Ok(stretches)
+}
+
+/// Returns the start and the end of a run's slowest epoch, given those of the whole run. It bisects
+/// towards the slower half, so it reads few cuts, and finds a halt but may miss a slight delay.
+fn slowest_epoch<E>(
+    epochs: &RangeInclusive<u64>,
+    mut time: Range<u64>,
+    time_of: impl Fn(u64) -> Result<u64, E>,
+) -> Result<Range<u64>, E> {
+    let mut before = epochs.start() - 1;
+    let mut last = *epochs.end();
+    while last - before > 1 {
+        let middle = before.midpoint(last);
+        let split = time_of(middle)?;
+        let early_pace = split.saturating_sub(time.start) / (middle - before);
+        let late_pace = time.end.saturating_sub(split) / (last - middle);
+        if early_pace > late_pace {
+            last = middle;
+            time.end = split;
+        } else {
+            before = middle;
+            time.start = split;
+        }
+    }
+    Ok(time)
 }
