@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use ganglion_api::account_history::Earnings;
 use ganglion_api::internal::{EntryId, Medians, Reported};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports};
 use ganglion_consensus::internal::RoundScores;
@@ -187,6 +188,23 @@ fn a_score_to_beat_above_1_is_capped_only_on_screen() {
     assert!(board(&world).score_to_beat.unwrap().score_ppm > 1_000_000);
     let text = screen(&world, &["leaderboard"]);
     assert_shows(&text, &["Score to beat: 1.0000", "it cannot be beaten"]);
+}
+
+#[test]
+fn a_leaders_earnings_per_day_are_measured_from_its_win() {
+    let world = queued();
+    decide(&world, 3, &[800_000]);
+    world.close();
+    let source = |number| {
+        let path = format!("/v1/accounts/{}/earnings", coldkey(number));
+        world.client().get::<Earnings>(&path).unwrap().sources.remove(0)
+    };
+
+    let won = board(&world).leader.unwrap().since;
+    let leader = source(3);
+    assert_eq!((leader.from, leader.span_ms), (won, 20_000));
+    assert!(leader.paid_rao.0 > 0 && leader.per_day_rao.0 == leader.paid_rao.0 * 4_320);
+    assert_eq!(source(2).from, 1, "a replaced leader is measured from its registration");
 }
 
 #[test]

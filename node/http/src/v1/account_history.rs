@@ -9,6 +9,7 @@ use ganglion_api::account_history::{
     AccountHistory, AccountOperation, AccountPayment, Earnings, EarningsSource,
 };
 use ganglion_api::types::Amount;
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{ResultRow, State as Ledger};
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
@@ -64,7 +65,11 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     let mut earnings = Earnings::default();
     earnings.epoch = last;
     for (uid, registered) in sources {
-        let from = first.max(registered.next().get());
+        // What a leader earned before its win says nothing about its pay now.
+        let mut reigns = TrackState::active(state).filter_map(TrackState::leader);
+        let lead = uid.and_then(|uid| reigns.find(|reign| reign.uid == Some(uid)));
+        let won = lead.map_or(0, |reign| reign.since.get());
+        let from = first.max(registered.next().get()).max(won);
         if from > last {
             continue;
         }
