@@ -208,6 +208,21 @@ fn a_leaders_earnings_per_day_are_measured_from_its_win() {
 }
 
 #[test]
+fn an_epoch_with_nobody_to_evaluate_is_not_reported_as_uncounted() {
+    let world = queued();
+    let mentions = || {
+        assert_eq!(board(&world).counted, Some(false));
+        [&["leaderboard"][..], &["metagraph"], &["epoch", "show", "--explain"]]
+            .map(|command| screen(&world, command).contains("no new evaluation"))
+    };
+    assert_eq!(mentions(), [false; 3]);
+
+    decide(&world, 2, &[0]);
+    world.close();
+    assert_eq!(mentions(), [true; 3]);
+}
+
+#[test]
 fn the_leaders_row_has_its_recent_score() {
     let world = queued();
     decide(&world, 3, &[800_000]);

@@ -169,7 +169,8 @@ impl Page<'_> {
             );
         }
 
-        if board.counted == Some(false) {
+        let is_empty = board.leader.is_none() && board.challengers.is_empty();
+        if board.counted == Some(false) && !is_empty {
             let _ = writeln!(text, "This epoch did not count: {NOT_COUNTED}.");
         }
         if board.payout.as_ref().is_some_and(|rule| rule.leader) {

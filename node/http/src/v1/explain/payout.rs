@@ -4,7 +4,7 @@
 //! since.
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
-use ganglion_api::internal::{describe_challenger, show_capped_lead};
+use ganglion_api::internal::{describe_challenger, is_stalled, show_capped_lead};
 use ganglion_base::internal::counted;
 use ganglion_consensus::internal::track_results;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
@@ -71,11 +71,11 @@ impl<'a> Contest<'a> {
     /// Describes the leader and the challenger.
     pub(super) fn summary(&self) -> Option<String> {
         let standings = self.standings?;
-        let stalled = if standings.counted {
-            ""
-        } else {
+        let stalled = if is_stalled(&standings) {
             " This epoch did not count for any challenge, because validators with half of the \
              stake or more brought no new evaluation."
+        } else {
+            ""
         };
         Some(format!(
             "Leader rule: the miners' part goes to the leader, apart from what [payout] burns or \
