@@ -22,8 +22,6 @@ const BAR_COLUMNS: u64 = 40;
 const PARAMS_CHARS: usize = 160;
 /// The status of the leader's row.
 const LEADING: &str = "leading";
-/// Follows a score to beat that is shown as 1.
-const UNBEATABLE: &str = "; it cannot be beaten";
 
 /// Returns `*` for a figure that validators reported but did not certify.
 const fn mark(is_certified: bool) -> &'static str {
@@ -63,6 +61,16 @@ pub(super) fn margin(board: &Leaderboard) -> String {
     format!("{:.2} % in score, which is {margin} in weight", (factor - 1.0) * 100.0)
 }
 
+/// Explains a score to beat that is shown as 1, because the margin has lifted it that far.
+fn target_note(board: &Leaderboard, score_ppm: u32) -> &'static str {
+    let has_room = board.score_to_beat.is_some_and(|target| target.leader_score_ppm < MILLION);
+    match score_ppm {
+        ..MILLION => "",
+        _ if board.rules >= 4 && has_room => "; this near 1, less is enough",
+        _ => "; it cannot be beaten",
+    }
+}
+
 /// Formats the task and the score to beat. Returns an empty string outside a competition.
 pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String {
     let Some(task) = &board.task else { return String::new() };
@@ -78,13 +86,7 @@ pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String 
     if let Some(target) = board.score_to_beat {
         let [needed, leader] = [target.score_ppm.min(MILLION), target.leader_score_ppm]
             .map(|score| show_score(score) + mark(target.certified));
-        let note = match target.score_ppm {
-            ..MILLION => "",
-            _ if board.rules >= 4 && target.leader_score_ppm < MILLION => {
-                "; this near 1, less is enough"
-            }
-            _ => UNBEATABLE,
-        };
+        let note = target_note(board, target.score_ppm);
         let source = match &board.track {
             Some(track) if track.least_score_ppm == target.score_ppm => "the least_score".into(),
             _ => format!("the leader's recent {leader} plus the margin"),
@@ -121,7 +123,7 @@ fn entries(board: &Leaderboard) -> Vec<(Option<u16>, &str, &str, &EntryScores)> 
 /// Renders the scores and their history, each with at most `limit` rows.
 pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
     let mut text = match &board.ranking {
-        Some(ranking) if board.competition.is_none() => miners(ranking, limit),
+        Some(ranking) if board.competition.is_none() => miners(board, ranking, limit),
         _ => submissions(board, limit),
     };
     text.extend(board.ranking.as_ref().map(|ranking| history(ranking, limit)));
@@ -135,7 +137,7 @@ fn and_more(count: usize, limit: usize) -> String {
     }
 }
 
-fn miners(ranking: &Ranking, limit: usize) -> String {
+fn miners(board: &Leaderboard, ranking: &Ranking, limit: usize) -> String {
     if ranking.miners.is_empty() {
         return "\nThere is no miner yet.\n".into();
     }
@@ -150,7 +152,7 @@ fn miners(ranking: &Ranking, limit: usize) -> String {
     text.extend(table.notes.iter().map(|note| wrapped(note)));
 
     if let Some(score) = ranking.score_to_beat_ppm {
-        let note = if score < MILLION { "" } else { UNBEATABLE };
+        let note = target_note(board, score);
         let score = show_marked_score(score.min(MILLION), false);
         let _ = writeln!(text, "Score to beat: {score}{note}");
     }
@@ -263,10 +265,35 @@ fn history(ranking: &Ranking, limit: usize) -> String {
 }
 
 /// Formats the score that a new miner needs, with the best miner's metrics.
-pub(crate) fn target_text(ranking: &Ranking) -> Option<String> {
-    let mut text = format!("a score of {}", show_score(ranking.score_to_beat_ppm?.min(MILLION)));
+pub(crate) fn target_text(board: &Leaderboard) -> Option<String> {
+    let ranking = board.ranking.as_ref()?;
+    let score = ranking.score_to_beat_ppm?;
+    let note = target_note(board, score);
+    let mut text = format!("a score of {}{note}", show_score(score.min(MILLION)));
     if let Some(first) = ranking.miners.first().filter(|miner| !miner.metrics.is_empty()) {
         let _ = write!(text, "; the best model has {}", metrics_text(&first.metrics));
     }
     Some(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_newcomer_is_told_if_the_score_to_beat_is_out_of_reach() {
+        let text = |score_ppm| {
+            let mut ranking = Ranking::default();
+            ranking.score_to_beat_ppm = Some(score_ppm);
+            let board = serde_json::json!({
+                "epoch": 1, "cut": "", "mode": "live", "rule": [], "margin_ppm": 0,
+                "burned_pay_rao": 0, "challengers": [], "queue": [], "decided": [],
+                "former_leaders": [], "ranking": ranking,
+            });
+            let board: Leaderboard = serde_json::from_value(board).unwrap();
+            target_text(&board).unwrap()
+        };
+        assert_eq!(text(808_000), "a score of 0.8080");
+        assert_eq!(text(1_010_000), "a score of 1.0000; it cannot be beaten");
+    }
 }

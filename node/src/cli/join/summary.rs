@@ -162,7 +162,7 @@ fn targets(client: &Client, tracks: &Tracks) -> impl Iterator<Item = String> {
         let query = name.map(|name| format!("?track={name}")).unwrap_or_default();
         let board: Leaderboard = client.get(&format!("/v1/competition{query}")).ok()?;
         let track = name.map(|name| format!("on {name}, ")).unwrap_or_default();
-        Some(track + &target_text(&board.ranking?)?)
+        Some(track + &target_text(&board)?)
     })
 }
 
