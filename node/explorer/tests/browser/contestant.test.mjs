@@ -173,6 +173,7 @@ describe("a contestant's pages", () => {
     const page = await openCompetition(t, `/uid/${rival}`, PRIVATE, { width: 390, theme: "dark" });
     await card(page, "Is it better?").getByText("Its lead is +36.00%").waitFor();
     assert.equal(await page.locator('[data-stat="Incentive"], [data-stat="Consensus"]').count(), 0);
+    await page.locator('[data-stat="Score"]').getByText("The mean in its trial").waitFor();
     await audit(page);
     await page.getByText("Details", { exact: true }).click();
     for (const label of ["Incentive", "Consensus", "Commitment"]) await figure(page, label).waitFor();

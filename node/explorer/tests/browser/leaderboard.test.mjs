@@ -178,6 +178,45 @@ describe("the leader rule", () => {
     }
   });
 
+  async function openBoard(t, route, fields) {
+    const { context, open } = await visit(t, net.nodes.rival);
+    const json = board("submissions", { rules: 5, ...fields });
+    await context.route(/\/v1\/competition$/, (request) => request.fulfill({ json }));
+    return open(route);
+  }
+
+  test("an empty leaderboard does not say that its epoch did not count", async (t) => {
+    const page = await openBoard(t, "/leaderboard", { counted: false, queue: [queued(3, 1)] });
+    await page.getByText("No leader yet").waitFor();
+    assert.equal(await page.getByText("did not count").count(), 0);
+  });
+
+  test("a competition names the rounds of its figures, this node's row and a lead's end", async (t) => {
+    const { uid } = await net.nodes.rival.get("v1/status");
+    const metrics = [{ name: "recall", unit: "", better: "higher", value: 0.7 }];
+    const page = await openBoard(t, "/", {
+      leader: lead(7, 11, 10, { until: null }),
+      former_leaders: [lead(uid, 9, 2)],
+      decided: [verdict(uid, "replaced", 250_000)],
+      ranking: ranking([miner(7, 750_000, { rank: 1, metrics }), miner(uid, 500_000, { rank: 2 })], {
+        score_to_beat_ppm: 765_000,
+      }),
+    });
+    await page.locator('[data-stat="recall"]').getByText("mean of about 16 rounds").waitFor();
+    await page.locator('[data-stat="Score to beat"]').getByText("latest rounds").first().waitFor();
+
+    await go(page, "/leaderboard");
+    await card(page, "Miners").getByText("a separate average of about 16 rounds").waitFor();
+    const rows = await readTable(page, "Leaderboard");
+    assert.deepEqual(
+      rows.map((row) => row.miner.includes("this node")),
+      [false, true],
+    );
+    const [{ status, decided }] = await readTable(page, "Verdicts");
+    assert.match(status, /^won\s*led until epoch 11$/);
+    assert.match(decided, /\b9$/);
+  });
+
   test("a competition is accessible in both themes and widths, and names are text", async (t) => {
     const named = { name: MARKUP.name };
     const validators = [{ uid: 0, epochs: 3, lead_ppm: -12_500 }];

@@ -61,6 +61,17 @@ test("an entry's time is the node's estimate, and never the longest trial", () =
   assert.equal(timing(older, 3), "Its trial starts within 8 min (16 epochs).");
 });
 
+test("a replaced leader is told when it won, and when its lead ended", () => {
+  const texts = (former_leaders) => {
+    const { standing, timing } = entryOf(competition({ former_leaders }), 5, EPOCH_MS);
+    return [standing.text, timing.text];
+  };
+  const [standing, timing] = texts([lead(5, 9, 2), lead(5, 4, 3)]);
+  assert.equal(standing, "It won its trial, but its lead ended in epoch 11.");
+  assert.match(timing, /^It won .* ago, in epoch 9\.$/);
+  assert.equal(texts([])[0], "It won its trial, but its lead has ended.");
+});
+
 test("a lead that may be luck is not called better", () => {
   const title = (outlook) => {
     const challengers = [challenger(2, 3, 30_000, estimate("", outlook))];

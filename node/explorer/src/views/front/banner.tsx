@@ -32,6 +32,9 @@ function Figures() {
   const top = topMiner(ranking);
   const metric = top?.metrics[0];
   const isLed = hasLeaderRule(board);
+  // In a competition, the metric and the score to beat average different rounds.
+  const isChampion = isCompetition(board) && board.leader !== null;
+  const goal = isChampion ? "To take the lead; follows the leader’s latest rounds" : "To take the lead";
   const paid = perDay(Number(sumRao(miners.map(({ pay_rao }) => pay_rao))), epoch_ms);
   const holder = top && (top.name ? `${top.name}, uid ${top.uid}` : `Uid ${top.uid}`);
   return (
@@ -45,7 +48,7 @@ function Figures() {
         {metric ? (
           <Stat
             label={metric.name}
-            hint={`Of the top miner; ${metric.better === "lower" ? "lower" : "higher"} is better`}
+            hint={`${isChampion ? "The leader’s mean of about 16 rounds" : "Of the top miner"}; ${metric.better === "lower" ? "lower" : "higher"} is better`}
           >
             <Text>{formatMetric(metric)}</Text>
           </Stat>
@@ -61,7 +64,7 @@ function Figures() {
             label="Score to beat"
             hint={
               targetNote(target, board) ??
-              (target === null ? "Not known yet" : isLed ? "To take the lead" : "To rank first")
+              (target === null ? "Not known yet" : isLed ? goal : "To rank first")
             }
           >
             {target === null ? <None /> : formatTarget(target)}

@@ -8,6 +8,7 @@ import type {
   Rao,
   Standings,
   Subnet,
+  VerdictRow,
 } from "../../api/types.ts";
 import { formatDuration, plural } from "../../ui/format.ts";
 import type { Tone } from "../../ui/layout.tsx";
@@ -121,6 +122,10 @@ export function formatMetric({ value, unit }: { value: number; unit: string }): 
 /** The leader after an epoch, if the ledger still lists it. */
 export const leaderIn = ({ leader, former_leaders }: Leaderboard, epoch: number) =>
   [leader, ...former_leaders].find((row) => row && row.since <= epoch && epoch < (row.until ?? Infinity));
+
+/** The epoch in which a winner's lead ended, if it has, and the ledger still lists it. */
+export const leadEnd = ({ commitment, decided_at }: VerdictRow, { former_leaders }: Leaderboard) =>
+  former_leaders.find((row) => row.commitment === commitment && row.since === decided_at)?.until;
 
 /** The texts below an epoch's leader and challenger. Without `epoch`, no scores are added from `board`. */
 export function standingsHints(

@@ -50,10 +50,12 @@ function Burn({ board: { payout, burned_pay_rao, epoch } }: { board: Board }) {
 }
 
 function Contest({ board }: { board: Board }) {
+  // With nobody to evaluate, an epoch that does not count is no loss.
+  const isEmpty = !board.leader && board.challengers.length === 0;
   return (
     <>
       <LeaderCard board={board} />
-      {board.counted === false && (
+      {board.counted === false && !isEmpty && (
         <Notice tone="warn" title={`Epoch ${board.epoch} did not count.`}>
           {NOT_COUNTED}
         </Notice>

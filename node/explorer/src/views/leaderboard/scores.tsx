@@ -5,6 +5,7 @@ import type { Leaderboard, MetricValue, RankedMiner } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
   Amount,
+  Badge,
   Bar,
   Card,
   clean,
@@ -36,9 +37,13 @@ import { StatusBadge } from "./submissions.tsx";
 /** More metrics than this do not fit into columns on a tablet. */
 const TABLET_METRICS = 2;
 
+const AVERAGES =
+  "The leader’s score, and so the score to beat, follows its latest rounds. Its metrics are a separate average of about 16 rounds. Every other score, even a replaced leader’s, is the mean in that entry’s trial.";
+
 function Miner({ row, board }: { row: RankedMiner; board: Leaderboard }) {
   const { uid, name, hotkey } = row;
   const status = isCompetition(board) && entryStatus(board, uid);
+  const isOwn = uid === useStatus().uid;
   return (
     <>
       <div class="ranked-miner">
@@ -46,6 +51,7 @@ function Miner({ row, board }: { row: RankedMiner; board: Leaderboard }) {
           {name ? <bdi>{clean(name)}</bdi> : `Uid ${uid}`}
         </a>{" "}
         {status ? <StatusBadge {...status} /> : <LabelBadge label={placeOf(board, uid)} />}
+        {isOwn && <Badge tone="accent">this node</Badge>}
       </div>
       <div class="hint wrap">
         {name && `uid ${uid} · `}
@@ -203,6 +209,7 @@ export function ScoresCard({ board, title, pageSize, actions }: ScoresProps) {
         />
       )}
       <Pager {...paging} />
+      {isCompetition(board) && board.leader && <p class="hint ranking-notes">{AVERAGES}</p>}
       {shown.some(({ metrics_withheld }) => metrics_withheld) && <p class="hint">{WITHHELD}</p>}
       {ranking.has_scores && !isEmpty && <Explanation board={board} />}
     </Card>

@@ -91,7 +91,9 @@ export function StandingsCard({ outcome, epoch, hint, actions, ...naming }: Stan
           <Amount rao={burned} unit />
         </Stat>
       </dl>
-      {standings?.counted === false && <p class="hint">This epoch did not count. {NOT_COUNTED}</p>}
+      {standings?.counted === false && (standings.leader ?? standings.challenger) && (
+        <p class="hint">This epoch did not count. {NOT_COUNTED}</p>
+      )}
     </Card>
   );
 }

@@ -16,7 +16,7 @@ import {
   type Column,
   type Tone,
 } from "../../ui/index.ts";
-import { formatEpochs } from "./contest.ts";
+import { formatEpochs, leadEnd } from "./contest.ts";
 import { Command, Estimate, Lead, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 10;
@@ -83,9 +83,21 @@ function wasUnopposed({ commitment }: VerdictRow, { leader, former_leaders }: Le
   return [leader, ...former_leaders].some((one) => one?.commitment === commitment && one.lead_ppm === 0);
 }
 
+/** The row's epoch and lead are those of the trial, which a replaced leader won. */
+function Verdict({ row, board }: { row: VerdictRow; board: Leaderboard }) {
+  if (row.status !== "replaced") return <StatusBadge {...row} />;
+  const end = leadEnd(row, board);
+  return (
+    <>
+      <StatusBadge status="won" />
+      <div class="hint wrap">{end ? `led until epoch ${end}` : "its lead has ended"}</div>
+    </>
+  );
+}
+
 const verdictColumns = (board: Leaderboard): Column<VerdictRow>[] => [
   { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
-  { key: "status", label: "Verdict", render: (row) => <StatusBadge {...row} /> },
+  { key: "status", label: "Verdict", render: (row) => <Verdict row={row} board={board} /> },
   {
     key: "decided",
     label: "Decided in",

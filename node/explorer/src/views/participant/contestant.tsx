@@ -28,9 +28,10 @@ function Figures({ row, epoch }: Profile) {
   const { miners, score_to_beat_ppm: target } = ranking;
   const { score_ppm = null, rank = null } = miners.find(({ uid }) => uid === row.uid) ?? {};
   const ranked = plural(miners.filter((one) => one.rank !== null).length, "ranked miner");
+  const rounds = board.leader?.uid === row.uid ? "In its latest rounds" : "The mean in its trial";
   return (
     <Stats>
-      <Stat label="Score" hint={score_ppm === null ? "Not known yet" : "From 0 to 1"}>
+      <Stat label="Score" hint={score_ppm === null ? "Not known yet" : `${rounds}; from 0 to 1`}>
         {score_ppm === null ? <None /> : formatScore(score_ppm)}
       </Stat>
       <Stat

@@ -5,6 +5,7 @@ import {
   formatTrueLead,
   goalOf,
   leadCap,
+  leadEnd,
   luckNote,
   comparesScores,
   outlook,
@@ -87,14 +88,16 @@ function decided(row: VerdictRow, board: Leaderboard, epochMs: number): Entry {
   const when = age > 0 ? `${formatEpochs(age, epochMs)} ago` : "just now";
   const timing = {
     title: "It is decided",
-    text: `The verdict came ${when}, in epoch ${row.decided_at}.`,
+    text: `It ${row.status === "lost" ? "lost" : "won"} ${when}, in epoch ${row.decided_at}.`,
   };
   if (row.status === "lost") {
     const text = board.leader ? `Its lead was ${lead} when its trial ended.` : "It did not win its trial.";
     return { standing: { title: "No: it lost", text }, timing, next: improve(board) };
   }
   if (row.status !== "leading") {
-    const standing = { title: "No longer", text: "It won its trial, but its lead has ended." };
+    const end = leadEnd(row, board);
+    const ended = end ? `ended in epoch ${end}` : "has ended";
+    const standing = { title: "No longer", text: `It won its trial, but its lead ${ended}.` };
     return { standing, timing, next: improve(board) };
   }
   const rival = board.challengers.find(({ epochs }) => epochs > 0);
