@@ -61,6 +61,11 @@ def answered(results: Counter[str]) -> int:
     return sum(results[name] for name in (*GOOD, "killed"))
 
 
+def begun(net: Workload) -> int:
+    """Returns how many of the apps' calls the good miners' models have begun to work on."""
+    return sum(len(journal(net.nodes[name], "external")) for name in GOOD)
+
+
 def is_ranked(net: Workload) -> bool:
     """Returns whether the app's node knows that all miners but the useless one earn."""
     rows = net.nodes["observer"].get("/v1/metagraph")["rows"]
@@ -83,6 +88,7 @@ def serve_apps(context: Context) -> Figures:
         kept_waiting = len(journal(net.nodes["silent"], "external"))
         require(calm["killed"] and kept_waiting, f"a faulty miner was never asked: {calm}")
 
+        begun_before = begun(net)
         # The load begins in the epoch that is open now, and covers the next ones completely.
         first = int((time.time() - net.genesis) / net.epoch_seconds) + 2
         epochs = range(first, first + OVERLOAD_ROUNDS)
@@ -98,6 +104,7 @@ def serve_apps(context: Context) -> Figures:
             "calm_answered": answered(calm),
             "calm_at_silent": kept_waiting,
             "overload_calls": len(calls),
+            "overload_begun": begun(net) - begun_before,
             "overload_answered": answered(busy),
             "overload_capacity": round(seconds * CAPACITY_PER_SECOND),
             "overload_busy": busy["503"],
