@@ -27,7 +27,7 @@ SCENARIOS = {
         *(developing.dev, developing.templates, developing.chat_template, developing.shares),
         developing.checks,
         *(founding.launch, founding.late, founding.restore, founding.competition, founding.chat),
-        *(upgrades.upgrade, upgrades.admit, upgrades.cancel, upgrades.undo),
+        *(upgrades.upgrade, upgrades.admit, upgrades.cancel, upgrades.undo, upgrades.rules),
     )
 }
 
