@@ -614,14 +614,17 @@ step_mixed() {
     workloads "${chosen[@]}"
 }
 
-# A subnet that 0.5.0 launched is upgraded one node at a time, and raised to rules 5.
+# A competition with a prize that 0.6.0 launched is upgraded one node at a time, and one node goes back.
 step_upgrade() {
     need ip iproute2
+    need bwrap bubblewrap
     /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
-    need_binary
-    need_release df9ba83b GANGLION_RELEASE_DF9BA83B
-    limited 1800 env GANGLION_RELEASE_DF9BA83B="${GANGLION_RELEASE_DF9BA83B:-$OUT/ganglion-df9ba83b}" \
-        python3 tests/authoring/release.py "$binary"
+    need_anvil
+    need_release ad3de44f GANGLION_RELEASE_AD3DE44F evm
+    need_evm_binary
+    limited 1800 env PATH="${GANGLION_ANVIL%/*}:$PATH" \
+        GANGLION_RELEASE_AD3DE44F="${GANGLION_RELEASE_AD3DE44F:-$OUT/ganglion-ad3de44f-evm}" \
+        python3 tests/authoring/release.py "$evm_binary"
 }
 
 # Runs Yuma's benchmark at its smallest size, which is enough to compare both implementations.

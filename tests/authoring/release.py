@@ -1,105 +1,278 @@
 #!/usr/bin/env python3
-"""Four founders launch a subnet with release 0.5.0, and a stranger mines. They upgrade one node
-at a time, as docs/operating/upgrade-a-node.md says, and then raise the rules to 5.
+"""Four founders launch a competition with release 0.6.0, and a sponsor funds a prize on anvil.
+They upgrade one node at a time, and one founder then goes back. Both procedures are those of
+docs/operating/upgrade-a-node.md.
 
 Usage: release.py PATH-OF-ganglion
-Needs what run.py needs, and the release's executable in $GANGLION_RELEASE_DF9BA83B.
+Needs what tests/prizes/run.py needs, and the release's executable in $GANGLION_RELEASE_AD3DE44F.
+Both executables need the feature `evm`.
 """
 
 import os
 import shutil
 import sys
+from collections import Counter
 from collections.abc import Sequence
+from itertools import accumulate
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from tests.authoring.founding import found, require_pay
-from tests.authoring.people import Person, World, eventually, figure
-from tests.authoring.upgrades import EPOCH_SECONDS
-from tests.harness.checks import expect, expect_equal
+from tests.authoring.people import WAIT_SECONDS, eventually, figure
+from tests.harness.api import Json
+from tests.harness.checks import RequestError, expect, expect_equal, require, wait_for
+from tests.harness.processes import Cli, run
 from tests.harness.script import binary_argument, enter_namespaces, time_limit, workspace
+from tests.prizes.chain import CHAIN_ID, pool_shares
+from tests.prizes.subnet import DEPOSIT, Neighbour, Subnet, await_reports, says, subnet_in
 
 SECONDS = 1500
+RELEASE = "0.6.0"
+# A slice without an epoch pays nothing. This one spans three of 16 s, so only a missed
+# epoch can empty it.
+SLICE = 48
+# Shell commands from the manual.
+KEEP = 'cp "$(command -v ganglion)" ganglion-previous'
+INSTALL = 'install -m 755 "$1" "$(command -v ganglion)"'
+# A setting that the release does not know.
+NEW_SETTING = "download_rate"
 
 
-def roots(one: Person, last: int) -> list[tuple[str, str, str]]:
-    eventually(f"{one.name} has epoch {last}", lambda: one.epoch() >= last)
-    epochs = one.get(f"epochs?from=1&limit={last}")
-    return [(row["cut"], row["result_root"], row["state_root"]) for row in epochs]
+def shell(one: Neighbour, line: str, *arguments: str | Path) -> None:
+    run(*one.shell(), "sh", "-c", line, "sh", *arguments)
 
 
-def require_progress(everyone: Sequence[Person], miner: Person) -> None:
-    """Waits for more pay, and compares the whole history of all nodes."""
-    before = miner.wealth()
-    eventually("the miner earns more", lambda: miner.wealth() > before)
-    last = miner.epoch()
-    histories = [roots(one, last) for one in everyone]
-    is_equal = all(history == histories[0] for history in histories)
-    expect(f"all nodes have the same {last} epochs", is_equal and len(histories[0]) == last)
+def history(one: Neighbour, last: int) -> list[Json]:
+    """Returns a node's summaries of the epochs from 1 to `last`."""
+    wait_for(f"epoch {last} at {one.name}", lambda: one.epoch() >= last, WAIT_SECONDS)
+    pages = (one.get(f"epochs?from={first}&limit=100") for first in range(1, last + 1, 100))
+    return [row for page in pages for row in page][:last]
 
 
-def upgrade(one: Person, directory: Path) -> None:
-    node = next(terminal for terminal in one.terminals if terminal.process.poll() is None)
+def await_epoch(claim: str, one: Neighbour) -> None:
+    epoch = one.epoch()
+    eventually(claim, lambda: one.epoch() > epoch)
+
+
+def prize_notices(one: Neighbour) -> list[str]:
+    return [code for code in one.notices() if code.startswith("prize_")]
+
+
+def expect_versions(people: Sequence[Neighbour], version: str) -> None:
+    found = {one.name: one.get("status")["version"] for one in people}
+    expect_equal(f"{', '.join(found)}: version {version}", found, dict.fromkeys(found, version))
+
+
+class Competition:
+    """A launched competition with one entry, and the prize that its author must get in full."""
+
+    def __init__(self, net: Subnet) -> None:
+        self.net = net
+        self.miner = Neighbour(net.world, "miner")
+        self.account = net.chain.account("miner")
+        # The order of the upgrade, with the validators last.
+        self.everyone = [self.miner, net.sponsor, *net.founders]
+        self.running = list(self.everyone)
+        # Each person replaces an executable of their own.
+        for one in self.everyone:
+            shared, one.bin = one.bin, one.home / "bin"
+            run(*one.shell(), "cp", "-r", shared, one.bin)
+
+    def launch(self) -> None:
+        net, miner, author = self.net, self.miner, self.net.founders[0]
+        author.create("--competition")
+        author.set("testnet.toml", batch_size=4, trials=1)
+        author.set("launch.toml", hold=1, submission_work=10_000, fetch_epochs=1)
+        net.launch()
+        shutil.copyfile(author.cwd / "better.py", miner.home / "entry.py")
+        payee = f"{CHAIN_ID}:{self.account}"
+        miner.start("join", net.invitation, "--submit", "entry.py", "--payee", payee)
+        net.appoint()
+        eventually("the entry leads, and earns", lambda: miner.row().get("incentive"))
+        self.leader = miner.row()
+        self.first_epoch = miner.epoch()
+
+        net.create(SLICE)
+        net.prize.deposit(DEPOSIT)
+        await_reports(miner)
+
+    def stop(self, one: Neighbour) -> None:
+        self.expect_none_missed(one)
+        one.node.stop()
+        self.running.remove(one)
+
+    def start(self, one: Neighbour) -> None:
+        one.start("run")
+        eventually(
+            f"{one.name} is ready", lambda: not one.cli.attempt("status", "--ready").returncode
+        )
+        self.running.append(one)
+
+    def expect_none_missed(self, one: Neighbour) -> None:
+        """A node counts only since its start, so this is asked before every stop."""
+        # Epoch 1 waits for the founders to start, so it may be late.
+        missed = [row["epoch"] for row in history(one, one.epoch())[1:] if row["missed"]]
+        expect_equal(f"{one.name} has missed no epoch", missed, [])
+
+    def check_ledger(self) -> None:
+        """Checks every epoch so far, on every running node."""
+        last = max(one.epoch() for one in self.running)
+        fields = ("epoch", "cut", "result_root", "state_root")
+        roots = {
+            one.name: [[row[field] for field in fields] for row in history(one, last)]
+            for one in self.running
+        }
+        first, *others = roots.values()
+        require([row[0] for row in first] == list(range(1, last + 1)), f"a gap in {first}")
+        is_equal = all(other == first for other in others)
+        expect(f"{len(roots)} nodes have equal roots in all {last} epochs", is_equal, roots)
+
+        def is_paid(epoch: int) -> bool:
+            rows = self.running[0].get(f"epochs/{epoch}")["rows"]
+            return any(it["hotkey"] == self.leader["hotkey"] and int(it["paid_rao"]) for it in rows)
+
+        unpaid = [epoch for epoch in range(self.first_epoch, last + 1) if not is_paid(epoch)]
+        expect_equal(
+            f"the leader was paid in each of epochs {self.first_epoch} to {last}", unpaid, []
+        )
+
+    def dues(self, one: Neighbour, end: int) -> list[int]:
+        """Returns the leader's total after each slice up to `end`, by a node's statements."""
+        prize = self.net.prize
+        period = f"earnings?to_ms={end * 1000}"
+        wait_for("the slice's end", lambda: one.get(period), WAIT_SECONDS, retry=(RequestError,))
+
+        def statement(from_ms: int, to_ms: int, pool: int) -> Counter[str]:
+            query = f"from_ms={from_ms}&to_ms={to_ms}&pool_rao={pool}&from_submission=true"
+            return pool_shares(one.get(f"earnings?{query}"))
+
+        ends = [*range(prize.shown["start"] + SLICE, end, SLICE), end]
+        return [prize.dues(statement, until)[self.leader["coldkey"]] for until in ends]
+
+    def check_prize(self, when: str, end: int) -> None:
+        """Waits until the chain has paid the slices up to `end`, and checks every payment."""
+        prize, start = self.net.prize, self.net.prize.shown["start"]
+        dues = self.dues(self.running[-1], end)
+        due = dues[-1]
+        # The terms alone say what whole slices are worth. Rounding down can cost one unit in all.
+        count = (end - start) // SLICE
+        worth = prize.amount * count * SLICE // (prize.shown["end"] - start)
+        expect(
+            f"the leader has earned in full up to slice {count}",
+            0 <= worth - dues[count - 1] <= 1,
+            dues,
+        )
+        eventually(f"the prize is paid {when}", lambda: prize.balance(self.account) >= due)
+
+        # Totals are cumulative, so a slow referee may pay two slices at once.
+        totals = list(accumulate(int(log["data"], 16) for log in prize.payments(self.account)))
+        latest = self.slice_end() - SLICE
+        dues = self.dues(self.running[-1], max(end, min(latest, prize.number("endsAt"))))
+        expect("each payment is exact to the last unit", set(totals) <= set(dues), (totals, dues))
+        slices = dues.index(totals[-1]) + 1
+        figure(f"slices: {slices}; payments: {len(totals)}; tokens: {prize.tokens(totals[-1])}")
+
+    def slice_end(self) -> int:
+        return self.net.prize.slice_end(self.net.chain.time())
+
+
+def upgrade(game: Competition, one: Neighbour, binary: Path, version: str) -> None:
+    expect_versions([one], RELEASE)
+    shell(one, KEEP)
     one.cli.call("backup", "--out", "before-upgrade.backup")
-    old = one.get("status")["version"]
-    one.bin = directory
-    node.stop()
-
-    one.type("run")
-    eventually(f"{one.name} is ready", lambda: one.type("status", "--ready").wait() == 0)
-    expect("it runs another release", one.get("status")["version"] != old)
-
-
-def raise_rules(founders: Sequence[Person]) -> int:
-    """Returns the first epoch under rules 5."""
-    author, *others = founders
-    author.type("subnet", "revise", "rules=5").finish()
-    (revision,) = author.get("revisions")["revisions"]
-    for one in others[:2]:
-        eventually("it sees the proposal", lambda: one.get("revisions")["revisions"])  # noqa: B023
-        one.type("review", "--approve", str(revision["id"])).finish()
-    return int(others[1].get("revisions")["revisions"][0]["effective"])
+    shell(one, INSTALL, binary)
+    await_epoch("the node runs on while its executable is replaced", one)
+    game.stop(one)
+    await_epoch(f"the subnet continues without {one.name}", game.running[0])
+    game.start(one)
+    expect_versions([one], version)
+    eventually("it has no notice about the prize", lambda: not prize_notices(one))
 
 
-def play(world: World, binary: Path) -> None:
-    newer = world.root / "newer"
-    newer.mkdir(0o755)
-    Path(shutil.copy(binary, newer / "ganglion")).chmod(0o755)
+def go_back(game: Competition, one: Neighbour) -> None:
+    previous = Cli(*one.shell(), "./ganglion-previous")
+    settings = one.data / "node.toml"
+    written = settings.read_text()
+    settings.write_text(f"{NEW_SETTING} = 0\n{written}")
+    one.cli.call("config", "show")
 
-    founders = [world.person(name) for name in ("author", "second", "third", "fourth")]
-    author = founders[0]
-    author.create()
-    author.set("testnet.toml", batch_size=4)
-    author.set("launch.toml", notice=f"{3 * EPOCH_SECONDS}s")
-    invitation = found(*founders)
-    miner = world.person("miner")
-    require_pay(miner, miner.type("join", invitation, "--mine"))
-    subnet = author.get("status")["subnet"]
-    expect("it has rules 4", "under rules = 4" in author.type("subnet", "show").finish())
+    game.stop(one)
+    refusal = previous.attempt("db", "verify").stderr
+    says("the release names a newer setting", refusal, NEW_SETTING, "is not a known field")
+    settings.write_text(written)
+    says("without it, it reads the data", previous.call("db", "verify"), "all checks passed")
+    shell(one, INSTALL, "ganglion-previous")
+    game.start(one)
+    expect_versions([one], RELEASE)
+    eventually("it signs", lambda: one.get("status")["signing"])
+    one.cli.call("backup", "--out", "after-going-back.backup")
 
-    everyone = [miner, *founders]
-    for one in everyone:
-        upgrade(one, newer)
-        require_progress(everyone, miner)
 
-    effective = raise_rules(founders)
-    eventually("the revision takes effect", lambda: miner.epoch() > effective)
-    require_progress(everyone, miner)
-    for one in everyone:
-        expect("it has rules 5", "under rules = 5" in one.type("subnet", "show").finish())
-        expect_equal("the subnet keeps its id", one.get("status")["subnet"], subnet)
-    figure(f"rules 5 hold from epoch {effective}")
+def depend_on(game: Competition, one: Neighbour) -> None:
+    """Leaves three validators and three referees, so that no quorum is possible without `one`."""
+    net, prize = game.net, game.net.prize
+    net.stop_prize()
+    absent = [net.sponsor, net.founders[1]]
+    for other in absent:
+        game.stop(other)
+    first, end = one.epoch() + 2, prize.number("endsAt")
+
+    game.check_prize("to its end, by referees of both releases", end)
+    voted = prize.vote(net.accounts[one], game.account)
+    expect_equal("the contract has its vote for the whole sum", voted, prize.balance(game.account))
+    history(net.founders[0], first)
+    members = net.founders[0].get(f"epochs/{first}/signers")["members"]
+    signers = [member["hotkey"] for member in members if member["signed"]]
+    expect("another node's certificate has its signature", one.row()["hotkey"] in signers, members)
+    for other in absent:
+        game.start(other)
+
+
+def play(net: Subnet, binary: Path) -> None:
+    newer = Path(shutil.copy(binary, net.world.root / "ganglion-newer"))
+    newer.chmod(0o755)
+    version = run(newer, "--version").split()[1]
+    require(version != RELEASE, f"both executables have version {RELEASE}")
+
+    game = Competition(net)
+    game.launch()
+    expect_versions(game.everyone, RELEASE)
+    game.check_prize("before the upgrade", net.prize.shown["start"] + SLICE)
+    game.check_ledger()
+
+    for count, one in enumerate(game.everyone, 1):
+        end = game.slice_end()
+        upgrade(game, one, newer, version)
+        game.check_prize(f"with {count} of {len(game.everyone)} nodes upgraded", end)
+        game.check_ledger()
+
+    returning = net.founders[-1]
+    go_back(game, returning)
+    depend_on(game, returning)
+    eventually(
+        "all validators score",
+        lambda: len(net.sponsor.get("status")["scoring"]["scoring_uids"]) == len(net.founders),
+    )
+    game.check_ledger()
+    for one in game.everyone:
+        game.expect_none_missed(one)
+    expect_versions([returning], RELEASE)
+    expect_versions([one for one in game.everyone if one is not returning], version)
+
+    end = net.prize.number("endsAt")
+    dues = game.dues(returning, end)
+    expect_equal("both releases print the same statements", game.dues(net.sponsor, end), dues)
+    coldkey = game.leader["coldkey"]
+    net.settle(Counter({coldkey: dues[-1]}), {coldkey: [game.account]})
 
 
 def main() -> None:
     binary = binary_argument(str(__doc__))
-    release = os.environ.get("GANGLION_RELEASE_DF9BA83B") or sys.exit(__doc__)
+    release = os.environ.get("GANGLION_RELEASE_AD3DE44F") or sys.exit(__doc__)
     enter_namespaces()
-    with workspace() as (root, stack), time_limit(SECONDS):
-        world = World(root, Path(release))
-        stack.callback(world.stop)
-        play(world, binary)
+    run("ip", "link", "set", "lo", "up")
+    with workspace() as (root, _), time_limit(SECONDS), subnet_in(root, Path(release)) as net:
+        play(net, binary)
     print("passed")
 
 

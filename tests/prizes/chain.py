@@ -123,13 +123,27 @@ class Prize:
         asked = {"address": self.address, "topics": topics, "fromBlock": "0x0"}
         return list(self.chain.call("eth_getLogs", asked))
 
+    def vote(self, referee: str, account: str) -> int:
+        """Returns the total that a referee has reported for the miner that owns `account`."""
+        coldkey = self.payments(account)[0]["topics"][1]
+        seat = [row["account"] for row in self.shown["referees"]].index(referee)
+        vote = self.chain.view(self.address, "votes(bytes32,uint256)", coldkey, seat)
+        # The total is the second of three words.
+        return int(vote[2:][64:128], 16)
+
     def slice_end(self, moment: float) -> int:
         """Returns the end of the slice that a Unix time is in."""
         return int(moment + self.slice - (moment - self.shown["start"]) % self.slice)
 
-    def dues(self, statement: Callable[[int, int, int], Counter[str]]) -> Counter[str]:
-        """Sums `statement(from_ms, to_ms, pool)` over the slices, and scales it to the token."""
-        start, end, ends_at = self.shown["start"], self.shown["end"], self.number("endsAt")
+    def dues(
+        self, statement: Callable[[int, int, int], Counter[str]], until: int = 0
+    ) -> Counter[str]:
+        """Sums `statement(from_ms, to_ms, pool)` over the slices, and scales it to the token.
+
+        With the Unix time `until`, later slices are left out.
+        """
+        start, end = self.shown["start"], self.shown["end"]
+        ends_at = until or self.number("endsAt")
         shares: Counter[str] = Counter()
         for begin in range(start, ends_at, self.slice):
             length = min(self.slice, ends_at - begin)
