@@ -35,8 +35,7 @@ const UPLOAD_BYTES_PER_MS: u64 = 2_500;
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PayoutFlags {
-    /// Pay only the best miner. Outside a competition, one dishonest validator can choose the
-    /// winner
+    /// Pay only the best miner. Outside a competition, one dishonest validator can pick it
     #[arg(long)]
     leader: bool,
     /// How far a challenger's weight must exceed the leader's; implies --leader [default: 0.02]
