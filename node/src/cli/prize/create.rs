@@ -64,8 +64,8 @@ pub(crate) struct CreateArgs {
     /// whole period, so that the prize cannot be stopped; otherwise 2d]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     notice: Option<u64>,
-    /// Time from the prize's end until the rest is refunded, so that trials can finish; at least 7d
-    /// [default: 30d, or a week and a full queue's wait if that is longer]
+    /// Time from the end to the refund, in which trials can finish; at least 7d [default: 30d, or a
+    /// week and a full queue's wait if that is longer]
     #[arg(long, value_name = "DURATION", value_parser = grace)]
     grace: Option<u64>,
     /// Smallest payment while the prize runs, in whole tokens; smaller amounts add up [default: a
