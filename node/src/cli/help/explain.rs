@@ -77,13 +77,13 @@ impl Named {
             format!("{kind}[{code}]\n{meaning}\n  help: {cure}\n")
         };
 
-        // Conditions come first, because an alert names them, and an error of the same name may be
-        // unrelated.
+        // The error comes late, because it may be unrelated to a condition or a term of its name.
+        // For example, `stake` is also short for `rule-stake`.
         let mut parts = Vec::from_iter(self.notices.iter().map(|it| condition("notice", it)));
         parts.extend(self.causes.iter().map(|it| condition("cause", it)));
+        parts.extend(self.terms.iter().map(|term| wrapped(&term.meaning)));
         parts.extend(self.error.map(describe));
         parts.extend(self.alerts.iter().map(Alert::describe));
-        parts.extend(self.terms.iter().map(|term| wrapped(&term.meaning)));
         parts.extend(self.page.map(|page| page.text()));
         parts.join("\n")
     }
@@ -197,6 +197,8 @@ mod tests {
         assert!(explained("scorer-failed").starts_with("cause[scorer_failed]\n"));
         assert!(explained("not_registered").contains("error[rule-not-registered]"));
         assert!(explained("coldkey").starts_with("Coldkey"));
+        assert!(explained("stake").starts_with("Stake"));
+        assert!(explained("stake").contains("error[rule-stake]"));
         assert!(explained("docs/guides/mine.md").starts_with("# "));
         assert!(explained("docs/API.md#access").starts_with("## Access\n"));
         assert_eq!(Named::find("anchors").unwrap().page, None);

@@ -18,13 +18,18 @@ impl Page {
         PAGES.iter().map(|page| page.path)
     }
 
-    /// Finds a page by its path, in which `docs/`, `.md` and the case are optional. With an anchor,
-    /// as in `docs/API.md#access`, it returns only that section, if the page has it.
+    /// Finds a page by its path, in which `docs/`, `.md` and the case are optional, or else by its
+    /// file's name, as in `rewards`. With an anchor, as in `docs/API.md#access`, it returns only
+    /// that section, if the page has it.
     pub(super) fn named(name: &str) -> Option<Self> {
         // A path that is copied from the end of a sentence often brings its punctuation along.
         let name = name.trim_end_matches(['.', ',', ';', ')']);
         let (path, anchor) = name.split_once('#').unwrap_or((name, ""));
-        let page = PAGES.iter().find(|page| short(page.path).eq_ignore_ascii_case(short(path)))?;
+        let is_asked = |candidate: &str| short(candidate).eq_ignore_ascii_case(short(path));
+        let by_path = PAGES.iter().find(|page| is_asked(page.path));
+        let by_name =
+            || PAGES.iter().find(|page| page.path.rsplit('/').next().is_some_and(is_asked));
+        let page = by_path.or_else(by_name)?;
 
         Some(Self { text: section(page.text, anchor).unwrap_or(page.text), ..*page })
     }
@@ -138,6 +143,7 @@ mod tests {
             assert_eq!(Page::named(name).map(|page| page.path), Some("docs/API.md"), "{name}");
         }
         assert_eq!(Page::named("SECURITY.md").map(|page| page.path), Some("SECURITY.md"));
+        assert_eq!(Page::named("rewards").map(|page| page.path), Some("docs/concepts/rewards.md"));
         assert_eq!(Page::named("docs/../Cargo.toml"), None);
         assert_eq!(Page::named(""), None);
     }
