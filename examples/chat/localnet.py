@@ -77,7 +77,7 @@ class Localnet(Testnet):
 def explain_round(row: dict[str, Any] | None, own_problems: list[str]) -> str:
     """Describes the validator's row for a miner, with the problems that its own node reports."""
     if row is None:
-        return "no round has been played yet"
+        return "no scoring round has ended yet"
     if row["score"]:
         return f"it scored {row['score']:.2f} in the last round, and rewards follow its average"
     if row["answered"] < row["tasks"]:

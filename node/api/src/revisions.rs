@@ -77,7 +77,7 @@ pub struct RevisionsReport {
     /// The tables of the revisions that change tracks; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub proposed_tracks: Vec<ProposedTracks>,
-    /// The revisions that the next cut can cancel or return from; omitted if there are none.
+    /// The revisions that the next cut can cancel or roll back; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub revocable: Vec<Revocable>,
     /// The last change of the task params, while a rollback of it is possible or decided.

@@ -103,8 +103,8 @@ Examples:
     /// Propose new parameters for a running subnet, as a revision (governance proposal)
     #[command(after_help = "\
 If the subnet has an owner, the owner can change some parameters without a vote: kappa, and those of
-bonds, weights and registration. Every other change needs the approval of coldkeys whose validators
-hold more than 2/3 of the committee's stake. Proposing counts as approving.
+bonds, weights and registration. Every other parameter needs the approval of coldkeys whose
+validators hold more than 2/3 of the committee's stake. Proposing counts as approving.
 `ganglion subnet parameters` shows who can change each parameter.
 
 A revision takes effect at least revision_delay epochs after it is decided, so that everybody can

@@ -50,7 +50,7 @@ The proof of work is valid only for this hotkey, coldkey and role, and for a rec
 a newer cut arrives first, the search restarts, which does not lower the chance of success. The
 validators record the registration in the current epoch, and it is active from the next. In a full
 subnet, it replaces the participant that earned least, but never one that is protected, such as a
-validator in the committee or a newcomer in its immunity period.
+validator in the committee or, under rules 3 or later, a newcomer in its immunity period.
 
 With --burn the coldkey pays and signs, and the hotkey signs its consent, so both key files must be
 on this machine. The price rises with each paid registration and halves each epoch, down to a
