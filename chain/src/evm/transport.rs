@@ -107,8 +107,14 @@ impl Transport {
     }
 
     fn with_timeout(url: &str, timeout: Duration) -> Self {
+        #[allow(deprecated, reason = "see rustls in the workspace's Cargo.toml")]
+        let provider = rustls::crypto::ring::default_provider();
         // Use the system's trust store, so that an operator's private certificate authority works.
-        let tls = TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build();
+        let tls = TlsConfig::builder()
+            .unversioned_rustls_crypto_provider(provider.into())
+            .root_certs(RootCerts::PlatformVerifier)
+            .build();
+
         let config = ureq::Agent::config_builder()
             .timeout_global(Some(timeout))
             .proxy(proxy_for(url, environment_proxy(url)))

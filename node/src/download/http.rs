@@ -54,8 +54,15 @@ pub(super) fn request(url: &str, range: Option<&str>) -> Result<Response<Body>, 
 }
 
 fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<Body>, Error> {
+    #[allow(deprecated, reason = "see rustls in the workspace's Cargo.toml")]
+    let provider = rustls::crypto::ring::default_provider();
+    let tls = TlsConfig::builder()
+        .unversioned_rustls_crypto_provider(provider.into())
+        .root_certs(RootCerts::PlatformVerifier)
+        .build();
+
     let agent: ureq::Agent = ureq::Agent::config_builder()
-        .tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
+        .tls_config(tls)
         .timeout_connect(Some(IDLE_TIMEOUT))
         .proxy(proxy_for(uri))
         .max_redirects(0)

@@ -143,6 +143,14 @@ fn chains_and_quic_are_tested_only_on_request() {
     }
 }
 
+/// Some crates enable aws-lc, a second and much larger library, unless they are told not to.
+#[test]
+fn default_builds_have_only_one_library_for_tls() {
+    let enabled = features("rustls", &["--workspace"]);
+    assert!(enabled.contains("rustls feature \"ring\""), "{enabled}");
+    assert!(!enabled.contains("aws"), "{enabled}");
+}
+
 /// Without `--package`, Cargo unifies the default members' features.
 #[test]
 fn default_builds_exclude_the_features_of_tests() {

@@ -101,6 +101,7 @@ impl Server {
     pub fn new(url: &str, key: Option<&str>) -> Result<Self, String> {
         let uri = check_url(url).map_err(|rule| format!("the URL {rule}"))?;
 
+        #[allow(deprecated, reason = "see rustls in the workspace's Cargo.toml")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let tls = rustls::ClientConfig::builder_with_provider(provider);
         let tls = tls.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;

@@ -42,6 +42,7 @@ impl Certificate {
     }
 
     fn config(&self) -> Arc<ServerConfig> {
+        #[allow(deprecated, reason = "see rustls in the workspace's Cargo.toml")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config = ServerConfig::builder_with_provider(provider);
         let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
