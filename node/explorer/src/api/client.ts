@@ -85,9 +85,12 @@ export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
   }
 }
 
-/** Like `get`, but without its time limit, which megabytes can exceed on a slow link. */
+/**
+ * Like `get`, but without its time limit, which megabytes can exceed on a slow link. The browser may
+ * keep the response, and reuses it if the node confirms that it is unchanged.
+ */
 export const getLarge = async <T>(path: string, signal: AbortSignal): Promise<T> =>
-  json<T>(await request(path, { signal }));
+  json<T>(await request(path, { signal, cache: "no-cache" }));
 
 export async function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
   const headers = { "content-type": "application/json" };

@@ -69,7 +69,8 @@ function message(condition: Condition, status: Status | null, at: number): Messa
     case "cut_off":
       return ["warn", "These figures are not current.", cutOffText(status)];
     case "stalled":
-      return isHalted(status)
+      // Before the first epoch, some founders have usually just not started their nodes yet.
+      return isHalted(status) && status.epoch > 0
         ? ["bad", "The subnet has halted.", stalledText(status)]
         : ["warn", "Waiting for a quorum.", stalledText(status)];
     case "waiting":

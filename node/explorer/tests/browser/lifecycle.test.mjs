@@ -40,6 +40,14 @@ async function rows() {
 const named = (uid) => ({ "v1/metagraph": () => ({ names: [{ uid, name: HOSTILE }] }) });
 
 describe("the life of a subnet", () => {
+  test("a late first epoch is not called a halt", async (t) => {
+    const late = { code: "halted", level: "warning", text: "The subnet is waiting for its first epoch." };
+    const status = () => ({ current: true, epoch: 0, notices: [late] });
+    const page = await openWith(t, { "v1/status": status }, "/overview");
+    await notices(page).getByText("Waiting for a quorum.").waitFor();
+    assert.equal(await page.getByText("The subnet has halted.").count(), 0);
+  });
+
   test("a halt names the missing validators and the stake that is online", async (t) => {
     const { uid, hotkey } = (await rows()).validator;
     const missing = [{ uid, hotkey, stake_rao: 40 * UNIT }];
