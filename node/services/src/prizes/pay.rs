@@ -199,7 +199,8 @@ fn about(token: &Token, units: u128) -> String {
 }
 
 fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> Vec<PayLine> {
-    let (token, phase) = (prize.token(), prize.phase(now));
+    let token = prize.token();
+    let phase = prize.phase(now);
     let mut lines = Vec::new();
     let mut add = |label: &str, text: String| lines.push(PayLine { label: label.into(), text });
 

@@ -239,7 +239,8 @@ pub(super) fn listed<'a>(state: &State, own: Option<&'a Refereed>) -> Vec<Listed
     }
 
     let own = own.into_iter().flat_map(|own| &own.prizes).map(|(address, (summary, decimals))| {
-        let (chain_id, offer) = (summary.terms.chain_id, Offer::of(*address, summary, *decimals));
+        let chain_id = summary.terms.chain_id;
+        let offer = Offer::of(*address, summary, *decimals);
         let (stake, reporters) = versions.get(&(chain_id, offer)).copied().unwrap_or_default();
         Listed { chain_id, offer, reading: Some(summary), stake, reporters }
     });

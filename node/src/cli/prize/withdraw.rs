@@ -153,8 +153,10 @@ fn wait_for_success(chain: &dyn Sponsoring, id: &[u8; 32], name: &str) -> Result
 
 pub(super) fn run(global: &Global, args: &WithdrawArgs) -> Result<(), Failure> {
     let own = Own::open(global, &args.api)?;
-    let (chain, to) = (&*own.chain, args.to);
-    let (account, chain_id) = (chain.account(), chain.chain_id());
+    let chain = &*own.chain;
+    let to = args.to;
+    let account = chain.account();
+    let chain_id = chain.chain_id();
 
     let config = args.api.local_config(global);
     if config.is_some_and(|config| own.settings.pays_for(&own.dir, &config.anchor.backend)) {
