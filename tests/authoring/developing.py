@@ -112,7 +112,8 @@ def checks(world: World) -> None:
     (author.cwd / "twin.py").write_text((author.cwd / "better.py").read_text() + "# A comment.\n")
     tied = compare_with("twin.py")
     expect_equal("it ties with its twin", tied["comparison"]["verdict"], "same")
-    expect_equal("and is loaded twice in ten rounds", (tied["loads"], tied["rounds"]), (2, 10))
+    # The later rounds reuse the last of the loads that test for luck, and those are not counted.
+    expect_equal("only the first of ten rounds loads it", (tied["loads"], tied["rounds"]), (1, 10))
 
 
 def chat_template(world: World) -> None:
