@@ -1,5 +1,6 @@
 //! What a node has learned about one miner's pace on tasks, which decides when a second miner is
-//! asked. It never puts a clearly worse miner first, so a caller cannot use it to divert traffic.
+//! asked, and which miners a task skips when its time is nearly over. A caller's slow input can
+//! distort it, so it never puts a clearly worse miner first while a task still has time.
 
 use std::time::Duration;
 

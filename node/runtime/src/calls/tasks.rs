@@ -127,8 +127,8 @@ fn explain(outcome: &TaskOutcome<TaskAnswer>, limit: Duration) -> NoAnswer {
     // A miner's refusal has no field for the time that is left, so only the rule can be given.
     if outcome.failures.iter().any(|(_, kind, _)| *kind == Failure::Throttled) {
         error.message.push_str(
-            "; a throttle ends by itself after 20 times the model's start-up time, or after 20 \
-             epochs if the miner lost a round, and repeats double it up to an hour",
+            "; a throttle ends by itself after 20 times the model's start-up time (at least 5 s), \
+             or after 20 epochs if the miner lost a round, and repeats double it up to an hour",
         );
     }
     if outcome.below_floor > 0 && cause != NoAnswerCause::InvalidInput {
