@@ -288,8 +288,8 @@ fn not_signing(now: &Snapshot, state: Option<SigningState>) -> String {
         return format!("signs nothing: {}", now.signing_reason);
     }
     format!(
-        "signs nothing: {}. This prevents double signing, and normally ends by itself once epochs \
-         are certified without this node; if it does not, see the log",
+        "signs nothing: {}. This prevents double signing, and normally ends by itself within a \
+         few epoch lengths; if it does not, see the log",
         now.signing_reason
     )
 }

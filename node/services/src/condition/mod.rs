@@ -208,22 +208,7 @@ impl Monitor {
             let exempt = (!in_contact).then_some(&self.me);
             presence = self.tracker.presence(now.mono, unreachable, exempt);
             if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2).max(SLOW_MS)) {
-                let is_lagging = self.view.notices().list().iter().any(|it| it.code == LAGGING);
-                let is_heard = presence.as_ref().is_none_or(Presence::can_certify);
-                let mut text = if is_lagging && is_heard {
-                    format!(
-                        "{}. This node lags, as `ganglion status` explains. Remove that cause first, also at the other validators.",
-                        halted_at(&self.state)
-                    )
-                } else {
-                    halt_text(&self.state, presence.as_ref(), in_contact || decides_alone)
-                };
-                if signing_state(&self.view).is_some_and(SigningState::is_mute) {
-                    text.insert_str(0, MUTE);
-                }
-                // Founders start their nodes at different times, so a late first epoch is normal.
-                let has_begun = self.state.epoch() > Epoch::GENESIS;
-                halt = Some((if has_begun { Level::Problem } else { Level::Warning }, text));
+                halt = Some(self.halt_notice(presence.as_ref(), in_contact || decides_alone));
             }
         } else {
             self.tracker.reset();
@@ -252,6 +237,33 @@ impl Monitor {
         let seen = Observation { state: &self.state, me: &self.me, is_current, wall_ms: now.wall };
         outcomes::observe(&self.view, &seen);
         own_work::check_scores(&self.view, &self.me, &self.state, scoring);
+    }
+
+    /// Says why the open epoch is not certified, as far as this node can tell.
+    fn halt_notice(&self, presence: Option<&Presence>, in_contact: bool) -> (Level, String) {
+        let is_lagging = self.view.notices().list().iter().any(|it| it.code == LAGGING);
+        let is_heard = presence.is_none_or(Presence::can_certify);
+        let me = self.me.to_string();
+        let lacks_only_me = presence.is_some_and(|it| it.missing.iter().all(|it| it.hotkey == me));
+        let signing = signing_state(&self.view);
+
+        let mut text = if signing == Some(SigningState::TakingOver) && (is_heard || lacks_only_me) {
+            format!("{}. {TAKING_OVER}", halted_at(&self.state))
+        } else if is_lagging && is_heard {
+            format!(
+                "{}. This node lags, as `ganglion status` explains. Remove that cause first, also at the other validators.",
+                halted_at(&self.state)
+            )
+        } else {
+            halt_text(&self.state, presence, in_contact)
+        };
+        if signing.is_some_and(SigningState::is_mute) {
+            text.insert_str(0, MUTE);
+        }
+
+        // Founders start their nodes at different times, so a late first epoch is normal.
+        let has_begun = self.state.epoch() > Epoch::GENESIS;
+        (if has_begun { Level::Problem } else { Level::Warning }, text)
     }
 
     fn scoring_notice(
@@ -338,6 +350,9 @@ pub fn missing_text(presence: &Presence) -> String {
 
 const MUTE: &str = "This validator is mute. If all others run, the quorum needs it: see `ganglion \
     keys history resume --help`. ";
+
+const TAKING_OVER: &str = "This validator is still making sure that no other node uses its key. \
+    That normally ends by itself within four epoch lengths.";
 
 fn halted_at(state: &State) -> String {
     if state.epoch() == Epoch::GENESIS {

@@ -215,6 +215,17 @@ fn a_late_first_epoch_is_a_warning_and_a_later_halt_is_a_problem() {
 }
 
 #[test]
+fn a_sole_founder_that_waits_to_sign_is_not_told_to_relaunch() {
+    let mut node = Node::new(1, 1, 12_000);
+    crate::signing::on_signing_state(&node.view, false, SigningState::TakingOver);
+    node.wait(120_000);
+
+    let notices = node.view.notices().list();
+    let text = &notices.iter().find(|notice| notice.code == "halted").unwrap().text;
+    assert!(text.contains("ends by itself") && !text.contains("relaunch"), "{text}");
+}
+
+#[test]
 fn within_a_long_epoch_only_a_member_that_cannot_be_dialed_again_is_missing() {
     let mut node = Node::new(OBSERVER, 4, 3_600_000);
     node.epoch(&ALL);
