@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 /// The pages outside `docs` that messages and other pages send users to.
-const OTHER_PAGES: [&str; 3] = ["CHANGELOG.md", "SECURITY.md", "sdk/python/README.md"];
+const OTHER_PAGES: [&str; 4] = ["CHANGELOG.md", "README.md", "SECURITY.md", "sdk/python/README.md"];
 
 /// Adds the Markdown files below `dir`, by their paths from the repository's root.
 fn find_pages(dir: &str, pages: &mut Vec<String>) -> io::Result<()> {

@@ -122,8 +122,12 @@ fn unknown_code(command: &Command, arg: Option<&Arg>, text: &str) -> clap::Error
     } else {
         let spelling = text.to_lowercase().replace('_', "-");
         let nearest = most_similar(&spelling, Code::all().map(Code::name), 3).join(", ");
+        let names = entries::terms().into_iter().flat_map(|term| term.names);
+        let names: Vec<String> = names.map(|name| name.to_lowercase()).collect();
+        let terms = most_similar(&spelling, names.iter().map(String::as_str), 3).join(", ");
         vec![
             format!("the nearest codes are {nearest}").into(),
+            format!("the nearest terms are {terms}").into(),
             "`ganglion explain` lists all codes, and `ganglion explain glossary` all terms".into(),
         ]
     };
@@ -202,6 +206,13 @@ mod tests {
         assert!(explained("docs/guides/mine.md").starts_with("# "));
         assert!(explained("docs/API.md#access").starts_with("## Access\n"));
         assert_eq!(Named::find("anchors").unwrap().page, None);
+    }
+
+    #[test]
+    fn a_misspelt_term_is_suggested() {
+        let error = unknown_code(&Cli::command(), None, "hotky").to_string();
+
+        assert!(error.contains("the nearest terms are hotkey"), "{error}");
     }
 
     /// Describes the first unknown subcommand or flag in a command line. Values are not checked.

@@ -27,8 +27,8 @@ impl Page {
         let (path, anchor) = name.split_once('#').unwrap_or((name, ""));
         let is_asked = |candidate: &str| short(candidate).eq_ignore_ascii_case(short(path));
         let by_path = PAGES.iter().find(|page| is_asked(page.path));
-        let by_name =
-            || PAGES.iter().find(|page| page.path.rsplit('/').next().is_some_and(is_asked));
+        let has_name = |page: &&Self| page.path.rsplit('/').next().is_some_and(is_asked);
+        let by_name = || PAGES.iter().find(has_name);
         let page = by_path.or_else(by_name)?;
 
         Some(Self { text: section(page.text, anchor).unwrap_or(page.text), ..*page })
@@ -144,6 +144,7 @@ mod tests {
         }
         assert_eq!(Page::named("SECURITY.md").map(|page| page.path), Some("SECURITY.md"));
         assert_eq!(Page::named("rewards").map(|page| page.path), Some("docs/concepts/rewards.md"));
+        assert_eq!(Page::named("README.md").map(|page| page.path), Some("README.md"));
         assert_eq!(Page::named("docs/../Cargo.toml"), None);
         assert_eq!(Page::named(""), None);
     }
