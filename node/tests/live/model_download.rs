@@ -191,7 +191,7 @@ fn a_long_rate_limit_a_refusing_proxy_and_a_split_model_are_named() {
     let socks = proxy.replace("http", "socks5");
     let env = [("HTTP_PROXY", proxy.as_str()), ("ALL_PROXY", socks.as_str()), ("NO_PROXY", "")];
     let err = home.run_with(&DOWNLOAD, &env, "").err;
-    assert!(err.contains("proxy") && err.contains("407"), "{err}");
+    assert!(err.contains("407 Proxy Authentication Required"), "{err}");
 }
 
 #[test]
