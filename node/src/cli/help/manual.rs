@@ -149,6 +149,19 @@ mod tests {
         assert_eq!(Page::named(""), None);
     }
 
+    /// No test compiles in a container, so a page that is missing there would go unnoticed.
+    #[test]
+    fn docker_builds_have_every_embedded_page() {
+        let patterns = include_str!("../../../../.dockerignore");
+        let included: Vec<&str> =
+            patterns.lines().filter_map(|line| line.strip_prefix('!')).collect();
+
+        for page in PAGES {
+            let path = std::path::Path::new(page.path);
+            assert!(included.iter().any(|prefix| path.starts_with(prefix)), "{}", page.path);
+        }
+    }
+
     #[test]
     fn a_section_ends_at_the_next_heading_of_its_level_outside_code() {
         let text = "# A\n## B `c`\n```\n# remark\n```\n### D\nd\n## E\ne\n";
