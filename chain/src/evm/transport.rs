@@ -18,7 +18,7 @@ use ureq::Proxy;
 use ureq::http::Uri;
 use ureq::tls::{RootCerts, TlsConfig};
 
-use crate::proxy::proxy_address;
+use crate::proxy::environment_proxy;
 use crate::rpc::{Endpoint, Throttle, is_rate_limit};
 use crate::{AnchorError, Reason, limits};
 
@@ -50,14 +50,6 @@ fn is_loopback(host: &str) -> bool {
     let address = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
     host.trim_end_matches('.').eq_ignore_ascii_case("localhost")
         || address.is_ok_and(|address| address.to_canonical().is_loopback())
-}
-
-fn environment_proxy(url: &str) -> Option<Proxy> {
-    let uri: Uri = url.parse().ok()?;
-    if Proxy::try_from_env()?.is_no_proxy(&uri) {
-        return None;
-    }
-    Proxy::new(&proxy_address(uri.scheme_str() == Some("https"))?).ok()
 }
 
 /// Returns the proxy for `url`. Local endpoints get none, because a proxy could not reach them and
@@ -117,7 +109,7 @@ impl Transport {
 
         let config = ureq::Agent::config_builder()
             .timeout_global(Some(timeout))
-            .proxy(proxy_for(url, environment_proxy(url)))
+            .proxy(proxy_for(url, url.parse().ok().as_ref().and_then(environment_proxy)))
             .http_status_as_error(false)
             .max_redirects(0)
             .tls_config(tls)

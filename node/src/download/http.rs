@@ -3,7 +3,7 @@
 use std::sync::mpsc::sync_channel;
 use std::time::Duration;
 
-use ganglion_chain::internal::proxy_address;
+use ganglion_chain::internal::{environment_proxy, proxy_address};
 use ureq::http::{HeaderMap, Response, Uri};
 use ureq::tls::{RootCerts, TlsConfig};
 use ureq::{Body, Error, Proxy, ProxyProtocol};
@@ -64,7 +64,7 @@ fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<B
     let agent: ureq::Agent = ureq::Agent::config_builder()
         .tls_config(tls)
         .timeout_connect(Some(IDLE_TIMEOUT))
-        .proxy(proxy_for(uri))
+        .proxy(environment_proxy(uri))
         .max_redirects(0)
         .http_status_as_error(false)
         .build()
@@ -79,13 +79,6 @@ fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<B
     let (sender, response) = sync_channel(1);
     std::thread::spawn(move || sender.send(request.call()).is_ok());
     response.recv_timeout(IDLE_TIMEOUT).unwrap_or(Err(Error::Timeout(ureq::Timeout::RecvResponse)))
-}
-
-fn proxy_for(uri: &Uri) -> Option<Proxy> {
-    if Proxy::try_from_env()?.is_no_proxy(uri) {
-        return None;
-    }
-    Proxy::new(&proxy_address(uri.scheme_str() == Some("https"))?).ok()
 }
 
 /// Describes a failed request, and the proxy settings that may have caused it.

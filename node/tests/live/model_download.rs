@@ -191,7 +191,22 @@ fn a_long_rate_limit_a_refusing_proxy_and_a_split_model_are_named() {
     let socks = proxy.replace("http", "socks5");
     let env = [("HTTP_PROXY", proxy.as_str()), ("ALL_PROXY", socks.as_str()), ("NO_PROXY", "")];
     let err = home.run_with(&DOWNLOAD, &env, "").err;
-    assert!(err.contains("407 Proxy Authentication Required"), "{err}");
+    assert!(err.contains("CONNECT proxy") && err.contains("407"), "{err}");
+}
+
+#[test]
+fn an_entry_of_no_proxy_that_ends_in_a_dot_is_a_prefix() {
+    let (url, _) = server();
+    let (home, _) = subnet(&url, "Be brief.");
+    let proxy = host(|_| ("407 x".into(), ""));
+    let download = |exempt| {
+        home.run_with(&DOWNLOAD, &[("HTTP_PROXY", proxy.as_str()), ("NO_PROXY", exempt)], "")
+    };
+
+    let proxied = download("127.1.,127");
+    assert!(proxied.err.contains("407"), "{proxied:?}");
+    let direct = download("example.com,127.0.");
+    assert_eq!(direct.code, 0, "{direct:?}");
 }
 
 #[test]
