@@ -42,6 +42,12 @@ pub(crate) fn offer_coldkey(coldkey: &KeyPair) {
     }
 }
 
+/// Drops the cached coldkey during a wait that has no limit. Unlike after [`forget_coldkey`], it is
+/// cached again when it is next decrypted.
+pub(crate) fn drop_coldkey_for_now() {
+    lock(&COLDKEY).pair = None;
+}
+
 /// Drops the cached coldkey, which must not stay in the memory of a running node.
 pub(crate) fn forget_coldkey() {
     *lock(&COLDKEY) = ColdkeySlot::EMPTY;
@@ -96,6 +102,10 @@ mod tests {
         offer_coldkey(&pair);
         assert!(!is_cached());
         expect_coldkey();
+        offer_coldkey(&pair);
+        assert!(is_cached());
+        drop_coldkey_for_now();
+        assert!(!is_cached());
         offer_coldkey(&pair);
         assert!(is_cached());
         forget_coldkey();

@@ -360,6 +360,7 @@ impl Enrollment {
 
         poll(client, |report| match report.status.genesis_time {
             time if time > now_ms() => {
+                key_cache::drop_coldkey_for_now();
                 Ok(Step::Waiting(format!("the subnet starts at {}", show_time(time))))
             }
             _ => Ok(Step::Done(())),
@@ -573,10 +574,11 @@ fn wait_for_funds(client: &Client, coldkey: &Coldkey, needed: Rao) -> Result<(),
         let balance = account(client, &coldkey)?.map_or(0, |account| account.balance_rao.0);
         Ok(match needed.get().saturating_sub(balance) {
             0 => Step::Done(()),
-            missing => Step::Waiting(format!(
-                "Waiting for funds. Whoever sends them runs: {}",
-                summary::funding_command(Some(Rao::new(missing)), &coldkey)
-            )),
+            missing => {
+                key_cache::drop_coldkey_for_now();
+                let command = summary::funding_command(Some(Rao::new(missing)), &coldkey);
+                Step::Waiting(format!("Waiting for funds. Whoever sends them runs: {command}"))
+            }
         })
     })
 }
