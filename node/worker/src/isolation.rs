@@ -17,7 +17,8 @@
 //!   answers no round task for a quarter of their time limit and for twice their usual duration.
 //! * If the worker supports `cancel`, the external calls are cancelled first in both cases. The
 //!   worker is restarted only if one still runs 2 s later.
-//! * If a restart would end after the answers are due, the call is left to run.
+//! * If a restart would end after the answers are due, the call is left to run, but only until the
+//!   next round's cutoff. It would otherwise cost further rounds, until the worker counts as hung.
 //! * After an external call has crashed or blocked the worker, it restarts without back-off, and
 //!   the round's tasks are sent again. The caller is refused for 20 times the duration of the
 //!   restart, or for 20 epochs if the restart cost the round. This penalty is at least 5 s and
@@ -102,6 +103,16 @@ impl Isolation {
         // Reserve time for a restart only if that costs at most half of each epoch.
         let restart = Some(self.startup * 5 / 4).filter(|restart| *restart <= round.period / 2);
         Some((round.opens + slack).checked_sub(restart.unwrap_or_default()).unwrap_or(now))
+    }
+
+    /// Returns the epoch of the round that was announced last.
+    pub(crate) fn epoch(&self) -> Option<u64> {
+        self.round.map(|round| round.epoch)
+    }
+
+    /// Returns the cutoff of the pending round, unless that is still the round of `epoch`.
+    pub(crate) fn cutoff_after(&self, epoch: u64, now: Instant) -> Option<Instant> {
+        if self.epoch() == Some(epoch) { None } else { self.cutoff(now) }
     }
 
     /// Returns when a single-slot worker can accept an external call again, or `None` if it can

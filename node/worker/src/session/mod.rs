@@ -53,8 +53,8 @@ struct InFlight {
     sent: Instant,
     /// For an external call, the time from which it would delay a round.
     cutoff: Option<Instant>,
-    /// Whether the call blocks a round but may continue, because a restart would take too long.
-    tolerated: bool,
+    /// The epoch of a round that the call may go on blocking, because a restart would take too long.
+    tolerated_in: Option<u64>,
     /// When `cancel` was sent for the call.
     cancelled: Option<Instant>,
 }
@@ -402,7 +402,7 @@ impl Session {
                 }
                 self.in_flight.insert(
                     self.next_id,
-                    InFlight { call, sent, cutoff, tolerated: false, cancelled: None },
+                    InFlight { call, sent, cutoff, tolerated_in: None, cancelled: None },
                 );
                 self.next_id += 1;
                 self.note_overlap();
@@ -437,7 +437,8 @@ impl Session {
             "an external call blocks the worker, and a restart would take too long; its caller is throttled"
         );
         self.throttle_external();
-        self.in_flight.values_mut().for_each(|flight| flight.tolerated = true);
+        let epoch = self.link.isolation().epoch();
+        self.in_flight.values_mut().for_each(|flight| flight.tolerated_in = epoch);
         Ok(())
     }
 
@@ -595,12 +596,15 @@ fn blocked_at(
     served_at: Option<Instant>,
 ) -> Option<Instant> {
     let oldest = |class| in_flight.values().find(|flight| flight.call.class == class);
-    let external = oldest(Class::External).filter(|flight| !flight.tolerated)?;
-    let blocked = external.cutoff.or_else(|| {
+    let external = oldest(Class::External)?;
+    let mut blocked = external.cutoff.or_else(|| {
         let round = oldest(Class::Round).filter(|round| round.sent >= external.sent)?;
         let since = served_at.map_or(round.sent, |at| at.max(round.sent));
         Some(link.isolation().stalled_at(since, round.call.deadline))
     })?;
+    if let Some(epoch) = external.tolerated_in {
+        blocked = blocked.max(link.isolation().cutoff_after(epoch, Instant::now())?);
+    }
     Some(external.cancelled.map_or(blocked, |at| blocked.max(at + streams::CANCEL_TIME)))
 }
 

@@ -132,6 +132,29 @@ async fn a_serial_worker_blocked_by_an_external_call_is_restarted_for_the_round(
 }
 
 #[tokio::test]
+async fn an_external_call_that_blocks_one_round_does_not_cost_the_next() {
+    // This is less than the time after which the worker would count as hung anyway.
+    const ROUND: Duration = Duration::from_secs(24);
+    pace_clock();
+    let worker = WorkerHandle::spawn(spec(4, ""));
+    ask(&worker, "pid").await;
+    let hostile = tokio::spawn(external_call(worker.clone(), None, "hang"));
+    wait_for_line(&worker, "hanging").await;
+
+    // The first round is due at once, so a restart cannot save it.
+    let opens = Instant::now();
+    worker.reserve(NextRound { epoch: 1, opens, due: opens, period: ROUND });
+    let lost = worker.forward_until(b"1".to_vec(), None, opens + Duration::from_secs(4)).await;
+    assert!(matches!(lost, Err(WorkerError::Timeout { .. })), "{lost:?}");
+    assert!(!hostile.is_finished());
+
+    let opens = Instant::now();
+    worker.reserve(NextRound { epoch: 2, opens, due: opens + ROUND, period: ROUND });
+    worker.forward_until(b"2".to_vec(), None, opens + ROUND).await.expect("answered");
+    assert!(matches!(hostile.await.expect("ends"), Err(WorkerError::WentDown { .. })));
+}
+
+#[tokio::test]
 async fn a_short_external_timeout_does_not_kill_a_healthy_worker() {
     let mut spec = spec(1, "");
     spec.limits.hung = Duration::from_millis(100);
