@@ -595,7 +595,7 @@ pub(crate) fn time_left(deadline: Instant) -> Duration {
 pub fn begin_metrics() {
     // Prometheus sees the first event as an increase only if the counter was exported as 0 before.
     metrics::counter!("ganglion_worker_restarts_total").increment(0);
-    for result in ["ok", "timeout"] {
+    for result in ["ok", "timeout", "not_ready"] {
         for method in ["forward", "make_task", "score"] {
             metrics::counter!("ganglion_worker_calls_total", "method" => method, "result" => result)
                 .increment(0);
