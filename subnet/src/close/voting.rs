@@ -3,7 +3,7 @@
 //! A hotkey must never sign two different votes for one slot, even after disk damage or when
 //! another process uses the same key. A validator therefore signs only if the agreement log of the
 //! open height is present and intact, or after listening for its own key for one epoch length.
-//! If another process may have the key, it also waits for a [takeover](super::takeover).
+//! If another process may have the key, it also waits for a takeover (see `takeover.rs`).
 //!
 //! ```text
 //! log of the open height:  intact ► Probing   lost ► Listening   lost after a vote ► Mute
