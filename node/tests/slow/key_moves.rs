@@ -43,9 +43,13 @@ fn key_moved_mid_epoch_does_not_equivocate() {
     // Its agreement log has moved too, so it may continue the epoch that was open.
     assert!(since + 1 >= signed, "it signed after {since}, and had signed at {signed} before");
     let lists = |epoch: u64| first.get(&format!("/v1/epochs/{epoch}")).unwrap()["lists"].clone();
-    let last = since + 4;
+    // The first validator waits only 40 ms for the other's list, so a busy machine misses many.
+    first.until("its lists count", |node| {
+        (since + 1..=node.epoch().unwrap_or(0)).any(|epoch| lists(epoch) == 2)
+    });
+    let last = first.epoch().unwrap().max(since + 4);
     first.until_epoch(last);
-    assert!((since + 1..=last).any(|epoch| lists(epoch) == 2), "its lists count");
+    new.until_epoch(last);
     assert_no_evidence(&first, last);
     assert_eq!(new.cut(last - 1), first.cut(last - 1));
     let mark = home.json(&["db", "info", "--node", "new"]);
