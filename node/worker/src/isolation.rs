@@ -17,8 +17,9 @@
 //!   answers no round task for a quarter of their time limit and for twice their usual duration.
 //! * If the worker supports `cancel`, the external calls are cancelled first in both cases. The
 //!   worker is restarted only if one still runs 2 s later.
-//! * If a restart would end after the answers are due, the call is left to run, but only until the
-//!   next round's cutoff. It would otherwise cost further rounds, until the worker counts as hung.
+//! * If a restart would end after the answers are due, the call is left to run, but only for as
+//!   long as a restart still leaves time for the next round's work. It would otherwise cost further
+//!   rounds, until the worker counts as hung. That still happens if loading takes a whole epoch.
 //! * After an external call has crashed or blocked the worker, it restarts without back-off, and
 //!   the round's tasks are sent again. The caller is refused for 20 times the duration of the
 //!   restart, or for 20 epochs if the restart cost the round. This penalty is at least 5 s and
@@ -97,22 +98,35 @@ impl Isolation {
 
     /// Returns the time by which a single-slot worker must be free; `None` if no round is pending.
     pub(crate) fn cutoff(&self, now: Instant) -> Option<Instant> {
+        // Reserve time for a restart only if that costs at most half of each epoch.
+        let period = self.round?.period;
+        let restart = Some(self.restart_time()).filter(|restart| *restart <= period / 2);
+        self.cutoff_leaving(restart.unwrap_or_default(), now)
+    }
+
+    /// Returns the cutoff for a call that has blocked the round of `epoch`, once a later round is
+    /// pending. It always leaves time for a restart, because the call has already cost one round.
+    pub(crate) fn cutoff_after(&self, epoch: u64, now: Instant) -> Option<Instant> {
+        if self.epoch() == Some(epoch) {
+            return None;
+        }
+        self.cutoff_leaving(self.restart_time(), now)
+    }
+
+    fn cutoff_leaving(&self, restart: Duration, now: Instant) -> Option<Instant> {
         let round = self.round.filter(|round| now < round.due)?;
         let span = round.due - round.opens;
         let slack = self.last_work.map_or(Duration::ZERO, |work| span.saturating_sub(work * 2) / 2);
-        // Reserve time for a restart only if that costs at most half of each epoch.
-        let restart = Some(self.startup * 5 / 4).filter(|restart| *restart <= round.period / 2);
-        Some((round.opens + slack).checked_sub(restart.unwrap_or_default()).unwrap_or(now))
+        Some((round.opens + slack).checked_sub(restart).unwrap_or(now))
+    }
+
+    fn restart_time(&self) -> Duration {
+        self.startup * 5 / 4
     }
 
     /// Returns the epoch of the round that was announced last.
     pub(crate) fn epoch(&self) -> Option<u64> {
         self.round.map(|round| round.epoch)
-    }
-
-    /// Returns the cutoff of the pending round, unless that is still the round of `epoch`.
-    pub(crate) fn cutoff_after(&self, epoch: u64, now: Instant) -> Option<Instant> {
-        if self.epoch() == Some(epoch) { None } else { self.cutoff(now) }
     }
 
     /// Returns when a single-slot worker can accept an external call again, or `None` if it can
@@ -206,6 +220,19 @@ mod tests {
         assert_eq!(isolation.closed_until(start + secs(195)), None);
         assert_eq!(isolation.closed_until(start + secs(196)), Some(start + secs(230)));
         assert_eq!(isolation.closed_until(start + secs(230)), None, "that round never came");
+    }
+
+    #[test]
+    fn a_call_that_cost_a_round_leaves_even_a_slow_worker_time_to_restart() {
+        let start = Instant::now();
+        let mut isolation = Isolation { startup: secs(48), ..Isolation::default() };
+        isolation.reserve(round(start, 1));
+        assert_eq!(isolation.cutoff_after(1, start + secs(110)), None);
+
+        isolation.reserve(round(start, 2));
+        let now = start + secs(130);
+        assert_eq!(isolation.cutoff(now), Some(start + secs(200)));
+        assert_eq!(isolation.cutoff_after(1, now), Some(start + secs(140)));
     }
 
     #[test]
