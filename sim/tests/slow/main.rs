@@ -20,8 +20,7 @@ fn live_miners_take_the_lead_from_each_other() {
 #[test]
 fn runs_with_faults_unseat_a_validator_and_limit_a_newcomer() {
     use ganglion_sim::plan::Plan;
-    let mut contests = chosen_seeds::contests_of(Plan::pinned(35));
-    contests.add(&chosen_seeds::contests_of(Plan::pinned(5)));
+    let contests = chosen_seeds::contests_of(Plan::pinned(95));
     for event in ["validators unseated", "validators seated", "newcomers at the limit"] {
         assert!(contests.get(event) > 0, "no {event}: {contests}");
     }
