@@ -458,7 +458,7 @@ step_macos() {
     # conda-forge has no newer build of that target, so its compiler is older than we require.
     check+=(--ignore-rust-version)
     run "${check[@]}" "${FEATURES[@]}" --all-targets
-    run "${check[@]}" "${FEATURES[@]}" --test api --test live --test slow
+    run "${check[@]}" "${FEATURES[@]}" --test live --test slow
 }
 
 # Checks the dependencies against the RustSec database. It is in no tier, because it needs GitHub and

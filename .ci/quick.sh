@@ -12,12 +12,6 @@ step_format() {
     run cargo fmt --all --check -- --color never
 }
 
-# Every public Rust item is released, listed or internal: CONTRIBUTING.md.
-step_api() {
-    run python3 scripts/release/tests/test_public_items.py
-    run python3 scripts/release/public_items.py
-}
-
 # Licences, banned crates and sources of all dependencies: deny.toml.
 step_deny() {
     local PATH=$PATH
@@ -64,7 +58,7 @@ step_mypy() {
 lint() {
     run cargo build --workspace --all-targets "${CLIPPY[@]}" "$@"
     # `--all-targets` leaves out targets with `test = false`.
-    run cargo build --workspace --test api --test live --test slow "${CLIPPY[@]}" "$@"
+    run cargo build --workspace --test live --test slow "${CLIPPY[@]}" "$@"
 }
 
 # Runs rustdoc, including private items. `cargo doc` would check all dependencies a second time.

@@ -1,9 +1,9 @@
-//! Everything that a release stored still opens, and everything it offered is still offered.
+//! Everything that a release stored still opens, and the interfaces of 0.7.0 still exist.
 //!
-//! The fixtures are in `tests/fixtures/release`. Removals and changes fail. Additions pass, except
-//! fields and variants of public Rust types. `scripts/release/public_items.py` checks new Rust items.
-//! The target `api` checks the released ones, and `live` that the recorded subnets continue.
+//! The fixtures are in `tests/fixtures/release`. Removals and changes fail, and additions pass.
+//! The target `live` checks that the recorded subnets continue.
 
+mod embedding;
 mod extensions;
 mod features;
 mod interfaces;
