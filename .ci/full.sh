@@ -1,6 +1,8 @@
 # shellcheck shell=bash disable=SC2154  # variables of common.sh
 # Steps that only the full tier runs.
 
+# The newest release, 0.7.0, which some steps run together with this build.
+readonly RELEASE=0f056c8d
 # Both chain stacks and QUIC, for the whole workspace.
 readonly FEATURES=(--features ganglion-fuzz/full)
 # Modules of slow tests that need a node of a chain.
@@ -98,12 +100,9 @@ need_evm_binary() {
 step_prizes() {
     need_anvil
     need_fashion
-    need_release df9ba83b GANGLION_RELEASE_DF9BA83B
-    need_release ad3de44f GANGLION_RELEASE_AD3DE44F evm
+    need_release "$RELEASE" evm
     need_evm_binary
-    limited 3600 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_DOWNLOADS="$scratch/downloads" \
-        GANGLION_RELEASE_AD3DE44F="${GANGLION_RELEASE_AD3DE44F:-$OUT/ganglion-ad3de44f-evm}" \
-        GANGLION_RELEASE_DF9BA83B="${GANGLION_RELEASE_DF9BA83B:-$OUT/ganglion-df9ba83b}" \
+    limited 3600 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_DOWNLOADS="$scratch/downloads" GANGLION_RELEASE="$released" \
         python3 tests/prizes/run.py "$evm_binary"
 }
 
@@ -184,16 +183,16 @@ step_internet() {
     limited 1500 "$CARGO_TARGET_DIR/release/ganglion-soak" internet --binary "$binary"
 }
 
-# Forty nodes with lean miners, and again with every second one on release 0.3.0: docs/TESTING.md.
+# Forty nodes with lean miners, and again with every second one on the newest release: docs/TESTING.md.
 step_routing() {
     need nft nftables
     need ip iproute2
     need_binary
-    need_release 244c934f GANGLION_RELEASE_244C934F
+    need_release "$RELEASE"
     run cargo build --release --bin ganglion --bin ganglion-soak
     local trial=("$CARGO_TARGET_DIR/release/ganglion-soak" routing --binary "$binary")
     limited 600 "${trial[@]}"
-    limited 600 "${trial[@]}" --release "${GANGLION_RELEASE_244C934F:-$OUT/ganglion-244c934f}"
+    limited 600 "${trial[@]}" --release "$released"
 }
 
 # Twenty minutes of absences, newcomers and an upgrade. The nodes' logs stay in $OUT/endurance.
@@ -288,10 +287,10 @@ step_service() {
     need debootstrap debootstrap
     need systemd-nspawn systemd-container
     need_binary
-    need_release aa083e49 GANGLION_RELEASE_AA083E49
+    need_release aa083e49
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
     limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" \
-        python3 tests/deploy/service.py "$binary" "${GANGLION_RELEASE_AA083E49:-$OUT/ganglion-aa083e49}"
+        python3 tests/deploy/service.py "$binary" "$released"
 }
 
 # A validator's service is upgraded from release 0.3.0, gets another key, and is restored from a backup.
@@ -299,10 +298,10 @@ step_maintenance() {
     need debootstrap debootstrap
     need systemd-nspawn systemd-container
     need_binary
-    need_release 244c934f GANGLION_RELEASE_244C934F
+    need_release 244c934f
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
     limited 1200 env DEBIAN_ROOT="$OUT/deploy-tools/debian" \
-        python3 tests/deploy/maintenance.py "$binary" "${GANGLION_RELEASE_244C934F:-$OUT/ganglion-244c934f}"
+        python3 tests/deploy/maintenance.py "$binary" "$released"
 }
 
 # Services score through a real SSH server, over a link that is cut, and a standby takes over.
@@ -580,50 +579,38 @@ step_container() {
     limited 1800 python3 tests/sandbox/container.py "$binary"
 }
 
-# Builds the binary of a released commit as $OUT/ganglion-COMMIT, unless it exists or the variable
-# named by $2 is set. With a feature as $3, the binary is $OUT/ganglion-COMMIT-FEATURE.
+# need_release COMMIT [FEATURE]: sets `released` to the binary of that commit. It is built once,
+# unless the variable GANGLION_RELEASE_COMMIT names one.
 need_release() {
-    local commit=$1 variable=$2 feature=${3:-}
-    local source="$OUT/source-$commit" built="$OUT/ganglion-$commit${feature:+-$feature}"
-    [[ -z ${!variable:-} && ! -x $built ]] || return 0
+    local commit=$1 feature=${2:-} variable=GANGLION_RELEASE_${1^^} source="$OUT/source-$1"
+    released=${!variable:-$OUT/ganglion-$commit${feature:+-$feature}}
+    [[ -z ${!variable:-} && ! -x $released ]] || return 0
     git cat-file -e "$commit^{commit}" ||
         fail "commit $commit is missing: run 'git fetch --unshallow' or set $variable"
     mkdir -p "$source"
     git archive "$commit" | tar -xC "$source"
     run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$commit" \
         cargo build --release --locked --bin ganglion ${feature:+--features "$feature"}
-    cp "$source/target/release/ganglion" "$built"
-    # Each build takes gigabytes, and "mixed" makes seven.
+    cp "$source/target/release/ganglion" "$released"
+    # Each build takes gigabytes.
     rm -rf "$source"
 }
 
-# Testnets in which nodes of a release and of this build run together.
+# Testnets in which nodes of the newest release and of this build run together.
 step_mixed() {
-    local -A variables=([64a8e2b]=GANGLION_RELEASE [3beb3b8f]=GANGLION_RELEASE_3BEB3B8F
-        [aa083e49]=GANGLION_RELEASE_AA083E49 [244c934f]=GANGLION_RELEASE_244C934F
-        [db92085a]=GANGLION_RELEASE_DB92085A [df9ba83b]=GANGLION_RELEASE_DF9BA83B
-        [ad3de44f]=GANGLION_RELEASE_AD3DE44F)
-    local commit variable chosen=()
-    for commit in ${GANGLION_CI_RELEASES:-${!variables[*]}}; do
-        variable=${variables[$commit]:-}
-        [[ -n $variable ]] || fail "unknown release $commit in GANGLION_CI_RELEASES: choose from ${!variables[*]}"
-        need_release "$commit" "$variable"
-        local -x "$variable=${!variable:-$OUT/ganglion-$commit}"
-        chosen+=("$commit")
-    done
-    workloads "${chosen[@]}"
+    need_release "$RELEASE"
+    GANGLION_RELEASE=$released workloads mixed
 }
 
-# A competition with a prize that 0.6.0 launched is upgraded one node at a time, and one node goes back.
+# A competition with a prize that the newest release launched is upgraded one node at a time, and one node goes back.
 step_upgrade() {
     need ip iproute2
     need bwrap bubblewrap
     /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
     need_anvil
-    need_release ad3de44f GANGLION_RELEASE_AD3DE44F evm
+    need_release "$RELEASE" evm
     need_evm_binary
-    limited 1800 env PATH="${GANGLION_ANVIL%/*}:$PATH" \
-        GANGLION_RELEASE_AD3DE44F="${GANGLION_RELEASE_AD3DE44F:-$OUT/ganglion-ad3de44f-evm}" \
+    limited 1800 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_RELEASE="$released" \
         python3 tests/authoring/release.py "$evm_binary"
 }
 

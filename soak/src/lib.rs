@@ -101,7 +101,7 @@ struct Options {
     /// The `ganglion-soak` of release 3beb3b8f, which generates a larger directory to migrate
     #[arg(long, global = true, value_name = "FILE")]
     release_soak: Option<PathBuf>,
-    /// In `routing`, the `ganglion` of release 0.3.0, which every second node then runs
+    /// In `routing`, the `ganglion` of the newest release, which every second node then runs
     #[arg(long, global = true, value_name = "FILE")]
     release: Option<PathBuf>,
     /// Keep the nodes' directories here [default: a temporary one, removed on success]

@@ -30,6 +30,8 @@ const ISOLATED: usize = 2;
 const SETTLED: u64 = 2;
 /// Number of miners that a miner's gateway asks, which is more than it has as peers.
 const CALLED: usize = 16;
+/// The newest rules that the release in `--release` knows.
+const RELEASED_RULES: u32 = 5;
 
 fn testnet_file(rules: u32) -> String {
     format!(
@@ -60,7 +62,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     await_epoch(&mut cluster, epochs)?;
     check_cuts(&cluster, epochs, &mut report)?;
     check_rounds(&cluster, epochs, &mut report)?;
-    check_miners(&cluster, options, &mut report)?;
+    check_miners(&cluster, &mut report)?;
     let mut history = History::default();
     (0..cluster.nodes.len()).for_each(|at| history.audit(&cluster, at));
     for role in [Role::Validator, Role::Miner] {
@@ -73,7 +75,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
 }
 
 fn start(options: &Options) -> anyhow::Result<Cluster> {
-    let rules = if options.release.is_some() { 2 } else { Rules::LATEST.number() };
+    let rules = if options.release.is_some() { RELEASED_RULES } else { Rules::LATEST.number() };
     let mut spec = Spec::parse("routing", &testnet_file(rules), &Flags::default())?;
     spec.nodes.retain(|node| matches!(node.role, Role::Validator | Role::Miner));
     let cluster = Cluster::from_spec(options, "routing", &spec, |manifest, nodes| {
@@ -194,7 +196,7 @@ fn check_rounds(cluster: &Cluster, epochs: u64, report: &mut Report) -> anyhow::
 }
 
 /// Requires that miners know who is online and missed no epoch, and that most are lean.
-fn check_miners(cluster: &Cluster, options: &Options, report: &mut Report) -> anyhow::Result<()> {
+fn check_miners(cluster: &Cluster, report: &mut Report) -> anyhow::Result<()> {
     let miners = cluster.all(Role::Miner);
     for at in 0..cluster.nodes.len() {
         let now: StatusReport = cluster.client(at)?.get("/v1/status")?;
@@ -205,7 +207,6 @@ fn check_miners(cluster: &Cluster, options: &Options, report: &mut Report) -> an
     }
     let lean = miners.iter().filter(|at| is_lean(cluster, **at)).count();
     report.figure("lean miners", format!("{lean} of {MINERS}"));
-    // Older nodes cannot say which members they lack, so their neighbours carry for all of them.
-    report.require(options.release.is_some() || lean * 2 >= MINERS, || "too many carriers".into());
+    report.require(lean * 2 >= MINERS, || "too many carriers".into());
     Ok(())
 }

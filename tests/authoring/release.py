@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Four founders launch a competition with release 0.6.0, and a sponsor funds a prize on anvil.
+"""Four founders launch a competition with the newest release, and a sponsor funds a prize on anvil.
 They upgrade one node at a time, and one founder then goes back. Both procedures are those of
 docs/operating/upgrade-a-node.md.
 
 Usage: release.py PATH-OF-ganglion
-Needs what tests/prizes/run.py needs, and the release's executable in $GANGLION_RELEASE_AD3DE44F.
+Needs what tests/prizes/run.py needs, and the release's executable in $GANGLION_RELEASE.
 Both executables need the feature `evm`.
 """
 
-import os
+import filecmp
 import shutil
 import sys
 from collections import Counter
@@ -22,20 +22,18 @@ from tests.authoring.people import WAIT_SECONDS, eventually, figure
 from tests.harness.api import Json
 from tests.harness.checks import RequestError, expect, expect_equal, require, wait_for
 from tests.harness.processes import Cli, run
+from tests.harness.release import find_release
 from tests.harness.script import binary_argument, enter_namespaces, time_limit, workspace
 from tests.prizes.chain import CHAIN_ID, pool_shares
 from tests.prizes.subnet import DEPOSIT, Neighbour, Subnet, await_reports, says, subnet_in
 
 SECONDS = 1500
-RELEASE = "0.6.0"
 # A slice without an epoch pays nothing. This one spans three of 16 s, so only a missed
 # epoch can empty it.
 SLICE = 48
 # Shell commands from the manual.
 KEEP = 'cp "$(command -v ganglion)" ganglion-previous'
 INSTALL = 'install -m 755 "$1" "$(command -v ganglion)"'
-# A setting that the release does not know.
-NEW_SETTING = "download_rate"
 
 
 def shell(one: Neighbour, line: str, *arguments: str | Path) -> None:
@@ -58,9 +56,13 @@ def prize_notices(one: Neighbour) -> list[str]:
     return [code for code in one.notices() if code.startswith("prize_")]
 
 
-def expect_versions(people: Sequence[Neighbour], version: str) -> None:
-    found = {one.name: one.get("status")["version"] for one in people}
-    expect_equal(f"{', '.join(found)}: version {version}", found, dict.fromkeys(found, version))
+def expect_installed(people: Sequence[Neighbour], executable: Path) -> None:
+    """Also compares the files, because both have one version number until the next release."""
+    version = run(executable, "--version").split()[1]
+    for one in people:
+        is_installed = filecmp.cmp(one.bin / "ganglion", executable, shallow=False)
+        found = (is_installed, one.get("status")["version"])
+        expect_equal(f"{one.name} runs {executable.name}", found, (True, version))
 
 
 class Competition:
@@ -176,8 +178,7 @@ class Competition:
         return self.net.prize.slice_end(self.net.chain.time())
 
 
-def upgrade(game: Competition, one: Neighbour, binary: Path, version: str) -> None:
-    expect_versions([one], RELEASE)
+def upgrade(game: Competition, one: Neighbour, binary: Path) -> None:
     shell(one, KEEP)
     one.cli.call("backup", "--out", "before-upgrade.backup")
     shell(one, INSTALL, binary)
@@ -185,25 +186,17 @@ def upgrade(game: Competition, one: Neighbour, binary: Path, version: str) -> No
     game.stop(one)
     await_epoch(f"the subnet continues without {one.name}", game.running[0])
     game.start(one)
-    expect_versions([one], version)
+    expect_installed([one], binary)
     eventually("it has no notice about the prize", lambda: not prize_notices(one))
 
 
-def go_back(game: Competition, one: Neighbour) -> None:
+def go_back(game: Competition, one: Neighbour, release: Path) -> None:
     previous = Cli(*one.shell(), "./ganglion-previous")
-    settings = one.data / "node.toml"
-    written = settings.read_text()
-    settings.write_text(f"{NEW_SETTING} = 0\n{written}")
-    one.cli.call("config", "show")
-
     game.stop(one)
-    refusal = previous.attempt("db", "verify").stderr
-    says("the release names a newer setting", refusal, NEW_SETTING, "is not a known field")
-    settings.write_text(written)
-    says("without it, it reads the data", previous.call("db", "verify"), "all checks passed")
+    says("the release reads the data", previous.call("db", "verify"), "all checks passed")
     shell(one, INSTALL, "ganglion-previous")
     game.start(one)
-    expect_versions([one], RELEASE)
+    expect_installed([one], release)
     eventually("it signs", lambda: one.get("status")["signing"])
     one.cli.call("backup", "--out", "after-going-back.backup")
 
@@ -228,26 +221,24 @@ def depend_on(game: Competition, one: Neighbour) -> None:
         game.start(other)
 
 
-def play(net: Subnet, binary: Path) -> None:
+def play(net: Subnet, release: Path, binary: Path) -> None:
     newer = Path(shutil.copy(binary, net.world.root / "ganglion-newer"))
     newer.chmod(0o755)
-    version = run(newer, "--version").split()[1]
-    require(version != RELEASE, f"both executables have version {RELEASE}")
 
     game = Competition(net)
     game.launch()
-    expect_versions(game.everyone, RELEASE)
+    expect_installed(game.everyone, release)
     game.check_prize("before the upgrade", net.prize.shown["start"] + SLICE)
     game.check_ledger()
 
     for count, one in enumerate(game.everyone, 1):
         end = game.slice_end()
-        upgrade(game, one, newer, version)
+        upgrade(game, one, newer)
         game.check_prize(f"with {count} of {len(game.everyone)} nodes upgraded", end)
         game.check_ledger()
 
     returning = net.founders[-1]
-    go_back(game, returning)
+    go_back(game, returning, release)
     depend_on(game, returning)
     eventually(
         "all validators score",
@@ -256,8 +247,8 @@ def play(net: Subnet, binary: Path) -> None:
     game.check_ledger()
     for one in game.everyone:
         game.expect_none_missed(one)
-    expect_versions([returning], RELEASE)
-    expect_versions([one for one in game.everyone if one is not returning], version)
+    expect_installed([returning], release)
+    expect_installed([one for one in game.everyone if one is not returning], newer)
 
     end = net.prize.number("endsAt")
     dues = game.dues(returning, end)
@@ -268,11 +259,11 @@ def play(net: Subnet, binary: Path) -> None:
 
 def main() -> None:
     binary = binary_argument(str(__doc__))
-    release = os.environ.get("GANGLION_RELEASE_AD3DE44F") or sys.exit(__doc__)
+    release = find_release(binary)
     enter_namespaces()
     run("ip", "link", "set", "lo", "up")
-    with workspace() as (root, _), time_limit(SECONDS), subnet_in(root, Path(release)) as net:
-        play(net, binary)
+    with workspace() as (root, _), time_limit(SECONDS), subnet_in(root, release) as net:
+        play(net, release, binary)
     print("passed")
 
 

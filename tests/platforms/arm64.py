@@ -55,7 +55,7 @@ def main(native: Path, arm64: Path) -> None:
         expected = run(native, "yuma", "check", *vectors, timeout=300)
         expect_equal(f"Yuma on ARM64: {verdict.strip()}", verdict, expected)
 
-        with running(Context(native, None, root), SPEC) as net:
+        with running(Context(native, root), SPEC) as net:
             node = net.nodes["arm64"]
             node.binary = emulated
             # Without binfmt_misc, the node cannot start its own executable as the worker.

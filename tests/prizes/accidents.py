@@ -1,15 +1,14 @@
 """A prize on a launched subnet: its transcripts, guards, accidents and alerts."""
 
-import os
-import shutil
 import tarfile
 import time
 from decimal import Decimal
 from pathlib import Path
 
 from tests.authoring.people import eventually, figure
-from tests.harness.checks import expect, expect_equal, progress, until
+from tests.harness.checks import expect, expect_equal, until
 from tests.harness.processes import Word
+from tests.harness.release import find_release
 from tests.prizes.chain import CHAIN_ID, COIN, anvil, bytecode, words
 from tests.prizes.subnet import DEPOSIT, Neighbour, Subnet, await_reports, says, subnet_in
 
@@ -22,19 +21,6 @@ CHAIN, SUBNET = 10, 11
 def refuses(claim: str, one: Neighbour, reason: str, *command: Word) -> None:
     done = one.cli.attempt(*command)
     expect(claim, done.returncode != 0 and reason in done.stderr, done)
-
-
-def use_release(one: Neighbour) -> None:
-    release = os.environ.get("GANGLION_RELEASE_DF9BA83B")
-    if not release:
-        return progress("skipped the node of 0.5.0: GANGLION_RELEASE_DF9BA83B is not set")
-    directory = one.root / "release"
-    directory.mkdir(0o755)
-    Path(shutil.copy(release, directory / "ganglion")).chmod(0o755)
-    one.variables = [f"PATH={directory}:/usr/bin:/bin"]
-    expect(
-        f"the {one.name} has a release without prizes", one.cli.attempt("prize", "-h").returncode
-    )
 
 
 def sign(one: Neighbour, account: str) -> str:
@@ -190,13 +176,9 @@ def accidents(root: Path, binary: Path) -> None:
         author, second, *_ = net.founders
         miner, veteran = (Neighbour(net.world, name) for name in ("miner", "veteran"))
         old, new, late, thief = map(net.chain.account, ("old", "new", "late", "thief"))
-        use_release(veteran)
+        veteran.use(find_release(binary))
         author.create()
         author.edit("testnet.toml", r"^answer_time = .*\nscoring_time = .*$", 'epoch_length = "5s"')
-        # Release 0.5.0 knows no later rules, and its SDK no packed arrays.
-        author.edit("testnet.toml", r"^rules = 5", "rules = 4")
-        author.edit("launch.toml", r"^voting = .*$", "")
-        author.edit("miner.py", "packed_arrays=True, ", "")
         net.launch()
         veteran.start("join", net.invitation, "--mine")
         eventually("the veteran follows the subnet", veteran.epoch)

@@ -1,8 +1,6 @@
 """Referees of two releases, and referees behind a free provider."""
 
-import os
 import re
-import shutil
 import time
 from collections import Counter
 from collections.abc import Iterator
@@ -13,7 +11,8 @@ from pathlib import Path
 
 from tests.authoring.people import eventually, figure
 from tests.harness.api import Api
-from tests.harness.checks import expect, expect_equal, require, until
+from tests.harness.checks import expect, expect_equal, until
+from tests.harness.release import find_release
 from tests.prizes.accidents import refuses
 from tests.prizes.chain import CHAIN_ID, COIN, Prize, pool_shares
 from tests.prizes.provider import Provider, provider_of
@@ -27,14 +26,13 @@ FINALITY = 20 * 60
 
 
 @contextmanager
-def mined_subnet(root: Path, binary: Path, release: str = "") -> Iterator[tuple[Subnet, str]]:
+def mined_subnet(
+    root: Path, binary: Path, release: Path | None = None
+) -> Iterator[tuple[Subnet, str]]:
     """Yields a subnet with one miner, and its account. The sponsor runs `release`, if given."""
     with subnet_in(root, binary) as net:
         if release:
-            directory = root / "release"
-            directory.mkdir(0o755)
-            Path(shutil.copy(release, directory / "ganglion")).chmod(0o755)
-            net.sponsor.variables = [f"PATH={directory}:/usr/bin:/bin"]
+            net.sponsor.use(release)
 
         author, miner = net.founders[0], Neighbour(net.world, "miner")
         author.create()
@@ -166,12 +164,10 @@ def check_withdrawal(net: Subnet, one: Neighbour, provider: Provider) -> None:
 
 
 def releases(root: Path, binary: Path) -> None:
-    """Referees of this build and of 0.6.0 together pay its prize, one through a poor provider."""
-    release = os.environ.get("GANGLION_RELEASE_AD3DE44F", "")
-    require(release, "this needs GANGLION_RELEASE_AD3DE44F, release 0.6.0 with the feature `evm`")
+    """Referees of this build and of the newest release pay its prize, one via a poor provider."""
+    release = find_release(binary)
     with mined_subnet(root, binary, release) as (net, account), provider_of(net.chain) as provider:
         sponsor, (author, second, *_) = net.sponsor, net.founders
-        expect("the sponsor has 0.6.0", sponsor.cli.attempt("prize", "withdraw", "-h").returncode)
         author.cli.call("prize", "referee", "--rpc", provider.url)
         expect_equal("a referee without a prize asks nothing", count_requests(provider, 5), 0)
 

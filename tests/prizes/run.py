@@ -4,9 +4,8 @@
 Usage: run.py PATH-OF-ganglion [SCENARIO...]
 The program needs the feature `evm`. Needs anvil on PATH, root, `ip`, `unshare`, `setpriv`,
 bubblewrap, and /usr/bin/python3 with the module venv.
-In `accidents`, one miner runs $GANGLION_RELEASE_DF9BA83B, release 0.5.0, if that is set.
 `competition` needs the files of tests/projects/fashion.py in the directory $GANGLION_DOWNLOADS.
-`releases` needs $GANGLION_RELEASE_AD3DE44F, release 0.6.0 with the feature `evm`.
+`accidents` and `releases` need $GANGLION_RELEASE, the newest release with the feature `evm`.
 Without a name, all of these run except `requests`, which takes a quarter of an hour:
 """
 

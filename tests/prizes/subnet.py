@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
@@ -36,6 +37,13 @@ class Neighbour(Person):
     def shell(self) -> list[Word]:
         command = super().shell()
         return [*command[command.index("setpriv") :], *self.variables]
+
+    def use(self, release: Path) -> None:
+        """Makes this user run a release instead of the build under test."""
+        directory = self.root / "release"
+        directory.mkdir(0o755)
+        Path(shutil.copy(release, directory / "ganglion")).chmod(0o755)
+        self.variables = [f"PATH={directory}:/usr/bin:/bin"]
 
     def network(self) -> AbstractContextManager[None]:  # type: ignore[override]
         return nullcontext()

@@ -8,10 +8,11 @@ from pathlib import Path
 
 from tests.harness.api import Json
 from tests.harness.checks import CheckError, CommandError, require, wait_for
+from tests.harness.release import find_release
 
 from .crowd import BETTER, EPISODES, LEADER, CrowdSpec, command, server_param, submit
 from .loaded import LoadedSpec, Runners
-from .mixed import RELEASES, require_equal_roots
+from .mixed import require_equal_roots
 from .scenario import Context, Figures, Scenario
 from .spec import task
 from .testnet import Workload, running
@@ -169,8 +170,6 @@ def failing_track(faults: list[str], context: Context, episodes: bool = False) -
 
 
 def gains_track(context: Context) -> Figures:
-    if context.release is None:
-        raise CheckError(f"set {RELEASES['db92085a']} to the binary of release 0.4.0")
     spec = replace(two_tracks(["a1", "a2", "b1"], {}), rules=3, testnet={"epoch_length": "6s"})
     spec.extensions["manifest.phases"] = {
         "commit_deadline": 700,
@@ -179,10 +178,9 @@ def gains_track(context: Context) -> Figures:
     }
     # The trial must outlast the upgrade and the first revision.
     spec.extensions["payout"]["hold"] = 16
-    with running(context, spec, context.release) as net:
+    with running(context, spec, find_release(context.binary)) as net:
         judge = net.nodes["v"]
         net.first_round([judge])
-        require(judge.request("/v1/tracks")[0] == 404, "the release's binary knows tracks")
         submit(net, "a1", LEADER)
         wait_for_leaders(net, "a1")
         submit(net, "a2", BETTER)
@@ -247,9 +245,8 @@ SCENARIOS = [
     Scenario(
         "gains-track",
         "mixed",
-        "during a trial, a competition of release db92085a gets rules 4 and a second track",
+        "during a trial, a competition of the newest release gets rules 4 and a second track",
         gains_track,
         900,
-        "db92085a",
     ),
 ]

@@ -1,33 +1,23 @@
-"""Digits subnets created by a release, run by nodes of that release and of this build.
+"""Digits subnets created by the newest release, run by nodes of that release and of this build.
 
-They use no example or template, because those have rules that older releases cannot run.
+They use no example or template, because those may have rules that the release cannot run.
 """
 
 import json
-import re
 from dataclasses import replace
 from functools import partial
 from itertools import product
 from pathlib import Path
 
 from tests.harness.api import Json
-from tests.harness.checks import CheckError, require, wait_for
+from tests.harness.checks import require, wait_for
+from tests.harness.release import find_release
 from tests.harness.testnet import Node
 
 from .scenario import Context, Figures, Scenario
 from .spec import RulesSpec, Spec
 from .testnet import Workload, running
 
-# The variable that names the binary of each release.
-RELEASES = {
-    "64a8e2b": "GANGLION_RELEASE",
-    "3beb3b8f": "GANGLION_RELEASE_3BEB3B8F",
-    "aa083e49": "GANGLION_RELEASE_AA083E49",
-    "244c934f": "GANGLION_RELEASE_244C934F",
-    "db92085a": "GANGLION_RELEASE_DB92085A",
-    "df9ba83b": "GANGLION_RELEASE_DF9BA83B",
-    "ad3de44f": "GANGLION_RELEASE_AD3DE44F",
-}
 EPOCHS = 5
 # Of 65535. The digits scorer gives identical scores everywhere.
 AGREEMENT_MIN = 64_880
@@ -169,18 +159,6 @@ def require_nobody_penalised(net: Workload, first: int) -> Figures:
     }
 
 
-def require_versions(net: Workload, release: str) -> None:
-    """Guards against a wrong binary. A debug build does not know its commit."""
-    for node in net.nodes.values():
-        is_old = not node.name.startswith("new-")
-        wrong = f"{node.name} runs the wrong version"
-        if release == "64a8e2b":
-            require(is_old == (node.request("/v1/rounds")[0] != 200), wrong)
-        elif is_old:
-            commit = re.findall(r'ganglion_build_info{.*commit="(\w+)"', node.text("/metrics"))[0]
-            require(commit == "unknown" or commit.startswith(release), f"{wrong}: {commit}")
-
-
 def require_equal_dividends(net: Workload, first: int) -> float:
     """Returns how far the dividends per stake of the two versions differ."""
     require_equal_roots(net, first + DIVIDEND_EPOCHS[-1])
@@ -197,10 +175,9 @@ def require_equal_dividends(net: Workload, first: int) -> float:
     return gap
 
 
-def mixed(release: str, spec: Spec, context: Context) -> Figures:
-    if context.release is None:
-        raise CheckError(f"set {RELEASES[release]} to the binary of release {release}")
-    with running(context, spec, context.release) as net:
+def mixed(spec: Spec, context: Context) -> Figures:
+    release = find_release(context.binary)
+    with running(context, spec, release) as net:
         for node in net.nodes.values():
             if node.name.startswith("new-"):
                 node.binary = context.binary
@@ -215,20 +192,19 @@ def mixed(release: str, spec: Spec, context: Context) -> Figures:
             "epochs_with_equal_roots": last,
             "nodes": len(net.nodes),
             "lowest_weight_share": round(require_even_weights(net, last), 3),
-            "external_answers": require_tasks_cross(net, [context.release, context.binary]),
+            "external_answers": require_tasks_cross(net, [release, context.binary]),
         }
-        if release in ("db92085a", "df9ba83b", "ad3de44f") and spec is PLAIN:
+        if spec is PLAIN:
             figures["dividend_gap"] = round(require_equal_dividends(net, first), 5)
         if spec is ENFORCED:
             figures |= require_nobody_penalised(net, first)
             require_marks_agree(net)
-        require_versions(net, release)
         return figures
 
 
-def scenario(name: str, release: str, spec: Spec, subnet: str = "") -> Scenario:
-    description = f"nodes of release {release} and of this build{subnet}"
-    return Scenario(name, "mixed", description, partial(mixed, release, spec), release=release)
+def scenario(name: str, spec: Spec, subnet: str = "") -> Scenario:
+    description = f"nodes of the newest release and of this build{subnet}"
+    return Scenario(name, "mixed", description, partial(mixed, spec))
 
 
 PLAIN = Spec({"epoch_length": "4s"}, participants("old"), manual=participants("new"))
@@ -264,13 +240,13 @@ TRACKED_5 = replace(TRACKED, rules=5)
 # Without the leader rule and a burn, as in most subnets that mark.
 ENFORCED = RulesSpec(**vars(MARKED), rules=5)
 SCENARIOS = [
-    *(scenario(f"mixed-{release}", release, PLAIN) for release in RELEASES),
-    scenario("mixed-marking", "3beb3b8f", MARKED, ", with marking and round format 2"),
-    scenario("mixed-extended", "aa083e49", EXTENDED, ", with marking and optional ledger rules"),
-    scenario("mixed-rules-2", "244c934f", RULES_2, ", with marking, optional rules and rules = 2"),
-    scenario("mixed-rules-3", "db92085a", RULES_3, ", with marking, optional rules and rules = 3"),
-    scenario("mixed-rules-4", "df9ba83b", RULES_4, ", with marking, optional rules and rules = 4"),
-    scenario("mixed-tracks", "df9ba83b", TRACKED, ", with the same rules and two tracks"),
-    scenario("mixed-rules-5", "ad3de44f", TRACKED_5, ", with the same, under rules = 5"),
-    scenario("mixed-enforced", "ad3de44f", ENFORCED, ", whom enforced marking must not penalise"),
+    scenario("mixed-plain", PLAIN),
+    scenario("mixed-marking", MARKED, ", with marking and round format 2"),
+    scenario("mixed-extended", EXTENDED, ", with marking and optional ledger rules"),
+    scenario("mixed-rules-2", RULES_2, ", with marking, optional rules and rules = 2"),
+    scenario("mixed-rules-3", RULES_3, ", with marking, optional rules and rules = 3"),
+    scenario("mixed-rules-4", RULES_4, ", with marking, optional rules and rules = 4"),
+    scenario("mixed-tracks", TRACKED, ", with the same rules and two tracks"),
+    scenario("mixed-rules-5", TRACKED_5, ", with the same, under rules = 5"),
+    scenario("mixed-enforced", ENFORCED, ", whom enforced marking must not penalise"),
 ]

@@ -1,18 +1,13 @@
 #!/usr/bin/env python3
 """Runs acceptance scenarios on local testnets and prints one line of figures for each.
 
-The binary is GANGLION_BINARY, or the release build. The group `mixed` also needs the binaries of
-the releases: 64a8e2b in GANGLION_RELEASE, 3beb3b8f in GANGLION_RELEASE_3BEB3B8F, aa083e49 in
-GANGLION_RELEASE_AA083E49, 244c934f in GANGLION_RELEASE_244C934F, db92085a in
-GANGLION_RELEASE_DB92085A, df9ba83b in GANGLION_RELEASE_DF9BA83B, and ad3de44f in
-GANGLION_RELEASE_AD3DE44F.
-The commit of a release selects only its scenarios.
+The binary is GANGLION_BINARY, or the release build. The group `mixed` also needs the binary of
+the newest release in GANGLION_RELEASE.
 Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
 """
 
 import argparse
 import json
-import os
 import shutil
 import subprocess
 import sys
@@ -23,7 +18,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from tests.harness.api import Json
-from tests.harness.checks import CheckError, require
+from tests.harness.checks import CheckError
 from tests.harness.processes import find_binary
 from tests.harness.script import interrupt_on_signals, time_limit
 from tests.workloads import (
@@ -75,7 +70,7 @@ def make_parser() -> argparse.ArgumentParser:
 
 def select(parser: argparse.ArgumentParser, names: list[str]) -> list[Scenario]:
     def aliases(scenario: Scenario) -> set[str]:
-        return {"all", scenario.group, scenario.name, scenario.release or scenario.name}
+        return {"all", scenario.group, scenario.name}
 
     for name in names:
         if not any(name in aliases(one) for one in SCENARIOS):
@@ -97,14 +92,12 @@ def run(scenario: Scenario, context: Context) -> Json:
     return {**result, "passed": result["error"] is None, "seconds": round(time.monotonic() - began)}
 
 
-def run_in_directory(
-    scenario: Scenario, binary: Path, release: Path | None, keep: Path | None
-) -> Json:
+def run_in_directory(scenario: Scenario, binary: Path, keep: Path | None) -> Json:
     if keep is not None:
         keep.mkdir(parents=True, exist_ok=True)
     directory = Path(tempfile.mkdtemp(prefix=f"{scenario.name}-", dir=keep)).resolve()
     try:
-        result = run(scenario, Context(binary, release, directory))
+        result = run(scenario, Context(binary, directory))
         return {**result, "directory": str(directory) if keep else None}
     finally:
         if keep is None:
@@ -129,19 +122,14 @@ def main() -> int:
         lines = ["{group:8} {name:15} {description}".format(**row) for row in rows]
         print(json.dumps(rows, indent=2) if options.json else "\n".join(lines))
         return 0
-    variables = {one.release: mixed.RELEASES[one.release] for one in scenarios if one.release}
     try:
-        for commit, variable in variables.items():
-            require(os.environ.get(variable), f"set {variable} to the binary of release {commit}")
-        releases = {commit: find_binary(os.environ[name]) for commit, name in variables.items()}
         binary = find_binary()
     except CheckError as error:
         parser.error(str(error))
     interrupt_on_signals()
     results = []
     for scenario in scenarios:
-        release = releases[scenario.release] if scenario.release else None
-        results.append(run_in_directory(scenario, binary, release, options.keep))
+        results.append(run_in_directory(scenario, binary, options.keep))
         print(describe(results[-1]), file=sys.stderr if options.json else sys.stdout, flush=True)
     passed = all(result["passed"] for result in results)
     if options.json:

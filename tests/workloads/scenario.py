@@ -9,23 +9,18 @@ Figures = dict[str, int | float | str]
 
 @dataclass(frozen=True)
 class Context:
-    """The binaries under test, and an empty directory for one scenario."""
+    """The binary under test, and an empty directory for one scenario."""
 
     binary: Path
-    release: Path | None
     directory: Path
 
 
 @dataclass(frozen=True)
 class Scenario:
-    """`run` returns figures or raises `CheckError`; it is stopped after `limit` seconds.
-
-    `release` is the commit whose binary the scenario needs as `Context.release`.
-    """
+    """`run` returns figures or raises `CheckError`; it is stopped after `limit` seconds."""
 
     name: str
     group: str
     description: str
     run: Callable[[Context], Figures]
     limit: int = 300
-    release: str | None = None
