@@ -3,7 +3,6 @@
 #
 #   docker build -f deploy/Dockerfile -t ganglion:local .
 #   docker run --rm -u "$(id -u)" -v "$PWD:$PWD" -w "$PWD" ganglion:local testnet keys --out net --miners 3
-#   echo GANGLION_WAIT_IF_EMPTY=true >> net/compose.env
 #   docker compose --env-file net/compose.env -f deploy/compose.yaml up -d
 #
 # GANGLION_NET is the output directory of `ganglion testnet keys`. GANGLION_UID is the user who owns the keys in it.
@@ -37,7 +36,9 @@ x-node: &node
 
 x-env: &env
   GANGLION_API: 0.0.0.0:7880
+  GANGLION_METRICS: 0.0.0.0:9780
   GANGLION_BOOTNODES: ${GANGLION_BOOTNODES}
+  GANGLION_TESTNET: ${GANGLION_TESTNET:-}
   GANGLION_WAIT_IF_EMPTY: ${GANGLION_WAIT_IF_EMPTY:-}
 
 services:
@@ -49,7 +50,8 @@ services:
       # Liveness only: the bootnode has no peers, and so is not ready, until the other nodes start.
       test: [CMD, /usr/local/bin/ganglion, status, --live]
     environment:
-      GANGLION_API: 0.0.0.0:7880
+      <<: *env
+      GANGLION_BOOTNODES: ""
       GANGLION_HOTKEY: /run/secrets/bootnode
       GANGLION_EXTERNAL: /dns4/bootnode/tcp/7800
     secrets: [bootnode]
@@ -152,7 +154,7 @@ services:
 
   prometheus:
     <<: *hardened
-    image: ${PROMETHEUS_IMAGE:-docker.io/prom/prometheus:v2.53.4}
+    image: ${PROMETHEUS_IMAGE:-docker.io/prom/prometheus:v3.17.0}
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
@@ -165,7 +167,7 @@ services:
 
   alertmanager:
     <<: *hardened
-    image: ${ALERTMANAGER_IMAGE:-docker.io/prom/alertmanager:v0.28.1}
+    image: ${ALERTMANAGER_IMAGE:-docker.io/prom/alertmanager:v0.35.1}
     command:
       - --config.file=/etc/alertmanager/alertmanager.yml
       - --storage.path=/alertmanager
@@ -181,10 +183,12 @@ services:
 
   grafana:
     <<: *hardened
-    image: ${GRAFANA_IMAGE:-docker.io/grafana/grafana-oss:11.6.0}
+    image: ${GRAFANA_IMAGE:-docker.io/grafana/grafana:13.4.1}
     environment:
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
+      # An update of the bundled Prometheus plugin fails on a read-only file system, and leaves Grafana without it.
+      GF_PLUGINS_PREINSTALL_AUTO_UPDATE: "false"
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/overview.json

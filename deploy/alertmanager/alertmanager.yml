@@ -12,6 +12,11 @@ route:
     - receiver: page
       matchers: ['severity="critical"']
       repeat_interval: 4h
+    - receiver: heartbeat
+      matchers: ['alertname="GanglionHeartbeat"']
+      group_wait: 0s
+      group_interval: 30s
+      repeat_interval: 1m
 
 receivers:
   # Somebody must act now. For example:
@@ -22,12 +27,19 @@ receivers:
   #   webhook_configs:
   #     - url: https://tickets.example.org/alerts
   - name: ticket
+  # A service on another machine, which pages you when these calls stop. Without one, the heartbeat goes nowhere.
+  #   webhook_configs:
+  #     - url: https://heartbeat.example.org/YOUR_CHECK
+  #       send_resolved: false
+  - name: heartbeat
 
-# A cause inhibits its effects, and never the reverse.
+# A cause inhibits its effects, and never the reverse. A silenced or acknowledged alert still inhibits, so a node's alert
+# may inhibit only that node's own effects, and nothing about its subnet.
 inhibit_rules:
   # A node that is down, frozen or without a disk can do nothing else.
   - source_matchers: ['alertname=~"GanglionDown|GanglionDiskFailing|GanglionForked"']
-    target_matchers: ['alertname=~"Ganglion(NotRegistered|NodeProblem|CutOff|WorkerDown|WorkerFailing)"']
+    target_matchers: ['alertname=~"Ganglion(NotRegistered|NodeProblem|CutOff|WorkerDown|WorkerFailing|CannotUpgrade)"',
+                      'code!~"prize_mismatch|successor"']
     equal: [namespace, subnet, instance]
 
   # These notices say why a node has no peers or no epochs.
@@ -60,18 +72,13 @@ inhibit_rules:
     target_matchers: ['alertname=~"Ganglion(NotReady|NotEarning|MarkingFactorLow)"']
     equal: [namespace, subnet, instance]
 
-  # A page replaces the warning of the same name.
+  # A page replaces the warning of the same name, or about the same notice.
   - source_matchers: ['alertname=~"Ganglion.+"', 'severity="critical"']
     target_matchers: ['severity="warning"']
     equal: [alertname, namespace, subnet, instance]
-
-  # If your own validator does not sign, repairing it is what you can do about a halt.
-  - source_matchers: ['alertname=~"Ganglion(Down|DiskFailing|Forked|CutOff)"', 'role="validator"']
-    target_matchers: ['alertname=~"GanglionSubnetHalted|GanglionStakeNearHalt"']
-    equal: [subnet]
-  - source_matchers: ['alertname=~"GanglionNotRegistered|GanglionNodeProblem"', 'code!~"package_failed|prize_mismatch"', 'role="validator"']
-    target_matchers: ['alertname=~"GanglionSubnetHalted|GanglionStakeNearHalt"']
-    equal: [subnet]
+  - source_matchers: ['alertname="GanglionCannotUpgrade"']
+    target_matchers: ['alertname="GanglionNodeWarning"']
+    equal: [namespace, subnet, instance, code]
 
   # A halted subnet scores and pays nobody.
   - source_matchers: ['alertname="GanglionSubnetHalted"']

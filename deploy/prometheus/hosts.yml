@@ -1,4 +1,5 @@
 # Scrapes nodes that run directly on hosts. Run Prometheus on the same host, or use a tunnel or a private network.
+# Nothing on a host can report that the host has died, so give the receiver `heartbeat` in alertmanager.yml an outside service.
 ---
 global:
   scrape_interval: 15s
@@ -6,6 +7,7 @@ global:
 
 rule_files:
   - rules/ganglion.yml
+  - heartbeat.yml
   # Further alerts about single mechanisms, such as gossip and latency. Several of them fire for one cause.
   # - rules/ganglion-extra.yml
 
@@ -17,6 +19,9 @@ alerting:
 
 scrape_configs:
   - job_name: ganglion
+    relabel_configs:
+      # Tells the alerts that a target leaves this list only when you delete it, which then ends its page.
+      - {target_label: listed, replacement: "true"}
     static_configs:
       # Start each node with `--metrics ADDRESS:9780`. That listener serves only metrics and health checks, under
       # any host name, so the API can stay on loopback. For 0.2.0 and older, scrape the API's IP address and port (7880).

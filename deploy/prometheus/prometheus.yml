@@ -6,6 +6,7 @@ global:
 
 rule_files:
   - rules/ganglion.yml
+  - heartbeat.yml
 
 alerting:
   alertmanagers:
@@ -14,25 +15,21 @@ alerting:
 
 scrape_configs:
   - job_name: ganglion
-    # A node rejects every host name except `localhost`, so Prometheus resolves the names and scrapes the IP
-    # addresses. A name that does not resolve means that the node is down.
-    dns_sd_configs:
-      - names:
-          - bootnode
-          - validator-1
-          - validator-2
-          - validator-3
-          - validator-4
-          - miner-1
-          - miner-2
-          - miner-3
-          - observer
-        type: A
-        port: 7880
-        refresh_interval: 5s
     relabel_configs:
-      - source_labels: [__meta_dns_name]
-        target_label: instance
+      # Tells the alerts that a target leaves this list only when you delete it, which then ends its page.
+      - {target_label: listed, replacement: "true"}
+      - {source_labels: [__address__], regex: "(.+):9780", target_label: instance}
+    static_configs:
+      - targets:
+          - bootnode:9780
+          - validator-1:9780
+          - validator-2:9780
+          - validator-3:9780
+          - validator-4:9780
+          - miner-1:9780
+          - miner-2:9780
+          - miner-3:9780
+          - observer:9780
 
   - job_name: prometheus
     static_configs:

@@ -2,7 +2,9 @@
 """Writes the rules files, the PrometheusRule and docs/ALERTS.md from deploy/prometheus/alerts/.
 
 Each alert there has a name, a `runbook` in Markdown, and one of `rules` for each severity. A rule
-has `severity`, `expr`, `summary` and perhaps `for`. `per_subnet` marks one that names no node.
+has `severity`, `expr`, `summary` and perhaps `for`. `per_subnet` marks one that names no node,
+and `keeps_labels` one that may fire for longer than its node's last samples are kept.
+deploy/prometheus/heartbeat.yml is written by hand, and only copied into a PrometheusRule.
 Links in a runbook are relative to docs/. Alerts keep only their text, so it must stand alone.
 
 Usage: alert_rules.py [--check]    --check writes nothing and exits with 1 if a file is stale
@@ -25,7 +27,7 @@ RESOURCE = """\
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: ganglion
+  name: {name}
 spec:
 """
 
@@ -52,6 +54,15 @@ ROLE_LABEL = (
     'subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) '
     "$labels.instance) }}"
     '{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}'
+)
+# A changed label would resolve the alert, so it inherits both once those samples are too old.
+UNKNOWN = "{{ else }}unknown{{ end }}"
+INHERITED = (
+    "{{ else }}{{ with query (printf \"last_over_time(ALERTS{job='ganglion',alertname='NAME',"
+    'namespace=%q,subnet=~%q,instance=%q}[12h])" $labels.namespace (or $labels.subnet ".*") '
+    '$labels.instance) }}{{ sortByLabel "LABEL" . | first | label "LABEL" }}'
+    + UNKNOWN
+    + "{{ end }}"
 )
 # No pager can open a relative link, so there is none unless the base is absolute.
 RUNBOOK_URL = (
@@ -104,6 +115,10 @@ def group(name: str, alerts: list[Alert], *, is_default: bool) -> str:
                 made["labels"]["subnet"] = SUBNET_LABEL
                 if source["severity"] == "critical":
                     made["labels"]["role"] = ROLE_LABEL
+            if source.get("keeps_labels"):
+                for label in ("subnet", "role"):
+                    inherited = INHERITED.replace("NAME", alert["alert"]).replace("LABEL", label)
+                    made["labels"][label] = made["labels"][label].replace(UNKNOWN, inherited)
             text += "      - " + textwrap.indent(mapping(made), " " * 8).lstrip()
     return text
 
@@ -147,6 +162,10 @@ def manual(pages: list[Alert], warnings: list[Alert], extra: list[Alert]) -> str
     )
 
 
+def resource(name: str, groups: str) -> str:
+    return HEADER + RESOURCE.format(name=name) + textwrap.indent(groups, "  ")
+
+
 def render() -> dict[str, str]:
     """Returns the text of each generated file, by its path."""
     pages, warnings, extra = load("pages"), load("warnings"), load("extra")
@@ -156,11 +175,13 @@ def render() -> dict[str, str]:
 
     default = group("ganglion", pages + warnings, is_default=True)
     optional = group("ganglion-extra", extra, is_default=False)
-    resource = RESOURCE + textwrap.indent(default, "  ")
+    heartbeat = (SOURCES.parent / "heartbeat.yml").read_text().partition("---\n")[2]
+    components = "deploy/kustomize/components"
     return {
         "deploy/prometheus/rules/ganglion.yml": HEADER + default,
         "deploy/prometheus/rules/ganglion-extra.yml": HEADER + optional,
-        "deploy/kustomize/components/monitoring/prometheusrule.yaml": HEADER + resource,
+        f"{components}/monitoring/prometheusrule.yaml": resource("ganglion", default),
+        f"{components}/heartbeat/prometheusrule.yaml": resource("ganglion-heartbeat", heartbeat),
         "docs/ALERTS.md": manual(pages, warnings, extra),
     }
 

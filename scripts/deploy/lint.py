@@ -179,7 +179,8 @@ def lint_compose(root):
         if key in compose:
             yield f"compose.yaml has {key!r}, which not every generation reads"
     scrape = yaml.safe_load((root / "deploy/prometheus/prometheus.yml").read_text())
-    scraped = set(scrape["scrape_configs"][0]["dns_sd_configs"][0]["names"])
+    targets = scrape["scrape_configs"][0]["static_configs"][0]["targets"]
+    scraped = {target.removesuffix(":9780") for target in targets}
     nodes = {
         name for name, one in compose["services"].items() if "ganglion" in str(one.get("command"))
         or "--init" in (one.get("command") or [])
@@ -202,8 +203,10 @@ def lint_compose(root):
 def lint_scraping(root):
     for name in ("prometheus.yml", "hosts.yml"):
         config = yaml.safe_load((root / "deploy/prometheus" / name).read_text())
-        if config["rule_files"] != ["rules/ganglion.yml"]:
-            yield f"{name} loads {config['rule_files']}, and not only the default rules"
+        if config["rule_files"] != ["rules/ganglion.yml", "heartbeat.yml"]:
+            yield f"{name} loads {config['rule_files']}, and not the default rules and the heartbeat"
+        if {"target_label": "listed", "replacement": "true"} not in config["scrape_configs"][0]["relabel_configs"]:
+            yield f"{name} lacks the label `listed`, so deleting a target would not end its page"
         if not config.get("alerting", {}).get("alertmanagers"):
             yield f"{name} sends its alerts to no Alertmanager"
 

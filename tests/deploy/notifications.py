@@ -28,6 +28,7 @@ from tests.harness import REPOSITORY
 from tests.harness.checks import expect, expect_equal, wait_for
 
 RULES = REPOSITORY / "deploy/prometheus/rules/ganglion.yml"
+HEARTBEAT = REPOSITORY / "deploy/prometheus/heartbeat.yml"
 CONFIG = REPOSITORY / "deploy/alertmanager/alertmanager.yml"
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -35,17 +36,17 @@ HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # "v" are validators. Each incident has the alerts that are delivered, then those that are not.
 # All run at once in different subnets, with the same node names, so none may inhibit another's.
 INCIDENTS = {
-    "stopped validator": ("Down@v1", "stakenearhalt"),
-    "lost quorum": ("Down@v1 Down@v2", "SubnetHalted stakenearhalt"),
+    "stopped validator": ("Down@v1 stakenearhalt", ""),
+    "lost quorum": ("Down@v1 Down@v2 SubnetHalted", "stakenearhalt"),
     "others lost the quorum": ("SubnetHalted", "stakenearhalt subnetnotscoring"),
     "stopped miner in a halt": ("Down@m1 SubnetHalted", ""),
     "halt seen by a miner": ("subnethalted", "notearning@m1"),
-    "partition": ("CutOff@v1", "SubnetHalted notready@v1 nodewarning:bootnode_unreachable@v1"),
-    "hung disk": ("DiskFailing@v1", "CutOff@v1 WorkNotCounted@v1 SubnetHalted notready@v1"),
+    "partition": ("CutOff@v1 SubnetHalted", "notready@v1 nodewarning:bootnode_unreachable@v1"),
+    "hung disk": ("DiskFailing@v1 SubnetHalted", "CutOff@v1 WorkNotCounted@v1 notready@v1"),
     "full disk": ("DiskFailing@m1", "NodeProblem:scored_zero@m1 nodewarning:disk_low@m1"),
-    "fork": ("Forked@v1", "CutOff@v1 SubnetHalted"),
-    "wrong hotkey": ("NotRegistered@v1", "WorkNotCounted@v1 SubnetHalted"),
-    "duplicate hotkey": ("NodeProblem:key_in_use@v1", "WorkNotCounted@v1 notready@v1"),
+    "fork": ("Forked@v1 SubnetHalted", "CutOff@v1"),
+    "wrong hotkey": ("NotRegistered@v1 SubnetHalted", "WorkNotCounted@v1"),
+    "duplicate hotkey": ("NodeProblem:key_in_use@v1 SubnetHalted", "WorkNotCounted@v1 notready@v1"),
     "pruned history": ("NodeProblem:needs_checkpoint@m1", "CutOff@m1"),
     "dead model server": ("WorkerDown@m1", "WorkerFailing@m1 workerfailing@m1 WorkNotCounted@m1"),
     "all scorers fail": ("WorkerFailing@v1 WorkerFailing@v2 subnetnotscoring", "workerfailing@v1"),
@@ -54,6 +55,12 @@ INCIDENTS = {
     "missing consent": ("UpgradeNeedsConsent@v1", "upgradeneedsconsent@v1 WorkerDown@v1"),
     "planned upgrade": ("upgradeneedsconsent@v1 WorkerDown@v1", ""),
     "broken package": ("NodeProblem:package_failed@v1 SubnetHalted", "WorkerDown@v1"),
+    "failed test round": (
+        "CannotUpgrade:package_failed@v1 WorkerDown@v1",
+        "nodewarning:package_failed@v1",
+    ),
+    "wrong prize": ("DiskFailing@v1 NodeProblem:prize_mismatch@v1", ""),
+    "relaunch after a fork": ("Forked@v1 NodeProblem:successor@v1", ""),
     "two faults": ("DiskFailing@v1 WorkerDown@v2", ""),
     "unknown cause": ("WorkNotCounted@v1 nodewarning:lagging@v1", "notearning@v1"),
 }
@@ -163,6 +170,33 @@ def routing(directory: Path) -> None:
         expect_equal(f"{incident}: {delivered}", sorted(sent), sorted(wanted))
 
 
+def heartbeat(directory: Path) -> None:
+    """It fires without any series, and only the receiver `heartbeat` gets it."""
+    [rule] = yaml.safe_load(HEARTBEAT.read_text())["groups"][0]["rules"]
+    alert = {"exp_labels": rule["labels"], "exp_annotations": rule["annotations"]}
+    case = {"alertname": rule["alert"], "eval_time": "1h", "exp_alerts": [alert]}
+    test = {"interval": "1m", "alert_rule_test": [case]}
+    check_rules("the heartbeat always fires", directory, HEARTBEAT, test)
+
+    sent = {"alertname": rule["alert"], **rule["labels"]}
+    notifications: list[Any] = []
+    with receiver(notifications) as webhook, alertmanager(webhook, directory) as url:
+        headers = {"Content-Type": "application/json"}
+        HTTP.open(urllib.request.Request(url, json.dumps([{"labels": sent}]).encode(), headers))
+        wait_for("the heartbeat", lambda: notifications, 60)
+        [routed] = json.load(HTTP.open(url))
+    names = [each["name"] for each in routed["receivers"]]
+    expect_equal("only the heartbeat's receiver gets it", names, ["heartbeat"])
+    expect("routes that page by severity ignore it", sent["severity"] == "none")
+
+
+def check_rules(claim: str, directory: Path, rules: Path, test: dict[str, Any]) -> None:
+    path = directory / "test.json"
+    path.write_text(json.dumps({"rule_files": [str(rules)], "tests": [test]}))
+    done = subprocess.run(["promtool", "test", "rules", path], capture_output=True, text=True)
+    expect(claim, done.returncode == 0, done.stdout + done.stderr)
+
+
 def texts(directory: Path, base: str, link: str) -> None:
     """With the base URL `base`, a link starts with `link`, or is empty if that is."""
     series = {
@@ -223,11 +257,8 @@ def texts(directory: Path, base: str, link: str) -> None:
         "alert_rule_test": cases,
     }
 
-    path = directory / "texts.json"
-    path.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [test]}))
-    done = subprocess.run(["promtool", "test", "rules", path], capture_output=True, text=True)
     claim = f"alerts name their cause, and the base URL {base!r} gives the link {link!r}"
-    expect(claim, done.returncode == 0, done.stdout + done.stderr)
+    check_rules(claim, directory, RULES, test)
 
 
 if __name__ == "__main__":
@@ -236,3 +267,4 @@ if __name__ == "__main__":
         texts(Path(temporary), "docs/ALERTS.md", "")
         texts(Path(temporary), "https://example.org/ALERTS.html", "https://example.org/ALERTS.html")
         routing(Path(temporary))
+        heartbeat(Path(temporary))

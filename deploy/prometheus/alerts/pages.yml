@@ -6,8 +6,11 @@
 - alert: GanglionDown
   rules:
     - severity: critical
-      for: 2m
-      expr: ($is_stopped unless $node $is_duplicate or $is_crashing) unless $node $is_spare
+      for: 1m
+      keeps_labels: true
+      expr: |-
+        ($is_stopped unless $node $is_duplicate or $is_crashing) unless $node $is_spare
+        or (max without (alertname, alertstate, severity, role) ($was_down) $unless_remembered $unless_removed)
       summary: '{{ $labels.instance }} is down, or keeps restarting'
   runbook: |
     The node does not answer Prometheus, has left service discovery, or has restarted five times in 30 minutes. Run `ganglion
@@ -21,8 +24,11 @@
 
     Do not simply start it again in two cases. If it stopped because another process signs with its hotkey, stop that process
     first. After exit code 4, keep its data directory, compare `ganglion --version` with the other operators, and [find out why
-    its result differs](recovery/different-results.md#exit-code-4). If you removed the node on purpose, the alert ends an hour
-    after its target is gone.
+    its result differs](recovery/different-results.md#exit-code-4).
+
+    The alert lasts until the node is back. If you [removed the node on purpose](operating/monitoring.md#remove-a-node), delete
+    its target from a list whose targets have the label `listed`, or scale its StatefulSet down. If the alert remains, give
+    Prometheus a recording rule `ganglion:removed`, with the expression `vector(1)` and this alert's label `instance`.
 
 - alert: GanglionDiskFailing
   rules:
@@ -169,7 +175,8 @@
       for: 5m
       per_subnet: true
       expr: |-
-        group by (job, subnet) ($in_subnet($is_halted_validator))
+        group by (job, subnet) ($in_subnet($is_halted))
+        and on (subnet) $has_validator
         unless on (subnet) $in_subnet($gets_epochs)
         unless on (subnet) $in_subnet($is_starting_validator)
       summary: &halted >-
@@ -183,12 +190,13 @@
       expr: |-
         group by (job, subnet) ($in_subnet($is_halted))
         unless on (subnet) $in_subnet($gets_epochs)
-        unless on (subnet) $in_subnet($is_halted_validator)
+        unless on (subnet) $has_validator
       summary: *halted
   runbook: |
     The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost,
-    and it continues by itself when enough validators return. This pages if you watch a validator. It is a warning for miners and
-    observers, who can only wait.
+    and it continues by itself when enough validators return. This pages if you watch a validator, even one that is down. It is a
+    warning for miners and observers, who can only wait. If your own validator also pages, repair that first: a node that is cut
+    off or cannot write may see a halt that is only its own.
 
     Run `ganglion status`, whose line `missing` names the validators. Have their operators start them, or follow `ganglion status`
     and `ganglion doctor` on those nodes. Keep your own validator running, because it holds votes that the others may need. If
@@ -236,15 +244,15 @@
       summary: >-
         The {{ if eq $labels.method "forward" }}model{{ else }}scorer{{ end }} of {{ $labels.instance }}
         fails on every call (method {{ $labels.method }})
-    # It stays quiet while the last minute had only good calls.
+    # It stays quiet while the last 90 seconds had only good calls. In Prometheus 3, a range needs more than one scrape interval.
     # A validator's dead worker is given no work, so the last three lines count every method that finds it down.
     - severity: warning
       for: 5m
       expr: |-
         sum without (result) (increase(ganglion_worker_calls_total{$work,result!="ok"}[15m]))
         > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{$work}[15m]))
-        unless ignoring (result) (increase($good_calls[1m]) > 0
-          unless ignoring (result) increase(ganglion_worker_calls_total{$work,result!="ok"}[1m]) > 0)
+        unless ignoring (result) (increase($good_calls[90s]) > 0
+          unless ignoring (result) increase(ganglion_worker_calls_total{$work,result!="ok"}[90s]) > 0)
         or sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",result="not_ready"}[15m]))
         > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion"}[15m]))
         and $node ganglion_worker_up{job="ganglion"} == 0
@@ -302,6 +310,23 @@
     Read the upgrade with `ganglion review`, or save its code with `ganglion package download DIGEST`. If you trust it, run
     `ganglion package allow DIGEST`. `ganglion status` prints that command with the digest, and `ganglion package show` lists
     every version. The node needs no restart.
+
+- alert: GanglionCannotUpgrade
+  rules:
+    # The notice becomes a problem, and so GanglionNodeProblem, once the node has stopped working.
+    - severity: critical
+      for: 5m
+      expr: |-
+        max without (level) (ganglion_notice_level{job="ganglion",level="warning",code="package_failed"})
+        and $node $is_participant
+      summary: '{{ $labels.instance }} cannot run an approved version of the package, or failed its test round'
+  runbook: |
+    The validators have approved an upgrade that this node cannot prepare, or whose [test round](guides/upgrade.md#test-rounds)
+    failed here. It takes effect anyway. From then on, a validator does not score, and a miner keeps its previous program, whose
+    answers may no longer fit. `ganglion status` gives the cause, and `ganglion package show` has the details.
+
+    If the fault is this machine's, such as a full disk or missing test data, correct it. `ganglion review --try NUMBER` repeats
+    the test. If it fails for the other validators too, vote to cancel the upgrade with `ganglion review --undo NUMBER`.
 
 - alert: GanglionWorkNotCounted
   rules:

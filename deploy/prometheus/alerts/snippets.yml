@@ -23,22 +23,58 @@ lacks_scores: |-
   unless max_over_time(ganglion_stake_not_scoring_ratio{job="ganglion"}[5m]) >= 0.5)
 scores_zero: (ganglion_notice{job="ganglion",code="scored_zero"} == 1)
 
-# A stopped container or pod leaves service discovery, so its `up` disappears instead of becoming 0.
-# The last `unless` excludes a target whose only change is a new `subnet` label.
+# A target with the label `listed` stays until somebody deletes it. Any other target comes from service discovery, which
+# drops a stopped container or a pod without an address. Such a node is down until something says that it was removed.
+#
+# `up` remembers a lost target for a day. After that, its alert is the only memory of it, and keeps itself firing.
+# The alerts' windows must be shorter than that of `up`, so that an alert that has ended cannot return.
+was_target: last_over_time(up{job="ganglion"}[1d])
+was_down: last_over_time(ALERTS{job="ganglion",alertname="GanglionDown",alertstate="firing",listed=""}[12h])
+was_down_as_spare: last_over_time(ALERTS{job="ganglion",alertname="GanglionStandbyDown",alertstate="firing",listed=""}[12h])
+# Needs kube-state-metrics. A pod was removed if it does not exist, and its StatefulSet lacks no pod.
+removed_pods: |-
+  (label_replace(($was_target or $was_down or $was_down_as_spare), "statefulset", "${1}", "pod", "(.+)-[0-9]+")
+  and on () kube_statefulset_replicas
+  and on (namespace) last_over_time(kube_statefulset_replicas[2d])
+  unless on (namespace, pod) kube_pod_info{created_by_kind="StatefulSet"}
+  unless on (namespace, statefulset) (kube_statefulset_status_replicas < kube_statefulset_replicas))
+# The next two continue an expression. An operator records `ganglion:removed` by hand, with or without a namespace.
+unless_removed: |-
+  unless on (namespace, pod) $removed_pods
+  unless on (namespace, instance) ganglion:removed
+  unless on (instance) ganglion:removed{namespace=""}
+unless_remembered: |-
+  unless $node $was_target
+  unless on (job, namespace, instance) last_over_time(up{job="ganglion",subnet=""}[1d])
+# The second `unless` excludes a target whose only change is a new `subnet` label.
+is_lost: |-
+  ($was_target unless $node up{job="ganglion"}
+  unless $node group by (job, namespace, instance) (up{job="ganglion"})
+  unless $node last_over_time(up{job="ganglion",listed="true"}[1d])
+  $unless_removed)
+# The first minute of the wait is here, and not in `for`, which starts again when Prometheus restarts. The alert must
+# then fire before Alertmanager expires it, after about three minutes.
 is_stopped: |-
-  (up{job="ganglion"} == 0
-  or (max_over_time(up{job="ganglion"}[1h]) unless $node up{job="ganglion"}
-    unless $node group by (job, namespace, instance) (up{job="ganglion"})))
-is_crashing: (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)
+  ((up{job="ganglion"} == 0 and last_over_time(up{job="ganglion"}[1d] offset 1m) or $is_lost)
+  unless max_over_time(up{job="ganglion"}[1m]) == 1)
+# It has no samples between its starts.
+is_crashing: |-
+  (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5
+  and last_over_time(ganglion_process_uptime_seconds{job="ganglion"}[5m]) < 300)
 # Its key signed elsewhere when it was last seen, so stopping it was the repair.
 is_duplicate: (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1)
 
 # Before the first epoch, founders wait for each other, which is no halt.
 is_halted: (ganglion_notice{job="ganglion",code="halted"} == 1 unless $node ganglion_epoch_certified{job="ganglion"} == 0)
-is_halted_validator: ($is_halted and $node ganglion_role{job="ganglion",role="validator"} == 1)
+# The subnets in which you run a validator. One that is down or has the wrong key reports no role, but its page has it.
+has_validator: |-
+  ($in_subnet(ganglion_role{job="ganglion",role="validator"} == 1)
+  or ALERTS{job="ganglion",alertstate="firing",severity="critical",role="validator"})
+# A validator that restarts again and again would always be starting.
 is_starting_validator: |-
   (ganglion_process_uptime_seconds{job="ganglion"} < 3 * $epoch_length and $node $is_validator
-  unless $node ganglion_signing{job="ganglion"} == 1)
+  unless $node ganglion_signing{job="ganglion"} == 1
+  unless resets(ganglion_process_uptime_seconds{job="ganglion"}[1h]) > 1)
 # A node that lost its data has also forgotten its role. One that has moved to another subnet is launching that.
 is_back_at_genesis: |-
   (ganglion_epoch_certified{job="ganglion"} == 0 and max_over_time(ganglion_epoch_certified{job="ganglion"}[1d]) > 0
@@ -68,7 +104,7 @@ all_calls_fail: |-
 # Alerts always have the label `subnet`, and a node's series may lack it, so each is matched in both forms.
 worker_pages: max_over_time(ALERTS{job="ganglion",alertname="GanglionWorkerDown",alertstate="firing"}[20m])
 cause_pages: |-
-  ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"GanglionWorkNotCounted|GanglionMemoryNearLimit"}
+  ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"Ganglion(WorkNotCounted|MemoryNearLimit|CannotUpgrade)"}
 # When something last explained why a node's work does not count: another page, or a halt.
 last_explained: |-
   max_over_time(timestamp(

@@ -17,14 +17,17 @@
 - alert: GanglionStandbyDown
   rules:
     - severity: warning
-      for: 10m
-      expr: $is_stopped and $node ($is_spare or $is_duplicate)
+      for: 9m
+      expr: |-
+        $is_stopped and $node ($is_spare or $is_duplicate)
+        or (max without (alertname, alertstate, severity) ($was_down_as_spare) $unless_remembered $unless_removed)
       summary: '{{ $labels.instance }}, which is on standby or has a retired or duplicate key, is down'
   runbook: |
     A node that has no seat in the validator set is down: a [standby](guides/standby.md), which now cannot take over, or one that
     waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again.
-    If the node's key is retired, or runs on another node, leave it stopped, and remove its target from Prometheus instead. After
-    a week its role is forgotten, and it pages as GanglionDown.
+    If the node's key is retired, or runs on another node, leave it stopped, and [remove it from
+    Prometheus](operating/monitoring.md#remove-a-node) instead. While it has a target, its role is forgotten after a week, and it
+    pages as GanglionDown.
 
 - alert: GanglionNotReady
   rules:

@@ -15,7 +15,7 @@ tests:
       - {series: 'up{job="ganglion",instance="gone"}', values: 1x5 stale}
       - {series: 'up{job="ganglion",instance="restart"}', values: 1x5 0 1x23}
       - {series: 'up{job="ganglion",instance="loop"}', values: 1x30}
-      - {series: 'ganglion_process_uptime_seconds{job="ganglion",instance="loop"}', values: 50 40 30 20 15 14 13 12 11 10 9 8 7}
+      - {series: 'ganglion_process_uptime_seconds{job="ganglion",instance="loop"}', values: 45 50 40 30 20 15 14 13 12 11 10 9 8}
       - {series: 'ganglion_subnet_info{job="ganglion",instance="down",subnet="a"}', values: 1x5 stale}
       - {series: 'ganglion_subnet_info{job="ganglion",instance="gone",subnet="a"}', values: 1x5 stale}
       - {series: 'ganglion_role_intended{job="ganglion",instance="down",role="validator"}', values: 1x5 stale}
@@ -37,6 +37,16 @@ tests:
         exp_samples:
           - {labels: '{instance="down",subnet="a",role="validator"}', value: 1}
           - {labels: '{instance="gone",subnet="a",role="miner"}', value: 1}
+  - name: A crash loop pages without a break, and a node that is deleted from the list does not page
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ganglion",instance="loop"}', values: 1x7 0 1 0 1 0 1}
+      - {series: 'ganglion_process_uptime_seconds{job="ganglion",instance="loop"}', values: 50 40 30 20 15 14 13 12 stale 9 stale 8 stale 7}
+      - {series: 'up{job="ganglion",instance="deleted",listed="true"}', values: 1x5 stale}
+    promql_expr_test:
+      - expr: sum by (instance) (count_over_time(ALERTS{alertname="GanglionDown", alertstate="firing"}[1h]))
+        eval_time: 13m
+        exp_samples: [{labels: '{instance="loop"}', value: 8}]
   - name: A namesake in another subnet, and a new subnet label, change nothing
     interval: 1m
     input_series:
@@ -256,6 +266,25 @@ tests:
       - expr: count by (subnet, instance) (ALERTS{alertname="GanglionCutOff", severity="critical", alertstate="firing"})
         eval_time: 10m
         exp_samples: [{labels: '{subnet="c",instance="v3"}', value: 1}]
+  - name: A halt pages although the watched validator is down, or keeps restarting
+    interval: 1m
+    input_series:
+      - {series: 'up{job="ganglion",instance="stopped"}', values: 1 0x19}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="stopped",subnet="a"}', values: 1 stale}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="stopped",role="validator"}', values: 1 stale}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="m",subnet="a"}', values: 1x20}
+      - {series: 'ganglion_notice{job="ganglion",instance="m",code="halted"}', values: 0x4 1x15}
+      - {series: 'ganglion_notice{job="ganglion",instance="v",subnet="b",code="halted"}', values: 1x20}
+      - {series: 'ganglion_role{job="ganglion",instance="v",subnet="b",role="validator"}', values: 1x20}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="loop",subnet="b",role="validator"}', values: 1x20}
+      - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="loop",subnet="b"}', values: 600x20}
+      - {series: 'ganglion_process_uptime_seconds{job="ganglion",instance="loop",subnet="b"}', values: 30-1x20}
+    promql_expr_test:
+      - expr: count by (subnet, severity) (ALERTS{alertname="GanglionSubnetHalted", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{subnet="a",severity="critical"}', value: 1}
+          - {labels: '{subnet="b",severity="critical"}', value: 1}
   - name: A halt does not page while the repaired validator listens
     interval: 1m
     input_series:
@@ -318,14 +347,17 @@ tests:
       - {series: 'ganglion_worker_calls_total{job="ganglion",instance="v",method="score",result="refused"}', values: 0x5 5+5x14}
       - {series: 'ganglion_worker_calls_total{job="ganglion",instance="repaired",method="score",result="refused"}', values: 0x5 5+5x14}
       - {series: 'ganglion_worker_calls_total{job="ganglion",instance="v",method="make_task",result="ok"}', values: 0+1x20}
-      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="repaired",method="score",result="ok"}', values: 0+5x5 25x3 30+5x10}
+      - {series: 'ganglion_worker_calls_total{job="ganglion",instance="repaired",method="score",result="ok"}', values: 0+5x5 25x2 30+5x11}
       - {series: 'ganglion_worker_calls_total{job="ganglion",instance="half",method="forward",result="ok"}', values: 0+5x20}
       - {series: 'ganglion_worker_calls_total{job="ganglion",instance="half",method="forward",result="refused"}', values: 0+5x20}
       - {series: 'ganglion_worker_calls_total{job="ganglion",instance="dead",method="forward",result="refused"}', values: 0+5x20}
       - {series: 'ganglion_worker_up{job="ganglion",instance="dead"}', values: 0x20}
     promql_expr_test:
       - expr: count by (instance, method) (ALERTS{alertname="GanglionWorkerFailing", severity="critical", alertstate="firing"})
-        eval_time: 9m
+        eval_time: 8m
+        exp_samples: []
+      - expr: count_over_time(ALERTS{alertname="GanglionWorkerFailing", severity="critical", alertstate="firing", instance="repaired"}[20m])
+        eval_time: 20m
         exp_samples: []
       - expr: count by (instance, method) (ALERTS{alertname="GanglionWorkerFailing", severity="critical", alertstate="firing"})
         eval_time: 10m
@@ -409,6 +441,28 @@ tests:
         exp_samples:
           - {labels: '{instance="v"}', value: 1}
           - {labels: '{instance="observer"}', value: 1}
+  - name: A validator or miner pages before an upgrade that it cannot run
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_notice_level{job="ganglion",instance="v",code="package_failed",level="warning"}', values: 1x10}
+      - {series: 'ganglion_notice_level{job="ganglion",instance="m",code="package_failed",level="warning"}', values: 1x10}
+      - {series: 'ganglion_notice_level{job="ganglion",instance="observer",code="package_failed",level="warning"}', values: 1x10}
+      - {series: 'ganglion_notice_level{job="ganglion",instance="repaired",code="package_failed",level="warning"}', values: 1x3 stale}
+      - {series: 'ganglion_notice_level{job="ganglion",instance="broken",code="package_failed",level="problem"}', values: 1x10}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="v",role="validator"}', values: 1x10}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="m",role="miner"}', values: 1x10}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="observer",role="observer"}', values: 1x10}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="repaired",role="validator"}', values: 1x10}
+      - {series: 'ganglion_role_intended{job="ganglion",instance="broken",role="validator"}', values: 1x10}
+    promql_expr_test:
+      - expr: count by (instance, code) (ALERTS{alertname="GanglionCannotUpgrade", severity="critical", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (instance, code) (ALERTS{alertname="GanglionCannotUpgrade", severity="critical", alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{instance="v",code="package_failed"}', value: 1}
+          - {labels: '{instance="m",code="package_failed"}', value: 1}
   - name: Work that does not count pages, unless something else explains it
     interval: 1m
     input_series:

@@ -13,7 +13,7 @@ tests:
       - {series: 'ganglion_role_intended{job="ganglion",instance="promoted",role="standby"}', values: 1 1 0 0 0 stale}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="GanglionStandbyDown", severity="warning", alertstate="firing"})
-        eval_time: 14m
+        eval_time: 13m
         exp_samples: []
       - expr: count by (instance) (ALERTS{alertname="GanglionStandbyDown", severity="warning", alertstate="firing"})
         eval_time: 15m

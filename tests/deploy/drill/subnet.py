@@ -60,7 +60,8 @@ class Subnet:
     def set_scraped(self, owner: Operator, machines: Sequence[Operator]) -> None:
         """Writes the file from which Prometheus learns of an operator's nodes."""
         groups = [
-            {"targets": [one.metrics_address], "labels": {"instance": one.name}} for one in machines
+            {"targets": [one.metrics_address], "labels": {"instance": one.name, "listed": "true"}}
+            for one in machines
         ]
         draft = self.targets / "draft"
         draft.write_text(json.dumps(groups))
@@ -108,7 +109,7 @@ class Subnet:
         """Follows docs/guides/standby.md."""
         self.launcher.wait_for("to have a uid", self.launcher.row)
         flags = ["--validate", "--no-run", "--coldkey", self.launcher.row()["coldkey"]]
-        flags += ["--allow-code", "all", "--archive", "true", "--wait-if-empty", "true"]
+        flags += ["--allow-code", "all", "--archive", "true"]
         self[STANDBY].cli.call("join", self.invitation, *flags, *self[STANDBY].addresses)
         self._start(self[STANDBY], "run")
 

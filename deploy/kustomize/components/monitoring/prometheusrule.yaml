@@ -11,16 +11,33 @@ spec:
       rules:
         - alert: GanglionDown
           expr: |-
-            ((up{job="ganglion"} == 0
-            or (max_over_time(up{job="ganglion"}[1h]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
-              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1) or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5 and ganglion_process_uptime_seconds{job="ganglion"} < 300)) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
-          for: 2m
+            (((up{job="ganglion"} == 0 and last_over_time(up{job="ganglion"}[1d] offset 1m) or (last_over_time(up{job="ganglion"}[1d]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
+            unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"})
+            unless on (job, namespace, subnet, instance) last_over_time(up{job="ganglion",listed="true"}[1d])
+            unless on (namespace, pod) (label_replace((last_over_time(up{job="ganglion"}[1d]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionDown",alertstate="firing",listed=""}[12h]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionStandbyDown",alertstate="firing",listed=""}[12h])), "statefulset", "${1}", "pod", "(.+)-[0-9]+")
+            and on () kube_statefulset_replicas
+            and on (namespace) last_over_time(kube_statefulset_replicas[2d])
+            unless on (namespace, pod) kube_pod_info{created_by_kind="StatefulSet"}
+            unless on (namespace, statefulset) (kube_statefulset_status_replicas < kube_statefulset_replicas))
+            unless on (namespace, instance) ganglion:removed
+            unless on (instance) ganglion:removed{namespace=""}))
+            unless max_over_time(up{job="ganglion"}[1m]) == 1) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1) or (resets(ganglion_process_uptime_seconds{job="ganglion"}[30m]) >= 5
+            and last_over_time(ganglion_process_uptime_seconds{job="ganglion"}[5m]) < 300)) unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
+            or (max without (alertname, alertstate, severity, role) (last_over_time(ALERTS{job="ganglion",alertname="GanglionDown",alertstate="firing",listed=""}[12h])) unless on (job, namespace, subnet, instance) last_over_time(up{job="ganglion"}[1d])
+            unless on (job, namespace, instance) last_over_time(up{job="ganglion",subnet=""}[1d]) unless on (namespace, pod) (label_replace((last_over_time(up{job="ganglion"}[1d]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionDown",alertstate="firing",listed=""}[12h]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionStandbyDown",alertstate="firing",listed=""}[12h])), "statefulset", "${1}", "pod", "(.+)-[0-9]+")
+            and on () kube_statefulset_replicas
+            and on (namespace) last_over_time(kube_statefulset_replicas[2d])
+            unless on (namespace, pod) kube_pod_info{created_by_kind="StatefulSet"}
+            unless on (namespace, statefulset) (kube_statefulset_status_replicas < kube_statefulset_replicas))
+            unless on (namespace, instance) ganglion:removed
+            unless on (instance) ganglion:removed{namespace=""})
+          for: 1m
           labels:
             severity: critical
             subnet: |-
-              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}{{ with query (printf "last_over_time(ALERTS{job='ganglion',alertname='GanglionDown',namespace=%q,subnet=~%q,instance=%q}[12h])" $labels.namespace (or $labels.subnet ".*") $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}{{ end }}
             role: |-
-              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}{{ with query (printf "last_over_time(ALERTS{job='ganglion',alertname='GanglionDown',namespace=%q,subnet=~%q,instance=%q}[12h])" $labels.namespace (or $labels.subnet ".*") $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}{{ end }}
           annotations:
             summary: "{{ $labels.instance }} is down, or keeps restarting"
             runbook: |-
@@ -28,7 +45,9 @@ spec:
 
               Otherwise read the end of its log, which for a service is `sudo journalctl -eu ganglion-default`, or the node's name in place of `default`. The last error has a code in brackets, and `ganglion explain CODE` gives its remedy. `ganglion doctor` also checks a stopped node. If the log has no error, look for an out-of-memory kill in `dmesg`. Then start the node's service, or run `ganglion run`.
 
-              Do not simply start it again in two cases. If it stopped because another process signs with its hotkey, stop that process first. After exit code 4, keep its data directory, compare `ganglion --version` with the other operators, and find out why its result differs. If you removed the node on purpose, the alert ends an hour after its target is gone.
+              Do not simply start it again in two cases. If it stopped because another process signs with its hotkey, stop that process first. After exit code 4, keep its data directory, compare `ganglion --version` with the other operators, and find out why its result differs.
+
+              The alert lasts until the node is back. If you removed the node on purpose, delete its target from a list whose targets have the label `listed`, or scale its StatefulSet down. If the alert remains, give Prometheus a recording rule `ganglion:removed`, with the expression `vector(1)` and this alert's label `instance`.
             explain: "ganglion explain GanglionDown"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliondown{{ end }}
@@ -173,10 +192,16 @@ spec:
         - alert: GanglionSubnetHalted
           expr: |-
             group by (job, subnet) ((
-              (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1)) * on (namespace, instance) group_left (subnet)
+              ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0)) * on (namespace, instance) group_left (subnet)
               topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
-              or on (namespace, instance) (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1))
+              or on (namespace, instance) ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0))
             ))
+            and on (subnet) ((
+              (ganglion_role{job="ganglion",role="validator"} == 1) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) (ganglion_role{job="ganglion",role="validator"} == 1)
+            )
+            or ALERTS{job="ganglion",alertstate="firing",severity="critical",role="validator"})
             unless on (subnet) (
               ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
             unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1)) * on (namespace, instance) group_left (subnet)
@@ -186,10 +211,12 @@ spec:
             )
             unless on (subnet) (
               ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1)
-            unless on (job, namespace, subnet, instance) ganglion_signing{job="ganglion"} == 1)) * on (namespace, instance) group_left (subnet)
+            unless on (job, namespace, subnet, instance) ganglion_signing{job="ganglion"} == 1
+            unless resets(ganglion_process_uptime_seconds{job="ganglion"}[1h]) > 1)) * on (namespace, instance) group_left (subnet)
               topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
               or on (namespace, instance) ((ganglion_process_uptime_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"} and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role="validator"} == 1)
-            unless on (job, namespace, subnet, instance) ganglion_signing{job="ganglion"} == 1))
+            unless on (job, namespace, subnet, instance) ganglion_signing{job="ganglion"} == 1
+            unless resets(ganglion_process_uptime_seconds{job="ganglion"}[1h]) > 1))
             )
           for: 5m
           labels:
@@ -198,7 +225,7 @@ spec:
             summary: |-
               Subnet {{ printf "%.12s" $labels.subnet }} is halted, and certifies no epochs. {{- range query (printf "max by (uid) (ganglion_validator_missing_ratio > 0 and on (namespace, instance) ganglion_subnet_info{subnet=%q})" $labels.subnet) | sortByLabel "uid" }} The validator with uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }} of the stake) is missing.{{ end }}
             runbook: |-
-              The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost, and it continues by itself when enough validators return. This pages if you watch a validator. It is a warning for miners and observers, who can only wait.
+              The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost, and it continues by itself when enough validators return. This pages if you watch a validator, even one that is down. It is a warning for miners and observers, who can only wait. If your own validator also pages, repair that first: a node that is cut off or cannot write may see a halt that is only its own.
 
               Run `ganglion status`, whose line `missing` names the validators. Have their operators start them, or follow `ganglion status` and `ganglion doctor` on those nodes. Keep your own validator running, because it holds votes that the others may need. If another operator's epoch still advances, your node is on the smaller side of a network partition, so check your network and firewall. If no stake is missing, compare the validators' notices, clocks and versions.
 
@@ -220,11 +247,12 @@ spec:
               or on (namespace, instance) ((ganglion_current{job="ganglion"} == 1 and time() - ganglion_epoch_certified_timestamp_seconds{job="ganglion"} < 3 * ganglion_epoch_length_seconds{job="ganglion"}
             unless on (job, namespace, subnet, instance) ganglion_notice{job="ganglion",code="halted"} == 1))
             )
-            unless on (subnet) (
-              (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1)) * on (namespace, instance) group_left (subnet)
+            unless on (subnet) ((
+              (ganglion_role{job="ganglion",role="validator"} == 1) * on (namespace, instance) group_left (subnet)
               topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
-              or on (namespace, instance) (((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0) and on (job, namespace, subnet, instance) ganglion_role{job="ganglion",role="validator"} == 1))
+              or on (namespace, instance) (ganglion_role{job="ganglion",role="validator"} == 1)
             )
+            or ALERTS{job="ganglion",alertstate="firing",severity="critical",role="validator"})
           for: 5m
           labels:
             severity: warning
@@ -232,7 +260,7 @@ spec:
             summary: |-
               Subnet {{ printf "%.12s" $labels.subnet }} is halted, and certifies no epochs. {{- range query (printf "max by (uid) (ganglion_validator_missing_ratio > 0 and on (namespace, instance) ganglion_subnet_info{subnet=%q})" $labels.subnet) | sortByLabel "uid" }} The validator with uid {{ .Labels.uid }} ({{ .Value | humanizePercentage }} of the stake) is missing.{{ end }}
             runbook: |-
-              The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost, and it continues by itself when enough validators return. This pages if you watch a validator. It is a warning for miners and observers, who can only wait.
+              The subnet certifies no epochs and pays nobody, usually because a third of the stake or more does not sign. Nothing is lost, and it continues by itself when enough validators return. This pages if you watch a validator, even one that is down. It is a warning for miners and observers, who can only wait. If your own validator also pages, repair that first: a node that is cut off or cannot write may see a halt that is only its own.
 
               Run `ganglion status`, whose line `missing` names the validators. Have their operators start them, or follow `ganglion status` and `ganglion doctor` on those nodes. Keep your own validator running, because it holds votes that the others may need. If another operator's epoch still advances, your node is on the smaller side of a network partition, so check your network and firewall. If no stake is missing, compare the validators' notices, clocks and versions.
 
@@ -298,8 +326,8 @@ spec:
           expr: |-
             sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[15m]))
             > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh"}[15m]))
-            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[1m]) > 0
-              unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[1m]) > 0)
+            unless ignoring (result) (increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result="ok"}[90s]) > 0
+              unless ignoring (result) increase(ganglion_worker_calls_total{job="ganglion",method=~"forward|make_task|score|start_episode|step|weigh",result!="ok"}[90s]) > 0)
             or sum without (result) (increase(ganglion_worker_calls_total{job="ganglion",result="not_ready"}[15m]))
             > 0.2 * sum without (result) (increase(ganglion_worker_calls_total{job="ganglion"}[15m]))
             and on (job, namespace, subnet, instance) ganglion_worker_up{job="ganglion"} == 0
@@ -377,6 +405,26 @@ spec:
             explain: "ganglion explain GanglionUpgradeNeedsConsent"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionupgradeneedsconsent{{ end }}
+        - alert: GanglionCannotUpgrade
+          expr: |-
+            max without (level) (ganglion_notice_level{job="ganglion",level="warning",code="package_failed"})
+            and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role=~"validator|miner"} == 1)
+          for: 5m
+          labels:
+            severity: critical
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+            role: |-
+              {{ with query (printf "last_over_time(ganglion_role_intended{job='ganglion',namespace=%q,subnet=~%q,instance=%q}[7d]) == 1" $labels.namespace (print "|" $labels.subnet) $labels.instance) }}{{ sortByLabel "role" . | first | label "role" }}{{ else }}unknown{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} cannot run an approved version of the package, or failed its test round"
+            runbook: |-
+              The validators have approved an upgrade that this node cannot prepare, or whose test round failed here. It takes effect anyway. From then on, a validator does not score, and a miner keeps its previous program, whose answers may no longer fit. `ganglion status` gives the cause, and `ganglion package show` has the details.
+
+              If the fault is this machine's, such as a full disk or missing test data, correct it. `ganglion review --try NUMBER` repeats the test. If it fails for the other validators too, vote to cancel the upgrade with `ganglion review --undo NUMBER`.
+            explain: "ganglion explain GanglionCannotUpgrade"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglioncannotupgrade{{ end }}
         - alert: GanglionWorkNotCounted
           expr: |-
             (label_replace((ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_list_certified_timestamp_seconds{job="ganglion"} > 4 * ganglion_epoch_length_seconds{job="ganglion"}), "work", "lists", "", "")
@@ -386,8 +434,8 @@ spec:
             and on (job, namespace, subnet, instance) (ganglion_role_intended{job="ganglion",role=~"validator|miner"} == 1)
             unless on (job, namespace, subnet, instance) ganglion_current{job="ganglion"} == 0
             unless on (job, namespace, subnet, instance) (time() - max_over_time(timestamp(
-              group by (job, namespace, subnet, instance) (ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"GanglionWorkNotCounted|GanglionMemoryNearLimit"})
-              or group by (job, namespace, instance) (ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"GanglionWorkNotCounted|GanglionMemoryNearLimit"})
+              group by (job, namespace, subnet, instance) (ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"Ganglion(WorkNotCounted|MemoryNearLimit|CannotUpgrade)"})
+              or group by (job, namespace, instance) (ALERTS{job="ganglion",alertstate="firing",severity="critical",alertname!~"Ganglion(WorkNotCounted|MemoryNearLimit|CannotUpgrade)"})
               or group by (job, namespace, subnet, instance) ((ganglion_notice{job="ganglion",code="halted"} == 1 unless on (job, namespace, subnet, instance) ganglion_epoch_certified{job="ganglion"} == 0))
             )[8h:]) < on (job, namespace, subnet, instance) 8 * ganglion_epoch_length_seconds{job="ganglion"})
           for: 10m
@@ -426,10 +474,26 @@ spec:
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionnodata{{ end }}
         - alert: GanglionStandbyDown
           expr: |-
-            (up{job="ganglion"} == 0
-            or (max_over_time(up{job="ganglion"}[1h]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
-              unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"}))) and on (job, namespace, subnet, instance) ((last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1) or (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1))
-          for: 10m
+            ((up{job="ganglion"} == 0 and last_over_time(up{job="ganglion"}[1d] offset 1m) or (last_over_time(up{job="ganglion"}[1d]) unless on (job, namespace, subnet, instance) up{job="ganglion"}
+            unless on (job, namespace, subnet, instance) group by (job, namespace, instance) (up{job="ganglion"})
+            unless on (job, namespace, subnet, instance) last_over_time(up{job="ganglion",listed="true"}[1d])
+            unless on (namespace, pod) (label_replace((last_over_time(up{job="ganglion"}[1d]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionDown",alertstate="firing",listed=""}[12h]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionStandbyDown",alertstate="firing",listed=""}[12h])), "statefulset", "${1}", "pod", "(.+)-[0-9]+")
+            and on () kube_statefulset_replicas
+            and on (namespace) last_over_time(kube_statefulset_replicas[2d])
+            unless on (namespace, pod) kube_pod_info{created_by_kind="StatefulSet"}
+            unless on (namespace, statefulset) (kube_statefulset_status_replicas < kube_statefulset_replicas))
+            unless on (namespace, instance) ganglion:removed
+            unless on (instance) ganglion:removed{namespace=""}))
+            unless max_over_time(up{job="ganglion"}[1m]) == 1) and on (job, namespace, subnet, instance) ((last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1) or (last_over_time(ganglion_notice{job="ganglion",code="key_in_use"}[7d]) == 1))
+            or (max without (alertname, alertstate, severity) (last_over_time(ALERTS{job="ganglion",alertname="GanglionStandbyDown",alertstate="firing",listed=""}[12h])) unless on (job, namespace, subnet, instance) last_over_time(up{job="ganglion"}[1d])
+            unless on (job, namespace, instance) last_over_time(up{job="ganglion",subnet=""}[1d]) unless on (namespace, pod) (label_replace((last_over_time(up{job="ganglion"}[1d]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionDown",alertstate="firing",listed=""}[12h]) or last_over_time(ALERTS{job="ganglion",alertname="GanglionStandbyDown",alertstate="firing",listed=""}[12h])), "statefulset", "${1}", "pod", "(.+)-[0-9]+")
+            and on () kube_statefulset_replicas
+            and on (namespace) last_over_time(kube_statefulset_replicas[2d])
+            unless on (namespace, pod) kube_pod_info{created_by_kind="StatefulSet"}
+            unless on (namespace, statefulset) (kube_statefulset_status_replicas < kube_statefulset_replicas))
+            unless on (namespace, instance) ganglion:removed
+            unless on (instance) ganglion:removed{namespace=""})
+          for: 9m
           labels:
             severity: warning
             subnet: |-
@@ -437,7 +501,7 @@ spec:
           annotations:
             summary: "{{ $labels.instance }}, which is on standby or has a retired or duplicate key, is down"
             runbook: |-
-              A node that has no seat in the validator set is down: a standby, which now cannot take over, or one that waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is retired, or runs on another node, leave it stopped, and remove its target from Prometheus instead. After a week its role is forgotten, and it pages as GanglionDown.
+              A node that has no seat in the validator set is down: a standby, which now cannot take over, or one that waits for registration, admission or stake. Read the end of its log, run `ganglion doctor` on its machine, and start it again. If the node's key is retired, or runs on another node, leave it stopped, and remove it from Prometheus instead. While it has a target, its role is forgotten after a week, and it pages as GanglionDown.
             explain: "ganglion explain GanglionStandbyDown"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstandbydown{{ end }}

@@ -136,7 +136,7 @@ impl Export {
         let name = network_name(&manifest);
         let tag = format!("{}:{subnet:.8}", self.repository);
         let mut containers = nodes.containers(&manifest, &tag, &mut project)?;
-        let monitors = monitoring::containers(&out, &containers)?;
+        let monitors = monitoring::containers(&out, self.target, &containers)?;
         let explorer = containers
             .iter()
             .find(|container| container.published.is_some())

@@ -161,12 +161,16 @@ fn prometheus_gets_the_default_rules_and_the_alertmanager_configuration() {
         let config = dir.path().join("out/config/prometheus");
         for (name, source) in [
             ("rules.yml", "prometheus/rules/ganglion.yml"),
+            ("heartbeat.yml", "prometheus/heartbeat.yml"),
             ("alertmanager.yml", "alertmanager/alertmanager.yml"),
         ] {
             let shipped = fs::read(deploy.join(source)).unwrap();
             assert!(fs::read(config.join(name)).unwrap() == shipped, "{name} is not {source}");
         }
-        assert_eq!(fs::read_dir(config).unwrap().count(), 3);
+        let settings = fs::read_to_string(config.join("prometheus.yml")).unwrap();
+        assert!(settings.contains("heartbeat.yml") && settings.contains("listed"), "{settings}");
+        assert_eq!(settings.contains("_metrics._tcp.ganglion"), target == Target::Kubernetes);
+        assert_eq!(fs::read_dir(config).unwrap().count(), 4);
         assert!(exported.containers.ends_with(&["prometheus".into(), "grafana".into()]));
     }
 }
