@@ -60,7 +60,9 @@ write_placeholders() {
     local net=$1 name
     mkdir -p "$net/keys/hotkeys"
     echo 'name = "stand-in"' >"$net/subnet.toml"
-    echo 'GANGLION_BOOTNODES=/dns4/bootnode/tcp/7800' >"$net/bootnodes.env"
+    # An operator may append the last line, and kustomize refuses a repeated key.
+    printf '%s\n' GANGLION_BOOTNODES=/dns4/bootnode/tcp/7800 GANGLION_TESTNET=true GANGLION_WAIT_IF_EMPTY=true \
+        >"$net/bootnodes.env"
     echo '{}' >"$net/hotkey.json"
     for name in bootnode validator-{1..4} miner-{1..3}; do
         echo '{}' >"$net/keys/hotkeys/$name.json"
@@ -122,7 +124,7 @@ done
 
 check 'prometheus.yml' promtool check config deploy/prometheus/prometheus.yml
 check 'hosts.yml' promtool check config deploy/prometheus/hosts.yml
-check 'alert rules' promtool check rules deploy/prometheus/rules/*.yml
+check 'alert rules' promtool check rules deploy/prometheus/rules/*.yml deploy/prometheus/heartbeat.yml
 check 'alertmanager.yml' amtool check-config deploy/alertmanager/alertmanager.yml
 check 'rules and runbooks are up to date' "$tools/bin/python3" scripts/deploy/alert_rules.py --check
 for file in deploy/prometheus/tests/*.yml; do

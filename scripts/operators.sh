@@ -60,6 +60,7 @@ if [[ ${checks[0]} == tests/* ]]; then
 else
     scripts/check-deploy.sh "$tools"
     "$tools/bin/python3" tests/deploy/defaults.py "$ganglion"
+    "$tools/bin/python3" tests/deploy/entrypoint.py "$ganglion"
 fi
 start_engine
 "$here/images.sh" "$ganglion"

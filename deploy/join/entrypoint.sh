@@ -5,8 +5,13 @@
 #   GANGLION_ROLE         miner, validator or observer
 #   GANGLION_ALLOW_CODE   consent to run the subnet's package: its digest, or `all`
 #
-# Optional: GANGLION_COLDKEY, GANGLION_NAME, GANGLION_STAKE and GANGLION_SUBMIT stand for those flags of
-# `ganglion join`, and every setting has its usual variable.
+# A new miner or validator also needs one of these:
+#
+#   GANGLION_COLDKEY        the address that receives the rewards
+#   GANGLION_PASSWORD_FILE  a mounted file, whose first line encrypts the keys that are created in the volume
+#
+# Optional: GANGLION_NAME, GANGLION_STAKE and GANGLION_SUBMIT stand for those flags of `ganglion join`, and every
+# setting has its usual variable.
 #
 # Arguments that begin with `-` are further flags of `join`. Any other arguments run as a command instead.
 set -eu
@@ -29,8 +34,21 @@ fail() {
     exit 2
 }
 
+# Whether a variable, a flag or the volume may provide a coldkey. If it does not after all, `join` refuses too, but
+# names its flags instead of the variables.
+has_coldkey() {
+    [ -z "${GANGLION_COLDKEY:-}${GANGLION_PASSWORD_FILE:-}" ] || return 0
+    for flag; do
+        case $flag in --coldkey* | --password-file* | --no-password) return 0 ;; esac
+    done
+    for file in "$GANGLION_HOME"/keys/coldkeys/*.json "$GANGLION_HOME"/nodes/*/* "${GANGLION_DATA_DIR:-}"/node.toml; do
+        [ ! -e "$file" ] || return 0
+    done
+    return 1
+}
+
 # kustomize keeps the spaces around a value in an env file.
-for name in INVITATION ROLE ALLOW_CODE COLDKEY NAME STAKE SUBMIT; do
+for name in INVITATION ROLE ALLOW_CODE COLDKEY PASSWORD_FILE NAME STAKE SUBMIT; do
     value=$(printenv "GANGLION_$name") || continue
     export "GANGLION_$name=$(printf %s "$value" | sed 's/^[[:space:]]*//; s/[[:space:]]*$//')"
 done
@@ -42,9 +60,10 @@ case ${GANGLION_ROLE:-} in
     observer) ;;
     *) fail "set GANGLION_ROLE to miner, validator or observer${GANGLION_ROLE:+, not \"$GANGLION_ROLE\"}" ;;
 esac
-[ -n "${GANGLION_PASSWORD_FILE:-}" ] || set -- --no-password "$@"
+[ "$GANGLION_ROLE" = observer ] || has_coldkey "$@" ||
+    fail "set GANGLION_COLDKEY to the address that receives the rewards, or GANGLION_PASSWORD_FILE to create an encrypted coldkey"
 
-exec ganglion join --yes --once "$@" \
+exec ganglion join --yes "$@" \
     ${GANGLION_COLDKEY:+"--coldkey=$GANGLION_COLDKEY"} \
     ${GANGLION_NAME:+"--name=$GANGLION_NAME"} \
     ${GANGLION_STAKE:+"--stake=$GANGLION_STAKE"} \

@@ -113,7 +113,8 @@ def closed(host, name):
 def trial(host, net):
     wait("systemd runs", host.is_up, 60)
     host.do("systemctl", "start", "systemd-journald")
-    [bootnodes] = [line.split("=", 1)[1] for line in (net / "bootnodes.env").read_text().splitlines()]
+    variables = dict(line.split("=", 1) for line in (net / "bootnodes.env").read_text().splitlines())
+    bootnodes = variables["GANGLION_BOOTNODES"]
     for number, name in enumerate(NODES):
         host.install(name, net, number, bootnodes.replace("/dns4/bootnode", "/ip4/127.0.0.1"))
     inside = address(host.name)

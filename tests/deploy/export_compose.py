@@ -54,9 +54,13 @@ class Compose:
 
 
 def newcomer(work: Path, name: str, report: Json) -> Compose:
-    network = {"networks": {"default": {"name": report["name"], "external": True}}}
-    (work / "join/network.json").write_text(json.dumps(network))
-    files = ["compose.yaml", "network.json"] + ["competition.yaml"] * (name == "contest")
+    changes = {
+        "networks": {"default": {"name": report["name"], "external": True}},
+        # A throwaway coldkey in the volume signs the change of hotkey.
+        "services": {"node": {"command": ["--no-password"]}},
+    }
+    (work / "join/changes.json").write_text(json.dumps(changes))
+    files = ["compose.yaml", "changes.json"] + ["competition.yaml"] * (name == "contest")
     return Compose(
         work / "join",
         f"--project-name={report['name']}-join",

@@ -65,6 +65,8 @@ def join_overlay(work: Path, invitation: str) -> Path:
     (overlay / "net").mkdir(exist_ok=True)
     lines = f"GANGLION_INVITATION={invitation} \nGANGLION_ROLE=miner \nGANGLION_ALLOW_CODE=all \n"
     (overlay / "net/join.env").write_text(lines)
+    # A throwaway coldkey in the volume signs the change of hotkey.
+    replace(overlay / "join.yaml", "args: []", "args: [--no-password]")
     replace(overlay / "kustomization.yaml", "# components:", "components: [../../components/peers]")
     return overlay
 

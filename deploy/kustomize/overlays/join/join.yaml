@@ -24,9 +24,12 @@ spec:
             - {mountPath: /etc/ganglion, $patch: delete}
             - {mountPath: /run/secrets/hotkey.json, $patch: delete}
             - {mountPath: /dev/shm, name: shm}
+            - {mountPath: /run/ganglion, name: password, readOnly: true}
       volumes:
         # PyTorch's processes share tensors here, and the default is 64 MiB. What they use counts as the pod's memory.
         - name: shm
           emptyDir: {medium: Memory, sizeLimit: 2Gi}
+        - name: password
+          secret: {secretName: ganglion-password, optional: true, defaultMode: 0440}
         - {name: manifest, $patch: delete}
         - {name: keys, $patch: delete}

@@ -4,7 +4,11 @@
 #   GANGLION_INVITATION=ganglion:...
 #   GANGLION_ROLE=miner
 #   GANGLION_ALLOW_CODE=DIGEST
-#   GANGLION_WAIT_IF_EMPTY=true
+#   GANGLION_COLDKEY=5...
+#
+# To create an encrypted coldkey in the volume instead, set GANGLION_PASSWORD_FILE=/run/ganglion/password, and run:
+#
+#   kubectl -n ganglion create secret generic ganglion-password --from-file=password=FILE
 #
 # The namespace `ganglion` must exist. Peers reach the node through relays, unless you add the component `peers`.
 ---
@@ -26,3 +30,4 @@ patches:
 #   - ../../components/peers
 #   - ../../components/competition
 #   - ../../components/monitoring
+#   - ../../components/heartbeat

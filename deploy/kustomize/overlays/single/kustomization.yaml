@@ -3,7 +3,6 @@
 #   net/subnet.toml     the subnet's manifest
 #   net/hotkey.json     a key from `ganglion keys new --no-password`
 #   net/bootnodes.env   GANGLION_BOOTNODES=/dns4/...
-#                       GANGLION_WAIT_IF_EMPTY=true
 #
 # The namespace `ganglion` must exist. Remove the monitoring component if the cluster has no Prometheus operator.
 #

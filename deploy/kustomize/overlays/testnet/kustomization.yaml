@@ -1,7 +1,6 @@
 # A complete testnet: a bootnode, four validators and three miners. Run from the repository root:
 #
 #   ganglion testnet keys --out deploy/kustomize/overlays/testnet/net --miners 3 --genesis-in 5m
-#   echo GANGLION_WAIT_IF_EMPTY=true >> deploy/kustomize/overlays/testnet/net/bootnodes.env
 #   kubectl create namespace ganglion
 #   kubectl apply -k deploy/kustomize/overlays/testnet
 ---
