@@ -18,6 +18,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from commands import fields
 from home import Home
 from record_small import (
     RUN,
@@ -141,6 +142,9 @@ def prize(home: Home) -> dict[str, Any]:
     (sums,) = json.loads(read_book(home))["prizes"].values()
     require(sums["shares"] and sums["claims"], f"the book lacks shares or claims: {sums}")
     facts = observe_trial(home, ["/v1/prizes", "/v1/payees"])
+    # These depend on the clock, and the prize has long ended when a test opens it.
+    (shown,) = facts["routes"]["/v1/prizes"]["prizes"]
+    shown |= {name: fields(shown[name]) for name in ("headline", "remaining", "state")}
     home.run("backup --node v --out v.backup")
     return facts
 

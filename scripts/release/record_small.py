@@ -170,6 +170,22 @@ def jump(home: Home) -> dict[str, Any]:
     return facts | {"skipped": skipped}
 
 
+def stop_during_takeover(home: Home) -> None:
+    """Leaves a second node of `x` that waits to take over that key. Its peer is a copy of `v`."""
+    nodes, api = home.path / "home/nodes", Api(free_port())
+    shutil.copytree(nodes / "v", nodes / "copy")
+    home.run("init --node takeover --hotkey x --manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0")
+    with home.start(f"run --node copy --exit-with-stdin --quiet --listen {home.listen}"):
+        home.wait_for_epoch(1)
+        with follow(home, "takeover", api):
+            wait_until_synced(home, api)
+    shutil.rmtree(nodes / "copy")
+
+    key = bytes.fromhex(home.json("keys show x")["keys"][0]["public"].removeprefix("0x"))
+    stored = (nodes / "takeover/local-takeover").read_bytes()
+    require(key in stored, "the wait has ended: record again")
+
+
 def move(home: Home) -> dict[str, Any]:
     """`v` exports its signing history after it has voted in an epoch that needs all validators."""
     create(home, "--rules 5 --external-weights --epoch-length 2s", {}, validators="v w x")
@@ -187,6 +203,7 @@ def move(home: Home) -> dict[str, Any]:
             time.sleep(TURN_SECONDS)
         facts = observe(home, [])
 
+    stop_during_takeover(home)
     history = home.run("keys history export --node v")
     require(json.loads(history)["step"] > 0, "the validator has not voted: record again")
     home.write("v.history", history)

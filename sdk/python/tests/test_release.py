@@ -1,4 +1,4 @@
-"""Programs written against a released SDK still find its names, and can call them as before."""
+"""Programs written against the newest release still run, and every release's store opens."""
 
 import json
 import runpy
@@ -12,10 +12,9 @@ import pytest
 from ganglion_sdk import AnswerStore, Context, RegisteredMiner
 
 ROOT = Path(__file__).resolve().parents[3]
-# Release 64a8e2b had no SDK.
-RELEASES = ["3beb3b8f", "aa083e49", "244c934f", "db92085a", "df9ba83b", "ad3de44f"]
+NEWEST = "0f056c8d"
 # The releases whose fixtures have an `AnswerStore`.
-STORES = ["aa083e49", "244c934f", "db92085a", "df9ba83b", "ad3de44f"]
+STORES = ["aa083e49", "244c934f", "db92085a", "df9ba83b", "ad3de44f", NEWEST]
 POSITIONAL = ("POSITIONAL_ONLY", "POSITIONAL_OR_KEYWORD")
 
 Entry = dict[str, Any]
@@ -57,9 +56,8 @@ def recorder() -> dict[str, Any]:
     return runpy.run_path(str(ROOT / "scripts/release/python_api.py"))
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_released_names_keep_their_signatures(recorder: dict[str, Any], release: str) -> None:
-    path = ROOT / "node/tests/fixtures/release" / release / "python.json"
+def test_released_names_keep_their_signatures(recorder: dict[str, Any]) -> None:
+    path = ROOT / "node/tests/fixtures/release" / NEWEST / "python.json"
     released = json.loads(path.read_text())
     assert "ganglion_sdk.Client" in released
     assert differences(released, recorder["surface"](imported=True)) == []

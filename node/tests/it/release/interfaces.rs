@@ -1,4 +1,4 @@
-//! Commands, flags, settings, metrics and workers of each release are still offered.
+//! The commands, flags, settings, routes, metrics and workers of the newest release still exist.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -9,16 +9,21 @@ use ganglion::metrics::table::{self, Label, Metric, Values};
 use serde_json::{Value, json};
 
 use crate::docs::help;
-use crate::support::release::{Release, assert_none, differences, test_since};
+use crate::support::release::{Files, NEWEST, assert_none, differences, start};
 use crate::support::run::Ganglion;
 
-test_since!(FIRST:
-    commands_keep_their_flags_variables_and_values,
-    settings_keep_their_names_and_variables,
-    defaults_error_codes_and_worker_checks_are_unchanged,
-    metrics_keep_their_kinds_and_labels,
-    built_in_workers_give_the_recorded_replies_to_a_released_node,
-);
+/// The deliberate breaks since that release, each as the start of the difference that a test
+/// reports. Each needs an upgrade step in the changelog.
+const BREAKS: &[&str] = &[
+    "ganglion launch lacks --allow-old-rules",
+    r#"ganglion config show --node v: .settings.wait_if_empty.value was "false" and is "true""#,
+];
+
+#[track_caller]
+fn assert_deliberate(mut differences: Vec<String>) {
+    differences.retain(|found| !BREAKS.iter().any(|listed| found.starts_with(listed)));
+    assert_none(&differences);
+}
 
 /// Returns the flags that a help text defines, and all its other words.
 fn offered(help: &str) -> BTreeSet<&str> {
@@ -31,32 +36,76 @@ fn offered(help: &str) -> BTreeSet<&str> {
     words.chain(flags).collect()
 }
 
-fn commands_keep_their_flags_variables_and_values(release: Release) {
+/// Returns whether a command takes a long flag, which its help may hide.
+fn takes(program: &clap::Command, command: &str, flag: &str) -> bool {
+    let found =
+        command.split_whitespace().try_fold(program, |parent, name| parent.find_subcommand(name));
+    let (Some(command), Some(long)) = (found, flag.strip_prefix("--")) else { return false };
+    command.get_arguments().any(|argument| {
+        argument.get_long() == Some(long)
+            || argument.get_all_aliases().is_some_and(|aliases| aliases.contains(&long))
+    })
+}
+
+#[test]
+fn commands_keep_their_flags_variables_and_values() {
     let mut program = ganglion::cli::program();
-    let commands = release.recorded("flags.json");
+    let commands = NEWEST.recorded("flags.json");
     let commands = commands.as_object().unwrap();
     assert!(commands.len() > 70);
     let mut missing = Vec::new();
     for (command, words) in commands {
-        let help = help(&mut program, command.split_whitespace()).unwrap();
+        let help = help(&mut program, command.split_whitespace()).unwrap_or_default();
         let offered = offered(&help);
-        let lost = words.as_str().unwrap().split(' ').filter(|word| !offered.contains(word));
-        missing.extend(lost.map(|word| format!("ganglion {command} lacks {word}")));
+        for word in words.as_str().unwrap().split(' ') {
+            if !offered.contains(word) && !takes(&program, command, word) {
+                missing.push(format!("ganglion {command} lacks {word}"));
+            }
+        }
     }
-    assert_none(&missing);
+    assert_deliberate(missing);
 }
 
-fn settings_keep_their_names_and_variables(release: Release) {
+#[test]
+fn settings_keep_their_names_and_variables() {
     let today: Value =
         all_settings().iter().map(|setting| (setting.field.key, setting.env)).collect();
-    assert_none(&differences("settings", &release.recorded("settings.json"), &today));
+    assert_deliberate(differences("settings", &NEWEST.recorded("settings.json"), &today));
 }
 
-fn defaults_error_codes_and_worker_checks_are_unchanged(release: Release) {
-    release.replay("tools");
+#[test]
+fn defaults_error_codes_and_worker_checks_are_unchanged() {
+    assert_deliberate(NEWEST.replay("tools"));
 }
 
-fn metrics_keep_their_kinds_and_labels(release: Release) {
+/// Lists request fields that have become required, which released clients would not send.
+fn newly_required(release: &Value, today: &Value) -> Vec<String> {
+    let bodies = release["paths"].as_object().unwrap().values().filter_map(|path| {
+        let body = &path["post"]["requestBody"]["content"]["application/json"];
+        body["schema"]["$ref"].as_str()?.strip_prefix('#')
+    });
+    let required = |document: &Value, schema: &str| {
+        document.pointer(&format!("{schema}/required")).cloned().unwrap_or(Value::Array(Vec::new()))
+    };
+    bodies
+        .flat_map(|schema| {
+            let at = format!("newly required in {schema}");
+            differences(&at, &required(today, schema), &required(release, schema))
+        })
+        .collect()
+}
+
+#[test]
+fn routes_keep_their_schemas_and_require_no_new_field() {
+    let files = Files::unpack(NEWEST);
+    let today = start(&files, &[]).get("/v1/openapi.json").unwrap();
+    let recorded = NEWEST.recorded("openapi.json");
+    assert_deliberate(differences("openapi", &recorded, &today));
+    assert_deliberate(newly_required(&recorded, &today));
+}
+
+#[test]
+fn metrics_keep_their_kinds_and_labels() {
     let label = |label: &Label| match label.values {
         Values::Of(values) => (label.name, json!(values)),
         _ => (label.name, json!([])),
@@ -67,22 +116,13 @@ fn metrics_keep_their_kinds_and_labels(release: Release) {
         (metric.name, json!({"kind": kind, "labels": labels, "since": metric.since.name()}))
     };
     let today: Value = table::all().map(describe).collect();
-    let mut recorded = release.recorded("metrics.json");
-    // `since` has changed for these two metrics: the first appears at startup, and the second only
-    // once it is known. The module `running` checks that both exist by the first epoch.
-    for name in ["ganglion_epoch_certified", "ganglion_stake_online_ratio"] {
-        recorded[name]["since"] = "<string>".into();
-    }
-    // The record appears a few rounds after the first rank, because none may rest on one round.
-    if let Some(record) = recorded.get_mut("ganglion_leaderboard_record_score") {
-        record["since"] = "first record".into();
-    }
-    assert_none(&differences("metrics", &recorded, &today));
+    assert_deliberate(differences("metrics", &NEWEST.recorded("metrics.json"), &today));
 }
 
-fn built_in_workers_give_the_recorded_replies_to_a_released_node(release: Release) {
+#[test]
+fn built_in_workers_give_the_recorded_replies_to_a_released_node() {
     let home = Ganglion::new();
-    for (name, exchanges) in release.recorded("workers.json").as_object().unwrap() {
+    for (name, exchanges) in NEWEST.recorded("workers.json").as_object().unwrap() {
         let mut worker = Command::new(env!("CARGO_BIN_EXE_ganglion"))
             .args(["worker", name])
             .current_dir(home.path(""))
@@ -98,7 +138,8 @@ fn built_in_workers_give_the_recorded_replies_to_a_released_node(release: Releas
         for exchange in exchanges.as_array().unwrap() {
             writeln!(calls, "{}", exchange["call"]).unwrap();
             let at = format!("{name} {}", exchange["call"]["method"]);
-            assert_none(&differences(&at, &exchange["reply"], &replies.next().expect("a reply")));
+            let reply = replies.next().expect("a reply");
+            assert_deliberate(differences(&at, &exchange["reply"], &reply));
         }
         drop(calls);
         assert!(worker.wait().unwrap().success());

@@ -7,6 +7,7 @@ mod embedding;
 mod extensions;
 mod features;
 mod interfaces;
+mod roles;
 mod rules_2;
 mod rules_3;
 mod rules_4;

@@ -1,6 +1,6 @@
 //! Files that a release wrote give the recorded ids, roots and keys.
 
-use crate::support::release::{Release, test_since};
+use crate::support::release::{Release, assert_none, test_since};
 
 test_since!(FIRST:
     key_files_and_the_manifest_open,
@@ -9,13 +9,13 @@ test_since!(FIRST:
 );
 
 fn key_files_and_the_manifest_open(release: Release) {
-    release.replay("keys");
+    assert_none(&release.replay("keys"));
 }
 
 fn data_directories_verify_and_replay_to_the_recorded_roots(release: Release) {
-    release.replay("data");
+    assert_none(&release.replay("data"));
 }
 
 fn the_proof_archive_snapshot_and_signing_history_are_accepted(release: Release) {
-    release.replay("exports");
+    assert_none(&release.replay("exports"));
 }

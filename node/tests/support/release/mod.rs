@@ -32,7 +32,9 @@ pub(crate) const FOURTH: Release = Release { commit: "244c934f", last_epoch: 379
 pub(crate) const FIFTH: Release = Release { commit: "db92085a", last_epoch: 379 };
 pub(crate) const SIXTH: Release = Release { commit: "df9ba83b", last_epoch: 379 };
 pub(crate) const SEVENTH: Release = Release { commit: "ad3de44f", last_epoch: 379 };
-pub(crate) const RELEASES: [Release; 7] = [FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH];
+pub(crate) const EIGHTH: Release = Release { commit: "0f056c8d", last_epoch: 379 };
+/// The release whose interfaces are guarded. Of the others, only the stored data is.
+pub(crate) const NEWEST: Release = EIGHTH;
 
 /// Makes tests out of functions that take a [`Release`], for the named release and each later one.
 #[allow(unused_macros, reason = "not used by `slow`")]
@@ -49,7 +51,8 @@ macro_rules! test_since {
     (FOURTH $name:ident) => { test_since!($name, release_244c934f, FOURTH, FIFTH); };
     (FIFTH $name:ident) => { test_since!($name, release_db92085a, FIFTH, SIXTH); };
     (SIXTH $name:ident) => { test_since!($name, release_df9ba83b, SIXTH, SEVENTH); };
-    (SEVENTH $name:ident) => { test_since!($name, release_ad3de44f, SEVENTH); };
+    (SEVENTH $name:ident) => { test_since!($name, release_ad3de44f, SEVENTH, EIGHTH); };
+    (EIGHTH $name:ident) => { test_since!($name, release_0f056c8d, EIGHTH); };
     ($name:ident, $test:ident, $release:ident $(, $next:ident)?) => {
         #[test]
         fn $test() {
@@ -89,10 +92,10 @@ impl Release {
         steps
     }
 
-    /// Runs a group of commands on a fresh copy of the files.
-    pub(crate) fn replay(self, group: &str) {
-        let (files, steps) = (Files::unpack(self), self.steps(group));
-        assert_none(&steps.iter().flat_map(|step| files.differences(step)).collect::<Vec<_>>());
+    /// Runs a group of commands on a fresh copy of the files, and returns how the results differ.
+    pub(crate) fn replay(self, group: &str) -> Vec<String> {
+        let files = Files::unpack(self);
+        self.steps(group).iter().flat_map(|step| files.differences(step)).collect()
     }
 }
 
