@@ -16,6 +16,7 @@ import {
   Text,
   type Tone,
 } from "../ui/index.ts";
+import { NodeCommand } from "../views/join/commands.tsx";
 import { MissingValidators } from "./halt.tsx";
 
 const remaining = (seconds: number | null | undefined) =>
@@ -99,7 +100,7 @@ function Notices({ status }: { status: Status }) {
           {isHalted(status) && (
             <p>
               Ask their operators to start their nodes. If the halt lasts,{" "}
-              <code>ganglion subnet relaunch</code> continues the subnet without them.
+              <NodeCommand words="subnet relaunch --without UID" /> continues the subnet without them.
             </p>
           )}
         </Notice>

@@ -13,10 +13,18 @@ export function Text({ children }: { children: string }) {
   return <bdi class="untrusted">{clean(children)}</bdi>;
 }
 
+/** Keeps each flag on one line, together with its placeholder or the node's name. */
+export function CommandText({ text }: { text: string }) {
+  const parts = text.split(/(?<= )(--node \S+|--[\w-]+(?: [A-Z]+\b)?)/);
+  return <code>{parts.map((part, at) => (at % 2 ? <span class="flag">{part}</span> : part))}</code>;
+}
+
 /** A message of the node as a sentence. What it puts in backticks is shown as code. */
 export function Sentence({ children }: { children: string }) {
   const parts = sentence(children).split(/`([^`]+)`/);
-  return <bdi class="untrusted">{parts.map((part, at) => (at % 2 ? <code>{part}</code> : part))}</bdi>;
+  return (
+    <bdi class="untrusted">{parts.map((part, at) => (at % 2 ? <CommandText text={part} /> : part))}</bdi>
+  );
 }
 
 /** Preformatted text from the network, such as JSON. */

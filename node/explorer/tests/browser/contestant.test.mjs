@@ -45,7 +45,7 @@ function needsNoScrolling(element) {
 
 describe("a contestant's pages", () => {
   const stops = [];
-  let site, archive, rival, current;
+  let site, archive, rival, current, nodeFlag;
 
   before(async () => {
     const { spare, miner: node } = (await gallery()).nodes;
@@ -57,6 +57,7 @@ describe("a contestant's pages", () => {
     const url = `v1/package/${current.digest}/readme`;
     archive = { state: "ready", url, file_name: "gallery-package.tar", bytes: current.size };
     rival = (await node.row()).uid;
+    nodeFlag = `--node subnet-${(await node.get("v1/status")).subnet.slice(0, 8)}`;
     const proxy = await startProxy(`http://${explorer}`, PREFIX);
     stops.push(proxy.stop);
     site = `http://127.0.0.1:${proxy.port}${PREFIX}`;
@@ -125,15 +126,16 @@ describe("a contestant's pages", () => {
     assert.ok(saved.includes("Gallery"));
 
     const [unpack, join, ...rest] = await commands(page);
+    const folder = `package-${current.digest.slice(0, 12)}`;
     assert.equal(
       unpack,
-      `mkdir package && touch package/.ganglion-download && tar -xf ${archive.file_name} -C package`,
+      `mkdir ${folder} && touch ${folder}/.ganglion-download && tar -xf ${archive.file_name} -C ${folder}`,
     );
     assert.match(join, /^ganglion join \S+$/);
     assert.deepEqual(rest, [
-      "ganglion dev --once --submission mine --against baseline",
-      "ganglion submit mine",
-      "ganglion submission status",
+      `ganglion dev --once --submission mine --against baseline ${nodeFlag}`,
+      `ganglion submit mine ${nodeFlag}`,
+      `ganglion submission status ${nodeFlag}`,
     ]);
     await card(page, "Submit an entry").getByText(WIN).waitFor();
   });
@@ -147,8 +149,18 @@ describe("a contestant's pages", () => {
     await page.getByText("--against leader.tar").waitFor();
     await button(page, "leader (1 MiB)").click();
     await page.getByRole("alert").getByText("no longer offers it").waitFor();
-    assert.match((await commands(page))[2], /--leader$/);
+    assert.equal((await commands(page))[2], `ganglion dev --once --submission mine --leader ${nodeFlag}`);
     await audit(page);
+  });
+
+  test("every command but `join` selects the node of this subnet", async (t) => {
+    const page = await openCompetition(t, "/", { state: "not_offered", url: null });
+    for (const route of ["/", "/join", "/leaderboard", `/uid/${rival}`]) {
+      await go(page, route);
+      const shown = page.getByRole("main").locator("code", { hasText: /^ganglion (?!join)/ });
+      await shown.first().waitFor({ state: "attached" });
+      for (const command of await shown.allTextContents()) assert.ok(command.endsWith(nodeFlag), command);
+    }
   });
 
   test("every page shows the node's estimates, one rank, and no gauge of the longest trial", async (t) => {
@@ -158,7 +170,7 @@ describe("a contestant's pages", () => {
       await go(page, route);
       for (const text of texts) await page.getByText(text).waitFor();
       const shown = await page.getByRole("main").innerText();
-      assert.doesNotMatch(shown, /768 epochs|ababab/, route);
+      assert.doesNotMatch(shown, /768 epochs|(?<!submission-\w*)ababab/, route);
       assert.equal(shown.split("more than 2% above the leader").length, 2, route);
       assert.equal(await page.locator(".hold-gauge").count(), 0);
       await assertInert(page);
@@ -183,7 +195,7 @@ describe("a contestant's pages", () => {
     const page = await openCompetition(t, "/", undefined, { expected: /status of 403.*v1\/downloads$/ });
     await page.getByText("private until epoch 120").waitFor();
     assert.equal(await button(page, "package").count(), 0);
-    assert.equal((await commands(page))[1], "ganglion package download");
+    assert.equal((await commands(page))[1], `ganglion package download ${nodeFlag}`);
     await go(page, "/leaderboard");
     await card(page, "Queue")
       .getByText(/^At most .* \(16 epochs\)$/)

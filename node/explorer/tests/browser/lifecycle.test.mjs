@@ -186,6 +186,40 @@ describe("the life of a subnet", () => {
     assert.equal(await card(observed, "Scores").count(), 0);
   });
 
+  test("a validator's chart ends at its last revealed round, and needs one", async (t) => {
+    const { validator } = (await echo()).nodes;
+    const { uid, hotkey } = (await rows()).miner;
+    const { context, open } = await visit(t, validator);
+    const openWithScores = async (...scores) => {
+      const rounds = scores.map((score, age) => ({
+        epoch: 9 - age,
+        validator: { miners: [{ uid, hotkey, score }] },
+      }));
+      await context.route("**/v1/rounds?*", (request) => request.fulfill({ json: { rounds } }));
+      const [page] = await Promise.all([
+        open(`/uid/${uid}`),
+        context.waitForEvent("requestfinished", (one) => one.url().includes("v1/rounds")),
+      ]);
+      return page;
+    };
+
+    const page = await openWithScores(null, null, 0.75, 0.5);
+    await card(page, "Scores").getByText("A round appears once its weights are revealed").waitFor();
+    await card(page, "Scores").getByText("Show as a table").click();
+    assert.deepEqual(
+      (await readTable(page, "Scores by epoch")).map(({ epoch, Score }) => [Number(epoch), Number(Score)]),
+      [
+        [7, 0.75],
+        [6, 0.5],
+      ],
+    );
+    await page.close();
+
+    const unrevealed = await openWithScores(null, null);
+    await card(unrevealed, "Over time").waitFor();
+    assert.equal(await card(unrevealed, "Scores").count(), 0);
+  });
+
   test("validators without a seat come first, with their last heartbeat", async (t) => {
     const { uid, hotkey } = (await rows()).validator;
     const seat = {

@@ -1,11 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { board, challenger, estimate, lead, miner, queued, ranking, verdict } from "./support/boards.mjs";
+import {
+  board,
+  challenger,
+  estimate,
+  lead,
+  miner,
+  queued,
+  ranking,
+  SUBNET_ID,
+  verdict,
+} from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
 const {
   entryOf,
+  folderOf,
   formatTarget,
   linksOf,
   objectMembers,
@@ -26,7 +37,7 @@ const {
   "views/participant/payout-rules.ts",
 );
 
-const EPOCH_MS = 30_000;
+const SUBNET = { subnet: SUBNET_ID, epoch_ms: 30_000 };
 const AHEAD = "Ahead by 36 %. Earliest verdict in about 5 minutes (10 epochs).";
 const SOON = "Its trial likely begins in about 5 minutes (10 epochs).";
 
@@ -41,7 +52,7 @@ const competition = (fields) =>
   });
 
 test("every state of an entry says whether it is better, when it is decided and what comes next", () => {
-  const titles = (uid) => Object.values(entryOf(competition(), uid, EPOCH_MS)).map(({ title }) => title);
+  const titles = (uid) => Object.values(entryOf(competition(), uid, SUBNET)).map(({ title }) => title);
   assert.deepEqual([1, 2, 3, 4, 5, 6].map(titles), [
     ["Yes: it leads", "It is decided", "Keep the lead"],
     ["Yes, so far", "It is on trial", "Wait for the verdict"],
@@ -53,17 +64,17 @@ test("every state of an entry says whether it is better, when it is decided and 
 });
 
 test("an entry's time is the node's estimate, and never the longest trial", () => {
-  const timing = (state, uid) => entryOf(state, uid, EPOCH_MS).timing.text;
+  const timing = (state, uid) => entryOf(state, uid, SUBNET).timing.text;
   assert.deepEqual([timing(competition(), 2), timing(competition(), 3)], [AHEAD, SOON]);
 
   const older = competition({ challengers: [challenger(2, 3, 1, { hold: 768 })], queue: [queued(3, 2)] });
-  assert.doesNotMatch(JSON.stringify(entryOf(older, 2, EPOCH_MS)), /768/);
+  assert.doesNotMatch(JSON.stringify(entryOf(older, 2, SUBNET)), /768/);
   assert.equal(timing(older, 3), "Its trial starts within 8 min (16 epochs).");
 });
 
 test("a replaced leader is told when it won, and when its lead ended", () => {
   const texts = (former_leaders) => {
-    const { standing, timing } = entryOf(competition({ former_leaders }), 5, EPOCH_MS);
+    const { standing, timing } = entryOf(competition({ former_leaders }), 5, SUBNET);
     return [standing.text, timing.text];
   };
   const [standing, timing] = texts([lead(5, 9, 2), lead(5, 4, 3)]);
@@ -75,14 +86,14 @@ test("a replaced leader is told when it won, and when its lead ended", () => {
 test("a lead that may be luck is not called better", () => {
   const title = (outlook) => {
     const challengers = [challenger(2, 3, 30_000, estimate("", outlook))];
-    return entryOf(competition({ challengers }), 2, EPOCH_MS).standing.title;
+    return entryOf(competition({ challengers }), 2, SUBNET).standing.title;
   };
   assert.deepEqual(["close", "unknown"].map(title), ["Too close to call", "So far: above the margin"]);
 });
 
 test("an exact copy is not too close to call", () => {
   const challengers = [challenger(2, 3, 0, estimate("", "close"))];
-  assert.equal(entryOf(competition({ challengers }), 2, EPOCH_MS).standing.title, "Not so far: it is level");
+  assert.equal(entryOf(competition({ challengers }), 2, SUBNET).standing.title, "Not so far: it is level");
 });
 
 test("a score to beat above 1 is shown as 1, and says whether it can be beaten", () => {
@@ -97,7 +108,7 @@ test("a score to beat above 1 is shown as 1, and says whether it can be beaten",
 
 test("an entry's answers state the margin once", () => {
   for (const uid of [1, 2, 3, 4, 5, 6]) {
-    const said = JSON.stringify(entryOf(competition(), uid, EPOCH_MS));
+    const said = JSON.stringify(entryOf(competition(), uid, SUBNET));
     assert.equal(said.split("more than 2% above the leader").length, 2, said);
   }
 });
@@ -112,12 +123,28 @@ test("an entry that is run and has no weight is referred to the reports", () => 
 
 test("the command to test names only a rival that a newcomer can get", () => {
   const links = (url) => linksOf({ links: [{ name: "The Baseline", url }] });
-  const command = (state, found) => testCommand(state, rivalOf(state, found)).split(" mine")[1];
+  const command = (state, found) =>
+    / mine(.*) --node /.exec(testCommand(SUBNET, state, "mine", rivalOf(state, found)))[1];
   const hidden = competition({ leader: lead(1, 11, 10, { private: true }) });
   assert.equal(command(competition(), links("https://example.org/b")), " --leader");
   assert.equal(command(hidden, links("https://example.org/b")), " --against baseline");
   assert.equal(command(hidden, links("javascript:alert(1)")), "");
   assert.equal(command(competition({ leader: null }), []), "");
+});
+
+test("a contestant's next commands name the node of this subnet, and the track", () => {
+  const state = competition({ track: { name: "small", least_score_ppm: 0 } });
+  for (const uid of [4, 5, 6]) {
+    assert.deepEqual(entryOf(state, uid, SUBNET).next.text.match(/ganglion [^`]+/g), [
+      "ganglion dev --once --track=small --submission PATH --leader --node subnet-58b5b65f",
+      "ganglion submit --track=small PATH --node subnet-58b5b65f",
+    ]);
+  }
+});
+
+test("a download's folder is named after its content, and stays one word", () => {
+  assert.equal(folderOf("package", "3f9a1c07b2d4".padEnd(64, "e")), "package-3f9a1c07b2d4");
+  assert.equal(folderOf("leader", "a; b"), "'leader-a; b'");
 });
 
 test("an archive is marked as a download before it is unpacked, and its name stays one word", () => {

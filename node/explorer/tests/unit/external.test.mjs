@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { board as makeBoard, lead } from "./support/boards.mjs";
+import { board as makeBoard, lead, SUBNET_ID } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
 const { assessMiner, assessValidator, buildMatrix, mechanism, placeOf, purpose, replacementRisk } =
@@ -17,6 +17,7 @@ const { assessMiner, assessValidator, buildMatrix, mechanism, placeOf, purpose, 
   );
 
 const ROUNDS = {
+  subnet: SUBNET_ID,
   task: "echo",
   epoch_ms: 4_000,
   kappa: 32_767,

@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { test } from "node:test";
 
+import { SUBNET_ID } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
-const { httpsUrl, shellWord } = await load("views/join/text.ts");
+const { httpsUrl, nodeCommand, shellWord } = await load("views/join/text.ts");
 const { explain, minerFlags, validatorFlags } = await load("views/join/roles.ts");
 
 test("a role's command names a worker unless the subnet has one", () => {
@@ -37,4 +40,19 @@ test("a shell reads an invitation as one word", () => {
     assert.equal(execFileSync("sh", ["-c", `printf %s ${shellWord(line)}`], { encoding: "utf8" }), line);
   }
   assert.equal(shellWord("a\nb"), "'a b'");
+});
+
+test("a command selects its node by the first eight digits of the subnet's id", () => {
+  assert.equal(
+    nodeCommand({ subnet: SUBNET_ID }, "submit mine"),
+    "ganglion submit mine --node subnet-58b5b65f",
+  );
+  assert.equal(nodeCommand({ subnet: "; echo b" }, "doctor"), "ganglion doctor --node 'subnet-; echo b'");
+});
+
+test("only commands that need no existing node are written without `nodeCommand`", () => {
+  const views = globSync(join(import.meta.dirname, "../../src/{app,ui,views}/**/*.{ts,tsx}"));
+  const code = views.map((path) => readFileSync(path, "utf8").replaceAll(/^\s*(\/\/|\/?\*).*/gm, ""));
+  const commands = new Set(code.join("\n").match(/(?<=\bganglion\s+)[a-z-]+/g));
+  assert.deepEqual([...commands].sort(), ["join", "receipt", "verify"]);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { board, challenger, lead, queued, scores, verdict } from "./support/boards.mjs";
+import { board, challenger, lead, queued, scores, verdict, SUBNET_ID } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
 const {
@@ -93,7 +93,7 @@ test("each miner has its place in a competition", () => {
   );
 });
 
-const SUBNET = { kappa: 32_767, score_power: 2, alpha: 100_000, commit_reveal: true };
+const SUBNET = { subnet: SUBNET_ID, kappa: 32_767, score_power: 2, alpha: 100_000, commit_reveal: true };
 const LED = { leader: { uid: 1, epochs: 10, lead_ppm: 0 } };
 
 /** One validator gives uid 1 four times the weight of uid 2. */

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { SUBNET_ID } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
 const {
@@ -20,7 +21,7 @@ const {
   "views/participant/validator-rules.ts",
 );
 
-const SUBNET = { kappa: 32_767, score_power: 2, alpha: 100_000, commit_reveal: true };
+const SUBNET = { subnet: SUBNET_ID, kappa: 32_767, score_power: 2, alpha: 100_000, commit_reveal: true };
 const EMPTY = {
   consensus: 0,
   incentive: 0,

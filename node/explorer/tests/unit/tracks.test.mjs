@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { board, challenger, lead, scores } from "./support/boards.mjs";
+import { board, challenger, lead, scores, SUBNET_ID } from "./support/boards.mjs";
 import { load } from "./support/load.mjs";
 
 const { assessMiner, buildMatrix, outlook, rewardPerDay, replacementRisk } = await load(
@@ -47,7 +47,8 @@ function assess(uid, rule = track) {
     matrix: buildMatrix(detail),
     trackUids: new Set([3, 4, 5]),
   };
-  return assessMiner(standing, { score_power: 1, alpha: 100_000 }, board("proportional", { track: rule }));
+  const subnet = { subnet: SUBNET_ID, score_power: 1, alpha: 100_000 };
+  return assessMiner(standing, subnet, board("proportional", { track: rule }));
 }
 
 test("a miner is compared only with its own track", () => {
@@ -57,8 +58,10 @@ test("a miner is compared only with its own track", () => {
 });
 
 test("an unpaid miner is told of the least score, or that its track is retired", () => {
-  assert.match(assess(5).advice[0].text, /below 0\.2 on average/);
-  assert.equal(assess(5, { ...track, share_ppm: 0 }).advice[0].title, "Switch to another track");
+  assert.match(assess(5).advice[0].text, /below 0\.2 on average.*“ganglion doctor --node subnet-58b5b65f”/);
+  const [{ title, text }] = assess(5, { ...track, share_ppm: 0 }).advice;
+  assert.equal(title, "Switch to another track");
+  assert.equal(text, "Run “ganglion set-track NAME --node subnet-58b5b65f”.");
 });
 
 test("a track's reward is its share, and needs its least score", () => {

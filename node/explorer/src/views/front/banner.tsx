@@ -13,6 +13,7 @@ import {
   perDay,
   targetNote,
 } from "../leaderboard/contest.ts";
+import { NodeCommand } from "../join/commands.tsx";
 import { useLeaderReward } from "../join/entering.tsx";
 import { PackageLink } from "../join/package.tsx";
 import { linksOf, type Link } from "../join/steps.ts";
@@ -89,7 +90,7 @@ function PackageNote({ archive }: Offers) {
   return (
     <p class="hint">
       {archive.state === "fetching" ? "This node is still fetching the package. " : ""}Once you have joined,{" "}
-      <code>ganglion package download</code> saves the task’s code and any public data.
+      <NodeCommand words="package download" /> saves the task’s code and any public data.
     </p>
   );
 }

@@ -1,20 +1,22 @@
 // Commands for visitors to copy.
-import { CopyButton, Notice } from "../../ui/index.ts";
-import { shellWord } from "./text.ts";
+import { useStatus } from "../../api/hooks.ts";
+import { CommandText, CopyButton, Notice } from "../../ui/index.ts";
+import { nodeCommand, shellWord } from "./text.ts";
 
 const SCOPES = new Map([
   ["loopback", "on the machine of this node"],
   ["private", "within the private network of this node"],
 ]);
 
+/** A `nodeCommand` within a sentence. */
+export function NodeCommand({ words }: { words: string }) {
+  return <CommandText text={nodeCommand(useStatus(), words)} />;
+}
+
 export function CommandLine({ text, what = "command" }: { text: string; what?: string }) {
   return (
     <div class="join-command">
-      <code>
-        {text
-          .split(/(?<= )(--[\w-]+(?: [A-Z]+\b)?)/)
-          .map((part, at) => (at % 2 ? <span class="nowrap">{part}</span> : part))}
-      </code>
+      <CommandText text={text} />
       <CopyButton text={text} what={what} />
     </div>
   );

@@ -18,11 +18,11 @@ import {
 import { DownloadButton, useOffers, type Offers } from "../front/downloads.tsx";
 import { formatEpochs, goalOf, rewardPerDay } from "../leaderboard/contest.ts";
 import { hasOpenPrize, headlineOf, payeeFlag } from "../prize/prizes.ts";
-import { trackFlag } from "../tracks/tracks.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
 import { PackageLink } from "./package.tsx";
 import { explain } from "./roles.ts";
-import { baselineOf, linksOf, rivalOf, testCommand, unpack, type Link } from "./steps.ts";
+import { baselineOf, folderOf, linksOf, rivalOf, submitCommand, testCommand, unpack } from "./steps.ts";
+import { nodeCommand } from "./text.ts";
 
 /** The leader's rewards in a day, in the subnet's own units. */
 export const useLeaderReward = (): bigint => rewardPerDay(useBoard(), useSubnet(), useStatus().budget_rao);
@@ -110,7 +110,12 @@ function Step({
   );
 }
 
-function DataStep({ archive, baseline }: Offers & { baseline?: Link }) {
+function DataStep({ archive, current }: Offers & { current: PackageStatus }) {
+  const subnet = useSubnet();
+  const baseline = baselineOf(linksOf(current));
+  const command = archive?.url
+    ? unpack(archive.file_name, folderOf("package", current.digest))
+    : nodeCommand(subnet, "package download");
   const text = (
     <>
       The package has the scorer and any public data. Its README says how to build an entry.
@@ -125,7 +130,7 @@ function DataStep({ archive, baseline }: Offers & { baseline?: Link }) {
   return (
     <Step title="Get the data" text={text}>
       <DownloadButton of={archive} what="the package" />
-      <CommandLine text={archive?.url ? unpack(archive.file_name, "package") : "ganglion package download"} />
+      <CommandLine text={command} />
     </Step>
   );
 }
@@ -135,10 +140,9 @@ export function EnterCard({ current, prizes }: EnteringProps) {
   const { data } = useOptional<InvitationReport>("v1/invitation");
   const { archive, loading } = useOffers();
   const board = useBoard();
-  const track = trackFlag(board);
+  const subnet = useSubnet();
   const payee = payeeFlag(prizes);
-  const links = linksOf(current);
-  const rival = rivalOf(board, links);
+  const rival = rivalOf(board, linksOf(current));
   // The order of the steps depends on the offer, so none is shown before it is known.
   if (loading)
     return (
@@ -146,7 +150,7 @@ export function EnterCard({ current, prizes }: EnteringProps) {
         <Loading what="the steps" />
       </Card>
     );
-  const getData = current && <DataStep archive={archive} baseline={baselineOf(links)} />;
+  const getData = current && <DataStep archive={archive} current={current} />;
   const testing = (
     <>
       In a second terminal, this runs your entry in the validators’ sandbox
@@ -180,7 +184,7 @@ export function EnterCard({ current, prizes }: EnteringProps) {
         {archive?.url && getData}
         <Step
           title="Join"
-          text="This starts your node, which only observes until you submit. Leave it running."
+          text="This starts your node for this subnet, which only observes until you submit. Leave it running, or skip this step if it already runs."
         >
           <JoinCommand line="INVITATION" {...data} what="command to join" />
           {data === null && <p class="muted">Ask the subnet’s founders for the invitation.</p>}
@@ -188,16 +192,16 @@ export function EnterCard({ current, prizes }: EnteringProps) {
         {/* Without a button, the package comes through the visitor's own node. */}
         {!archive?.url && getData}
         <Step title="Test your entry" text={testing}>
-          <CommandLine text={testCommand(board, rival)} what="command to test" />
+          <CommandLine text={testCommand(subnet, board, "mine", rival)} what="command to test" />
         </Step>
         <Step
           title="Submit it"
           text={`This registers you and submits the entry${explain(payee)}. To win, it must ${goalOf(board)}.`}
         >
-          <CommandLine text={`ganglion submit${track} mine${payee}`} what="command to submit" />
+          <CommandLine text={submitCommand(subnet, board, `mine${payee}`)} what="command to submit" />
         </Step>
         <Step title="Get the verdict" text={verdict}>
-          <CommandLine text="ganglion submission status" what="command for the status" />
+          <CommandLine text={nodeCommand(subnet, "submission status")} what="command for the status" />
         </Step>
       </ol>
     </Card>

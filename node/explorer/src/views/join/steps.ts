@@ -1,7 +1,13 @@
 // The commands that lead from a competition's front page to a verdict.
 import type { Leaderboard, PackageStatus } from "../../api/types.ts";
 import { trackFlag } from "../tracks/tracks.ts";
-import { httpsUrl, shellWord } from "./text.ts";
+import { httpsUrl, nodeCommand, shellWord, type OfSubnet } from "./text.ts";
+
+/**
+ * Names a download's folder after its content, as the command `package download` does. With a fixed name,
+ * an earlier download from this or another subnet would be in the way.
+ */
+export const folderOf = (what: string, digest: string): string => shellWord(`${what}-${digest.slice(0, 12)}`);
 
 /**
  * The node's archives have no top directory, so they need one made for them. The marker keeps `ganglion dev`
@@ -11,10 +17,12 @@ import { httpsUrl, shellWord } from "./text.ts";
 export const unpack = (fileName: string, folder: string): string =>
   `mkdir ${folder} && touch ${folder}/.ganglion-download && tar -xf ${shellWord(fileName)} -C ${folder}`;
 
-export function downloadLeader({ track }: Leaderboard): string {
-  const which = track ? ` leader:${shellWord(track.name)}` : "";
-  return `ganglion submission download${which} --output leader`;
-}
+/** `which` is a uid, a winner's commitment, `leader` or `leader:TRACK`. */
+export const downloadEntry = (subnet: OfSubnet, which: string, folder: string): string =>
+  nodeCommand(subnet, `submission download ${shellWord(which)} --output ${folder}`);
+
+export const submitCommand = (subnet: OfSubnet, board: Leaderboard, words: string): string =>
+  nodeCommand(subnet, `submit${trackFlag(board)} ${words}`);
 
 export interface Link {
   name: string;
@@ -37,12 +45,13 @@ export function rivalOf({ leader }: Leaderboard, links: readonly Link[]): "leade
   return baselineOf(links) ? "baseline" : null;
 }
 
-const runEntry = (board: Leaderboard) => `ganglion dev --once${trackFlag(board)} --submission mine`;
-
-export const compareWith = (board: Leaderboard, path: string): string =>
-  `${runEntry(board)} --against ${shellWord(path)}`;
-
-export function testCommand(board: Leaderboard, rival: ReturnType<typeof rivalOf>): string {
-  if (rival === "leader") return `${runEntry(board)} --leader`;
-  return rival ? compareWith(board, rival) : runEntry(board);
+/** Runs the entry at `path`, and compares it with `rival`, which is "leader" or another entry's path. */
+export function testCommand(
+  subnet: OfSubnet,
+  board: Leaderboard,
+  path: string,
+  rival: string | null,
+): string {
+  const against = rival === "leader" ? " --leader" : rival ? ` --against ${shellWord(rival)}` : "";
+  return nodeCommand(subnet, `dev --once${trackFlag(board)} --submission ${path}${against}`);
 }

@@ -4,6 +4,7 @@ import type { Leaderboard, LeaderRow } from "../../api/types.ts";
 import {
   Card,
   classes,
+  CommandText,
   CopyButton,
   EpochLink,
   None,
@@ -13,6 +14,8 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
+import { downloadEntry, folderOf } from "../join/steps.ts";
+import type { OfSubnet } from "../join/text.ts";
 import {
   formatEpochs,
   formatPpm,
@@ -131,10 +134,9 @@ export function HistoryCard({ board }: { board: Leaderboard }) {
   );
 }
 
-const download = (commitment: string) => `ganglion submission download ${commitment} --output DIR`;
 const isDownloadable = (row: LeaderRow) => row.size !== null && !row.private;
 
-const COMMITMENTS: Column<LeaderRow>[] = [
+const commitmentColumns = (subnet: OfSubnet): Column<LeaderRow>[] => [
   MINER,
   { key: "since", label: "From", hide: "phone", render: (row) => <EpochLink epoch={row.since} /> },
   { key: "submission", label: "Commitment", render: (row) => <Submission {...row} /> },
@@ -144,7 +146,10 @@ const COMMITMENTS: Column<LeaderRow>[] = [
     hide: "phone",
     render: (row) =>
       row.commitment && isDownloadable(row) ? (
-        <CopyButton text={download(row.commitment)} what="download command" />
+        <CopyButton
+          text={downloadEntry(subnet, row.commitment, folderOf("leader", row.commitment))}
+          what="download command"
+        />
       ) : (
         <None />
       ),
@@ -152,16 +157,22 @@ const COMMITMENTS: Column<LeaderRow>[] = [
 ];
 
 export function CommitmentsCard({ board }: { board: Leaderboard }) {
+  const subnet = useSubnet();
   const rows = leadersOf(board);
   const [shown, paging] = usePage(rows, PAGE_SIZE, "commitments");
   if (shown.length === 0) return null;
   return (
     <Card title="Commitments" hint="The hashes by which the ledger knows the leaders’ entries.">
-      <Table label="Commitments" columns={COMMITMENTS} rows={shown} rowKey={(_, index) => index} />
+      <Table
+        label="Commitments"
+        columns={commitmentColumns(subnet)}
+        rows={shown}
+        rowKey={(_, index) => index}
+      />
       <Pager {...paging} />
       {rows.some(isDownloadable) && (
         <p class="hint">
-          Download an entry with <code>{download("COMMITMENT")}</code>.
+          Download an entry with <CommandText text={downloadEntry(subnet, "COMMITMENT", "DIR")} />.
         </p>
       )}
     </Card>

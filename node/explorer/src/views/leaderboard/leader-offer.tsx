@@ -1,15 +1,16 @@
 // How a visitor gets the leading entry, or when it will be able to.
-import { useBoard } from "../../api/hooks.ts";
+import { useBoard, useSubnet } from "../../api/hooks.ts";
 import type { LeaderDownload } from "../../api/types.ts";
 import { DownloadButton } from "../front/downloads.tsx";
-import { compareWith, downloadLeader, testCommand, unpack } from "../join/steps.ts";
+import { downloadEntry, folderOf, testCommand, unpack } from "../join/steps.ts";
 import { Command } from "./parts.tsx";
 import { privateUntil } from "./privacy.ts";
 
 /** Renders nothing without a leading entry. */
 export function LeaderOffer({ offer }: { offer: LeaderDownload | undefined }) {
   const board = useBoard();
-  const { leader } = board;
+  const subnet = useSubnet();
+  const { leader, track } = board;
   if (!leader?.commitment) return null;
   if (offer ? offer.state === "private" : leader.private) {
     return (
@@ -18,6 +19,9 @@ export function LeaderOffer({ offer }: { offer: LeaderDownload | undefined }) {
       </p>
     );
   }
+  const file = offer?.url ? offer.file_name : null;
+  const folder = folderOf("leader", leader.commitment);
+  const which = track ? `leader:${track.name}` : "leader";
   return (
     <div class="leader-offer">
       <DownloadButton of={offer} what="the leader" />
@@ -30,9 +34,9 @@ export function LeaderOffer({ offer }: { offer: LeaderDownload | undefined }) {
       <details>
         <summary>How to run it safely</summary>
         <p>Once you have joined, this compares your entry with it in the sandbox:</p>
-        <Command text={offer?.url ? compareWith(board, offer.file_name) : testCommand(board, "leader")} />
+        <Command text={testCommand(subnet, board, "mine", file ?? "leader")} />
         <p>This gives you its files to read, and runs none of them:</p>
-        <Command text={offer?.url ? unpack(offer.file_name, "leader") : downloadLeader(board)} />
+        <Command text={file ? unpack(file, folder) : downloadEntry(subnet, which, folder)} />
       </details>
     </div>
   );

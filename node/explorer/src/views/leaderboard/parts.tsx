@@ -1,7 +1,17 @@
 // Small pieces that the leaderboard shares with other views.
 import { useBoard, useBoards } from "../../api/hooks.ts";
 import type { QueueRow } from "../../api/types.ts";
-import { Badge, CopyButton, formatBytes, Hash, Named, None, Sentence, UidLink } from "../../ui/index.ts";
+import {
+  Badge,
+  CommandText,
+  CopyButton,
+  formatBytes,
+  Hash,
+  Named,
+  None,
+  Sentence,
+  UidLink,
+} from "../../ui/index.ts";
 import { formatTrueLead, leadCap, placeOf, type Compared, type Label } from "./contest.ts";
 import "./leaderboard.css";
 
@@ -66,13 +76,7 @@ export function Submission({ commitment, size }: { commitment: string | null; si
 export function Command({ text }: { text: string }) {
   return (
     <span class="command">
-      <code>
-        {text.split(" ").map((word) => (
-          <>
-            <span class="nowrap">{word}</span>{" "}
-          </>
-        ))}
-      </code>
+      <CommandText text={text} />
       <CopyButton text={text} what="command" />
     </span>
   );

@@ -16,6 +16,7 @@ import {
   type Column,
   type Tone,
 } from "../../ui/index.ts";
+import { submitCommand } from "../join/steps.ts";
 import { formatEpochs, leadEnd } from "./contest.ts";
 import { Command, Estimate, Lead, Who } from "./parts.tsx";
 
@@ -30,6 +31,7 @@ function Wait(row: QueueRow) {
 
 export function QueueCard({ board }: { board: Leaderboard }) {
   const ownUid = useStatus().uid;
+  const subnet = useSubnet();
   const [shown, paging] = usePage(board.queue, PAGE_SIZE, "queue");
   return (
     <Card
@@ -38,7 +40,7 @@ export function QueueCard({ board }: { board: Leaderboard }) {
     >
       {shown.length === 0 ? (
         <Empty title="The queue is empty">
-          Enter with <Command text="ganglion submit PATH" />
+          Enter with <Command text={submitCommand(subnet, board, "PATH")} />
         </Empty>
       ) : (
         <ol class="pending" aria-label="Queue">

@@ -18,6 +18,7 @@ import {
   useSort,
   type Column,
 } from "../../ui/index.ts";
+import { NodeCommand } from "../join/commands.tsx";
 
 function Connection({ connected, relayed }: Peer) {
   if (!connected) return <Badge>Not connected</Badge>;
@@ -126,7 +127,7 @@ export function PeersCard({ peers }: { peers: Peer[] }) {
     return (
       <Card title="Peers">
         <Empty title="This node knows no peers">
-          It needs the address of another node of this subnet. <code>ganglion doctor</code> checks the
+          It needs the address of another node of this subnet. <NodeCommand words="doctor" /> checks the
           connection.
         </Empty>
       </Card>

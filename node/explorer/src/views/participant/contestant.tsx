@@ -55,7 +55,7 @@ function Figures({ row, epoch }: Profile) {
 
 export function Contestant({ profile }: { profile: Profile }) {
   const board = useBoard();
-  const { standing, timing, next } = entryOf(board, profile.row.uid, useSubnet().epoch_ms);
+  const { standing, timing, next } = entryOf(board, profile.row.uid, useSubnet());
   const fault = profile.standing && zeroScore(profile.standing, board);
   return (
     <>

@@ -1,5 +1,7 @@
 // A contestant's three questions: am I better, when will I know, and what do I do next?
-import type { ChallengerRow, Leaderboard, QueueRow, VerdictRow } from "../../api/types.ts";
+import type { ChallengerRow, Leaderboard, QueueRow, Subnet, VerdictRow } from "../../api/types.ts";
+import { rivalOf, submitCommand, testCommand } from "../join/steps.ts";
+import type { OfSubnet } from "../join/text.ts";
 import {
   formatEpochs,
   formatTrueLead,
@@ -10,7 +12,6 @@ import {
   comparesScores,
   outlook,
 } from "../leaderboard/contest.ts";
-import { trackFlag } from "../tracks/tracks.ts";
 import type { Finding } from "./finding.ts";
 
 /** The texts are sentences in which backticks mark commands. */
@@ -20,16 +21,16 @@ export interface Entry {
   next: Finding;
 }
 
-const submit = (board: Leaderboard) => `\`ganglion submit${trackFlag(board)} PATH\``;
+type TimedSubnet = Pick<Subnet, "subnet" | "epoch_ms">;
 
-function testIt(board: Leaderboard): string {
-  const against = board.leader && !board.leader.private ? " --leader" : "";
-  return `\`ganglion dev --once${trackFlag(board)} --submission PATH${against}\``;
+function testAndSubmit(board: Leaderboard, subnet: OfSubnet): string {
+  const test = testCommand(subnet, board, "PATH", rivalOf(board, []));
+  return `\`${test}\`, then run \`${submitCommand(subnet, board, "PATH")}\``;
 }
 
-const improve = (board: Leaderboard): Finding => ({
+const improve = (board: Leaderboard, subnet: OfSubnet): Finding => ({
   title: "Submit a better entry",
-  text: `It must ${goalOf(board)}. Test it with ${testIt(board)}, then run ${submit(board)}.`,
+  text: `It must ${goalOf(board)}. Test it with ${testAndSubmit(board, subnet)}.`,
 });
 
 function queued(row: QueueRow, board: Leaderboard, epochMs: number): Entry {
@@ -82,23 +83,23 @@ function onTrial(row: ChallengerRow, board: Leaderboard): Entry {
   };
 }
 
-function decided(row: VerdictRow, board: Leaderboard, epochMs: number): Entry {
+function decided(row: VerdictRow, board: Leaderboard, subnet: TimedSubnet): Entry {
   const lead = formatTrueLead(row, leadCap(board));
   const age = board.epoch - row.decided_at;
-  const when = age > 0 ? `${formatEpochs(age, epochMs)} ago` : "just now";
+  const when = age > 0 ? `${formatEpochs(age, subnet.epoch_ms)} ago` : "just now";
   const timing = {
     title: "It is decided",
     text: `It ${row.status === "lost" ? "lost" : "won"} ${when}, in epoch ${row.decided_at}.`,
   };
   if (row.status === "lost") {
     const text = board.leader ? `Its lead was ${lead} when its trial ended.` : "It did not win its trial.";
-    return { standing: { title: "No: it lost", text }, timing, next: improve(board) };
+    return { standing: { title: "No: it lost", text }, timing, next: improve(board, subnet) };
   }
   if (row.status !== "leading") {
     const end = leadEnd(row, board);
     const ended = end ? `ended in epoch ${end}` : "has ended";
     const standing = { title: "No longer", text: `It won its trial, but its lead ${ended}.` };
-    return { standing, timing, next: improve(board) };
+    return { standing, timing, next: improve(board, subnet) };
   }
   const rival = board.challengers.find(({ epochs }) => epochs > 0);
   const threat = rival
@@ -115,20 +116,20 @@ function decided(row: VerdictRow, board: Leaderboard, epochMs: number): Entry {
   };
 }
 
-export function entryOf(board: Leaderboard, uid: number, epochMs: number): Entry {
+export function entryOf(board: Leaderboard, uid: number, subnet: TimedSubnet): Entry {
   const isOwn = (row: { uid: number }) => row.uid === uid;
   const waiting = board.queue.find(isOwn);
-  if (waiting) return queued(waiting, board, epochMs);
+  if (waiting) return queued(waiting, board, subnet.epoch_ms);
   const trial = board.challengers.find(isOwn);
   if (trial) return onTrial(trial, board);
   const verdict = board.decided.find(isOwn);
-  if (verdict) return decided(verdict, board, epochMs);
+  if (verdict) return decided(verdict, board, subnet);
   return {
     standing: { title: "It has no entry", text: `To win, an entry must ${goalOf(board)}.` },
     timing: { title: "After an entry’s trial", text: board.win_time?.text ?? "Trials start in turn." },
     next: {
       title: "Enter the competition",
-      text: `Test an entry with ${testIt(board)}, then run ${submit(board)}.`,
+      text: `Test an entry with ${testAndSubmit(board, subnet)}.`,
     },
   };
 }

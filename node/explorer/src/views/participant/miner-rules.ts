@@ -11,13 +11,17 @@ import {
   validates,
   type Validator,
 } from "../epoch/matrix.ts";
+import { nodeCommand } from "../join/text.ts";
 import { burnedPay, burnUid, hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 import { paidByLeaderRule, streakAdvice } from "./payout-rules.ts";
-import { paidOnTrack, RETIRED } from "./track-rules.ts";
+import { paidOnTrack, retired } from "./track-rules.ts";
 
-type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal" | "external_weights">;
+type Rules = Pick<
+  Subnet,
+  "subnet" | "kappa" | "score_power" | "alpha" | "commit_reveal" | "external_weights"
+>;
 
 const OWN_PROGRAMS = "The validators’ own programs decide how results become weights.";
 
@@ -93,14 +97,14 @@ function paid(standing: Standing, board?: Leaderboard): Finding {
   };
 }
 
-function missingValidators(standing: Standing, { external_weights }: Rules, least = 0): Finding | undefined {
+function missingValidators(standing: Standing, rules: Rules, least = 0): Finding | undefined {
   const silent = counted(standing).filter(
     (one) => one.shares.size > 0 && shareOf(one, standing.result) === 0,
   );
   if (silent.length === 0) return undefined;
-  const check = external_weights
+  const check = rules.external_weights
     ? "Check that their programs reach the miner, and how they score it."
-    : `Either its answers do not arrive there in time, or they score ${least > 0 ? `below ${least / 1e6} on average` : 0}. On the miner’s node, “ganglion doctor” and the round report show which.`;
+    : `Either its answers do not arrive there in time, or they score ${least > 0 ? `below ${least / 1e6} on average` : 0}. On the miner’s node, “${nodeCommand(rules, "doctor")}” and the round report show which.`;
   return {
     title: "Get a score from every validator",
     text: `It has no weight from ${named(silent)}, with ${stakeOf(silent)}. ${check}`,
@@ -189,7 +193,7 @@ export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboar
     };
     return { reasons: [paid(standing, board)], advice: [advice] };
   }
-  if (board?.track?.share_ppm === 0) return RETIRED;
+  if (board?.track?.share_ppm === 0) return retired(rules);
   if (board && isCompetition(board)) return assessEntrant(standing, rules, board);
   const goal =
     board && hasLeaderRule(board)

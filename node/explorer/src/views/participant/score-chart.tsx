@@ -19,17 +19,20 @@ export function ScoreChart({ points }: { points: { epoch: number; score: number 
   );
 }
 
-/** What this node's own validator gave a miner. Renders nothing before its first score. */
+/** What this node's own validator gave a miner. Renders nothing before its first revealed score. */
 export function GivenScoresCard({ rounds, hotkey }: { rounds: Rounds["rounds"]; hotkey: string }) {
   const points = rounds.toReversed().map(({ epoch, validator }) => ({
     epoch,
     score: validator?.miners.find((miner) => miner.hotkey === hotkey)?.score ?? null,
   }));
-  // The newest rounds are not scored yet, which is not a gap.
+  // The newest rounds are not scored or not revealed yet, which is not a gap.
   while (points.at(-1)?.score === null) points.pop();
   if (points.length === 0) return null;
   return (
-    <Card title="Scores" hint="What this node’s validator gave this miner in its latest rounds.">
+    <Card
+      title="Scores"
+      hint="What this node’s validator gave this miner. A round appears once its weights are revealed."
+    >
       <ScoreChart points={points} />
     </Card>
   );

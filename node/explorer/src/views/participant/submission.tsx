@@ -23,6 +23,8 @@ import {
   type Column,
 } from "../../ui/index.ts";
 import { useOffers } from "../front/downloads.tsx";
+import { downloadEntry, folderOf } from "../join/steps.ts";
+import { nodeCommand } from "../join/text.ts";
 import { formatEpochs, formatLead, formatMetric, formatScore, WITHHELD } from "../leaderboard/contest.ts";
 import { CountedEpochs } from "../leaderboard/gauges.tsx";
 import { Command, sourceOf, Submission } from "../leaderboard/parts.tsx";
@@ -105,12 +107,13 @@ function Reports({ submission, validators, holding_stake_rao, total_stake_rao }:
   );
 }
 
-function Access({ uid, private: isPrivate, released_at, status }: SubmissionDetail) {
+function Access({ uid, commitment, private: isPrivate, released_at, status }: SubmissionDetail) {
+  const subnet = useSubnet();
   const offer = useOffers(status === "leading").leader;
   if (!isPrivate) {
     return (
       <Fact label="Download" hint="Run another miner’s code only in the sandbox.">
-        <Command text={`ganglion submission download ${Number(uid)} --output submission`} />
+        <Command text={downloadEntry(subnet, String(uid), folderOf("submission", commitment))} />
       </Fact>
     );
   }
@@ -187,6 +190,7 @@ export function RecordCard({ uid }: { uid: number }) {
 
 /** Renders nothing for a miner without a submission. */
 export function SubmissionCards({ uid }: { uid: number }) {
+  const subnet = useSubnet();
   const isPrivate = useNode().access === "full";
   const exists = useHasEntry(uid);
   const detail = useApi<SubmissionDetail>(exists ? `v1/submissions/${uid}` : null);
@@ -207,7 +211,7 @@ export function SubmissionCards({ uid }: { uid: number }) {
         ) : (
           <p>
             This address does not query validators. Ask through your own node with{" "}
-            <Command text={`ganglion submission status ${uid}`} />
+            <Command text={nodeCommand(subnet, `submission status ${uid}`)} />
           </p>
         )}
       </Card>

@@ -1,14 +1,21 @@
 // A miner's pay in a subnet with tracks (docs/spec/tracks.md).
 import type { TrackRule } from "../../api/types.ts";
+import { nodeCommand, type OfSubnet } from "../join/text.ts";
 import { trackTerms } from "../tracks/tracks.ts";
 import { units, type Assessment, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 import { paidByLeaderRule } from "./payout-rules.ts";
 
-export const RETIRED: Assessment = {
+export const retired = (subnet: OfSubnet): Assessment => ({
   reasons: [{ title: "Its track is retired", text: "Validators no longer score it." }],
-  advice: [{ title: "Switch to another track", text: "Run “ganglion set-track NAME”.", urgent: true }],
-};
+  advice: [
+    {
+      title: "Switch to another track",
+      text: `Run “${nodeCommand(subnet, "set-track NAME")}”.`,
+      urgent: true,
+    },
+  ],
+});
 
 export function paidOnTrack(standing: Standing, track: TrackRule): Finding {
   const { result, detail } = standing;

@@ -1,5 +1,6 @@
 import { useStore } from "../../api/store.ts";
 import { Field } from "../../ui/index.ts";
+import { NodeCommand } from "../join/commands.tsx";
 import { apiKey } from "./api-key.ts";
 
 /** Appears once the node has asked for a key. */
@@ -16,8 +17,8 @@ export function KeyField({ onEnter }: { onEnter: () => void }) {
         label="API key"
         hint={
           <>
-            This gateway needs a key from its operator (<code>ganglion api-key</code>). The page keeps it in
-            memory only.
+            This gateway needs a key from its operator (<NodeCommand words="api-key create NAME" />
+            ). The page keeps it in memory only.
           </>
         }
       >

@@ -1,7 +1,9 @@
 // Every prize that validators report, with its state and who says so.
+import { useSubnet } from "../../api/hooks.ts";
 import type { PrizeEntry } from "../../api/types.ts";
 import { Card, Hash, plural, Sentence, Text } from "../../ui/index.ts";
 import { CommandLine } from "../join/commands.tsx";
+import { nodeCommand } from "../join/text.ts";
 import { CheckBadge, StateBadge } from "./parts.tsx";
 import { byImportance } from "./prizes.ts";
 
@@ -28,6 +30,7 @@ function Prize(prize: PrizeEntry) {
 }
 
 export function PrizesCard({ prizes }: { prizes: PrizeEntry[] }) {
+  const command = nodeCommand(useSubnet(), "prize show --rpc URL");
   if (prizes.length === 0) return null;
   const shown = byImportance(prizes).slice(0, PRIZES_SHOWN);
   const hidden = prizes.length - shown.length;
@@ -41,9 +44,10 @@ export function PrizesCard({ prizes }: { prizes: PrizeEntry[] }) {
           {hidden > 0 && <p class="hint">The command lists {plural(hidden, "more prize")}.</p>}
         </div>
         <div class="prize">
-          <CommandLine text="ganglion prize show --rpc URL" what="command to check the prize" />
+          <CommandLine text={command} what="command to check the prize" />
           <p class="hint">
-            Check it yourself, where URL is a node of the chain that you trust. The contract is unaudited.
+            Once you have joined, check it yourself, where URL is a node of the chain that you trust. The
+            contract is unaudited.
           </p>
         </div>
       </div>

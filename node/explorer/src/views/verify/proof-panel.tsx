@@ -5,6 +5,7 @@ import { parseIndex, setQuery, useParam, useQuery } from "../../app/router.ts";
 import { Bar, Card, Empty, Field, formatPercent, Notice, Segmented, sentence } from "../../ui/index.ts";
 import { parseCheckpoint } from "../../verify/checkpoint.ts";
 import type { Progress } from "../../verify/pacer.ts";
+import { NodeCommand } from "../join/commands.tsx";
 import type { PayoutQuery } from "./fetch-proof.ts";
 import { FilePicker } from "./files.tsx";
 import { useProofJob, type Job } from "./proof-job.ts";
@@ -160,7 +161,7 @@ export function ProofPanel() {
           <div class="stack">
             <PayoutForm asked={asked} onAsk={ask} />
             <FilePicker label="Proof file" onFiles={(files) => void openFiles(files)}>
-              Choose or drop the output of <code>ganglion epoch prove</code>.
+              Choose or drop the output of <NodeCommand words="epoch prove EPOCH HOTKEY" />.
             </FilePicker>
             <PasteForm onFile={open} />
           </div>

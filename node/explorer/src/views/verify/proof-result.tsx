@@ -3,6 +3,7 @@ import { links } from "../../app/router.ts";
 import {
   Amount,
   Card,
+  CommandText,
   clean,
   EpochLink,
   Fact,
@@ -20,6 +21,7 @@ import { encodeAddress } from "../../verify/address.ts";
 import { toHex } from "../../verify/bytes.ts";
 import type { Proven, ProvenEraPay, ProvenPayout } from "../../verify/proven.ts";
 import { Refusal } from "../../verify/refusal.ts";
+import { nodeCommand } from "../join/text.ts";
 import { StandingsCard } from "../leaderboard/standings.tsx";
 import { FactorWithStatus } from "../marking/factor.tsx";
 import { statusOf } from "../marking/status.ts";
@@ -160,7 +162,9 @@ function ProvenStandings({ proven: { payout, cut } }: { proven: Proven & ProvenP
   return payout && <StandingsCard outcome={payout} hint="Read from the proof itself." linked={isLocal} />;
 }
 
-function Limits({ origin, isBackward }: { origin: Origin; isBackward: boolean }) {
+function Limits({ cut, origin, isBackward }: { cut: Proven["cut"]; origin: Origin; isBackward: boolean }) {
+  // A proof from a file can be of another subnet than this page's.
+  const replay = nodeCommand({ subnet: toHex(cut.subnet) }, "epoch replay EPOCH");
   return (
     <NotChecked command="ganglion verify">
       <li>
@@ -171,7 +175,7 @@ function Limits({ origin, isBackward }: { origin: Origin; isBackward: boolean })
       </li>
       <li>
         <strong>Execution.</strong> The proof shows what was certified, not that it follows from the weights.{" "}
-        <code>ganglion epoch replay</code> recomputes that.
+        <CommandText text={replay} /> recomputes that.
       </li>
       <li>
         <strong>Data availability.</strong> The items behind the cuts may no longer be retrievable.
@@ -206,7 +210,7 @@ export function ProofResult({ outcome }: { outcome: Outcome }) {
       <ProvenRow proven={result} file={file} />
       {"payout" in result && <ProvenStandings proven={result} />}
       {steps}
-      <Limits origin={origin} isBackward={basis !== undefined && "leaves" in basis.proof} />
+      <Limits cut={result.cut} origin={origin} isBackward={basis !== undefined && "leaves" in basis.proof} />
     </>
   );
 }

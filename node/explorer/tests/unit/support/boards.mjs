@@ -92,3 +92,5 @@ export const board = (mode, fields) => ({
   ranking: ranking([]),
   ...fields,
 });
+
+export const SUBNET_ID = "58b5b65f".padEnd(64, "0");
