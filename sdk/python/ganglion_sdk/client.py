@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, TypeVar, overload
@@ -63,7 +64,8 @@ class Client:
 
     Args:
         url: The node's API address, with or without `http://`.
-        token: The node's API token. Only routes that change node state need it.
+        token: The node's API token. Routes that change node state need it, and so does reading
+            scores that are not revealed yet.
         token_file: A file that contains the token.
         subnet: The subnet id that receipts must name. Default: the one the node reports.
         timeout: Seconds to wait for a response, on top of a task's own timeout.
@@ -196,16 +198,20 @@ class Client:
         return converter(output_type, "output", PACKED.values)(output)
 
     def get(self, path: str, **query: str | int | None) -> Any:
-        """Returns the JSON response of any GET route."""
+        """Returns the JSON response of any GET route, asked with the token if there is one."""
+        token = None
+        # A user who may not read the token's file still gets what the node shows to everyone.
+        with suppress(OSError):
+            token = self._read_token()
         given = urlencode({name: value for name, value in query.items() if value is not None})
-        return self._request("GET", f"{path}?{given}" if given else path)
+        return self._request("GET", f"{path}?{given}" if given else path, token=token)
 
     def post(self, path: str, body: Any) -> Any:
         """Sends `body` to any POST route, with the token if there is one."""
-        token = self._token
-        if self._token_file is not None:
-            token = read_small(self._token_file)
-        return self._request("POST", path, _json.encode(body), token=token)
+        return self._request("POST", path, _json.encode(body), token=self._read_token())
+
+    def _read_token(self) -> str | None:
+        return self._token if self._token_file is None else read_small(self._token_file)
 
     def _answer(self, raw: dict[str, Any], input_json: bytes, verify: bool) -> Answer:
         receipt = None

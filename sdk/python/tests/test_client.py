@@ -48,14 +48,24 @@ def server():
         yield server
 
 
-def test_the_token_is_sent_only_with_post_and_never_redirected(server):
+def test_the_token_is_sent_with_get_and_post_and_never_redirected(server):
     server.routes["/v1/ops"] = (307, {})
     client = Client(server.address, token="secret-secret-secret\n")
     client.status()
     with pytest.raises(ApiError, match="HTTP 307"):
         client.post("/v1/ops", {})
-    assert [token for _, token, _ in server.requests] == [None, "Bearer secret-secret-secret"]
+    assert [token for _, token, _ in server.requests] == ["Bearer secret-secret-secret"] * 2
     assert "secret" not in repr(client)
+
+
+def test_a_get_needs_no_token_file_but_uses_one_that_appears(server, tmp_path):
+    (tmp_path / "api.addr").write_text(server.address)
+    server.routes["/v1/rounds"] = (200, {})
+    client = Client.from_data_dir(tmp_path)
+    client.rounds()
+    (tmp_path / "api.token").write_text("secret-secret-secret")
+    client.rounds()
+    assert [token for _, token, _ in server.requests] == [None, "Bearer secret-secret-secret"]
 
 
 def test_a_token_file_may_have_a_tilde_and_a_byte_order_mark(server, tmp_path, monkeypatch):

@@ -82,9 +82,11 @@ class MockNode:
     def answer(self, method, path, token, body):
         if self.refusals:
             return self.refusals.pop(0)
-        if method == "POST":
-            if path != "/v1/weights" or token != f"Bearer {TOKEN}":
-                return 401, "invalid token"
+        if path == "/v1/weights" and token != f"Bearer {TOKEN}":
+            return 401, "invalid token"
+        if path == "/v1/weights" and method == "GET":
+            return 200, {"entries": [{}]}
+        if path == "/v1/weights":
             self.posted.append(json.loads(body))
             return 200, {"from_epoch": 6, "entries": [{}], "dropped": self.dropped}
         if path == "/v1/status":

@@ -6,7 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from ganglion_bittensor import _adapt, _endpoint, cli
+from ganglion_bittensor._node import Node
 from ganglion_bittensor._settings import URL_VARIABLE, VARIABLE, Settings
+from ganglion_bittensor.errors import NodeError
 from launcher_support import NOWHERE, serving
 
 
@@ -96,3 +98,10 @@ def test_wrong_setups_name_the_cause(net, started, capsys, monkeypatch, tmp_path
     ):
         monkeypatch.setattr(_adapt.metadata, "version", lambda _, version=version: version)
         fails(2, f"bittensor {version} is not supported", api, *options)
+
+
+def test_the_nodes_token_is_sent_with_reads(tmp_path):
+    with serving(tmp_path) as node:
+        assert Node(Settings(node.url, str(node.token_file))).get("/v1/weights")["entries"]
+        with pytest.raises(NodeError, match="invalid token"):
+            Node(Settings(node.url)).get("/v1/weights")
