@@ -4,13 +4,14 @@ pub use crate::catch_up::guard::Guidance;
 pub use crate::catch_up::vouching::Doubt;
 pub use crate::close::marks::{LOCAL_RESTORED, LOCAL_RESUMED};
 pub use crate::close::signing_state::SigningState;
+pub use crate::close::voting::{LAUNCH_MS, RESTART_WAIT_MS};
 pub use crate::context::Routes;
 pub use crate::draft::{Draft, sign_certificate};
 pub use crate::event::Event;
 pub use crate::lag::{Cause as LagCause, Lag, Stall, Stalls};
 pub use crate::participant::hosting::{
-    LOCAL_MARKS, awaits_guidance, disable_takeover_wait, guard_history, is_lean, is_mute,
-    lacks_votes, marks_epoch, restore_answers, restore_marks, resume_mark,
+    LOCAL_MARKS, awaits_guidance, disable_restart_wait, disable_takeover_wait, guard_history,
+    is_lean, is_mute, lacks_votes, marks_epoch, restore_answers, restore_marks, resume_mark,
 };
 pub use crate::round::activity::Freshness;
 pub use crate::round::backoff::Backoff;

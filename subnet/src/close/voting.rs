@@ -22,6 +22,10 @@
 //! is not created while the node listens for messages that an earlier process may have signed. If it
 //! restarts in the meantime, it finds no log and listens again.
 //!
+//! A validator that is a quorum by itself could certify a second history from an old copy of its disk,
+//! which looks like a restart. It therefore stays in `Probing` or `Listening` until a peer vouches for
+//! its last cut, or for [`RESTART_WAIT_MS`].
+//!
 //! In every state, a node signs nothing in an epoch that a peer has proved certified. That, listening
 //! and the takeover are the only protections against a copied or rolled-back disk.
 
@@ -35,6 +39,13 @@ use crate::catch_up::vouching::{Doubt, Vouching};
 use crate::context::Context;
 use crate::effect::{Effect, Halt, Timer};
 use crate::event::Event;
+
+/// How long a validator that is a quorum by itself waits for a peer after a start. Peers redial it
+/// within 30 s. The wait must end, because a subnet may have no other node, and registering one needs
+/// a cut. It cannot depend on the ledger having miners, because an old ledger is the one that lacks them.
+pub const RESTART_WAIT_MS: u64 = 35_000;
+/// The time after genesis in which a first start counts as part of the launch.
+pub const LAUNCH_MS: u64 = 10 * 60_000;
 
 /// The data that the store recovered from the previous process.
 #[derive(Clone, Debug, Default)]
@@ -123,6 +134,10 @@ pub(crate) struct SlashingProtection {
     /// Until this time on the monotonic clock, fetching an epoch that this node did not witness
     /// means that its key may have signed elsewhere.
     unsure_until: u64,
+    /// The length of the wait of a validator that is a quorum by itself.
+    pub(crate) restart_wait: u64,
+    /// The time on the monotonic clock at which that wait ends.
+    alone_from: u64,
     /// The epoch of an intact log that this node has yet to reach, as after an import.
     later_log: Option<Epoch>,
     /// The last epoch in which a previous process may have signed without a record here.
@@ -154,6 +169,8 @@ impl SlashingProtection {
         Self {
             voting,
             unsure_until: 0,
+            restart_wait: RESTART_WAIT_MS,
+            alone_from: 0,
             later_log,
             unrecorded_through,
             resumed: None,
@@ -171,6 +188,14 @@ impl SlashingProtection {
     pub(crate) fn needs_peer(&mut self, ctx: &Context, is_level: bool) -> bool {
         let stays_level = self.vouching.stays_level(ctx, is_level);
         self.vouching.is_waiting() && !stays_level && !self.is_resumed(ctx)
+    }
+
+    /// Returns when to check again, if this node is a quorum by itself and still waits for its peers
+    /// to show it any later epochs.
+    pub(crate) fn next_check_alone(&self, ctx: &Context) -> Option<u64> {
+        let now = ctx.now().mono;
+        let waits = now < self.alone_from && is_quorum_alone(ctx) && !self.is_resumed(ctx);
+        waits.then(|| self.alone_from.min(now.saturating_add(probe_time(ctx))))
     }
 
     pub(crate) fn restore_proof(&mut self, mark: &[u8]) {
@@ -308,6 +333,12 @@ impl SlashingProtection {
         self.takeover.on_started(ctx);
 
         let Voting::Idle(start) = self.voting.clone() else { return };
+        let is_launch = first && (!late || (start == Start::Unlogged && age <= LAUNCH_MS));
+        if !is_launch {
+            self.alone_from = ctx.now().mono.saturating_add(self.restart_wait);
+        }
+
+        let waits_alone = self.next_check_alone(ctx).is_some();
         match start {
             Start::Whole if self.later_log.is_some() => self.mute_through(ctx, ctx.closing()),
             Start::Torn(epoch) => self.mute_through(ctx, epoch),
@@ -315,7 +346,7 @@ impl SlashingProtection {
             _ if self.takeover.is_waiting() && ctx.is_validator() => self.listen(ctx, true),
             Start::Unknown if ctx.is_validator() => self.listen(ctx, true),
             Start::Unlogged if ctx.is_validator() && (late || !first) => self.listen(ctx, true),
-            Start::Whole if ctx.is_validator() && !first => self.probe(ctx),
+            Start::Whole if ctx.is_validator() && (!first || waits_alone) => self.probe(ctx),
             Start::Unknown | Start::Unlogged | Start::Whole => self.begin_signing(ctx),
         }
     }

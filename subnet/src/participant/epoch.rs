@@ -84,11 +84,16 @@ impl Participant {
         let behind =
             !self.ctx.witnessed_last_close() && self.sync.is_behind(self.ctx.state().epoch());
         let is_unseen = is_cut_off(&self.ctx) || self.sync.guard.is_waiting(&self.ctx);
-        let needs_peer = self.signing.needs_peer(&self.ctx, self.sync.is_level(&self.ctx))
-            || self.signing.is_proven(&self.ctx);
+        let is_level = self.sync.is_level(&self.ctx);
+        let needs_peer =
+            self.signing.needs_peer(&self.ctx, is_level) || self.signing.is_proven(&self.ctx);
         if is_unseen || needs_peer || (self.signing.may_have_signed_unrecorded() && behind) {
             self.signing.takeover.set_listened(false);
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
+        }
+
+        if !is_level && let Some(at) = self.signing.next_check_alone(&self.ctx) {
+            return self.ctx.set_timer(Timer::Listen, at);
         }
 
         let overdue = self.close.overdue(&self.ctx);

@@ -64,6 +64,12 @@ pub const fn disable_takeover_wait(participant: &mut Participant) {
     participant.signing.takeover.disable();
 }
 
+/// Lets a validator that is a quorum by itself sign after a restart without waiting for its peers. This
+/// is for testnets, whose keys are thrown away. Call this before the first step.
+pub const fn disable_restart_wait(participant: &mut Participant) {
+    participant.signing.restart_wait = 0;
+}
+
 /// Makes a participant wait for [guidance](crate::internal::Guidance) before it stores cuts that
 /// departed keys could have certified, or any cut if `is_stopped`. Call this before the first step.
 pub fn guard_history(

@@ -1,7 +1,7 @@
 //! Validators that have lost epochs which they signed: who may vouch for them, and what proves that
 //! an epoch is certified.
 
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED, RESTART_WAIT_MS};
 use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::Epoch;
 
@@ -66,6 +66,35 @@ fn only_a_registered_peer_that_kept_its_data_vouches() {
     }
 }
 
+/// Returns how long a sole validator that has just started takes to sign.
+fn time_to_sign(cluster: &mut Cluster) -> u64 {
+    let started = cluster.now;
+    assert!(signs(cluster, 0));
+    cluster.now - started
+}
+
+#[test]
+fn a_sole_validator_waits_for_a_peer_after_a_restart_but_not_for_ever() {
+    let mut alone = stopped(1, &[100]);
+    alone.start(0);
+    let waited = time_to_sign(&mut alone);
+    assert!((RESTART_WAIT_MS..RESTART_WAIT_MS + EPOCH_MS).contains(&waited), "{waited}");
+
+    let mut with_miner = stopped(1, &[100]);
+    [1, 0].into_iter().for_each(|at| with_miner.start(at));
+    assert!(time_to_sign(&mut with_miner) < RESTART_WAIT_MS / 2);
+}
+
+#[test]
+fn a_sole_validator_on_an_old_disk_learns_the_later_epochs_from_a_late_peer() {
+    let mut cluster = stopped(1, &[100]);
+    start_from(&mut cluster, 0, 3, None);
+    cluster.run_until(RESTART_WAIT_MS - 5_000, |_| false);
+    cluster.start(1);
+    assert!(cluster.run_to_epoch(&[0, 1], LAST + 2, 20 * EPOCH_MS));
+    cluster.assert_one_cut_per_epoch();
+}
+
 #[test]
 fn a_node_without_epochs_vouches_for_nobody() {
     let mut cluster = stopped(2, &[100]);
@@ -116,8 +145,8 @@ fn a_proven_epoch_is_not_signed_again() {
 fn a_proof_stops_a_signing_validator_until_its_source_is_given_up() {
     let mut cluster = stopped(5, &[100]);
     start_from(&mut cluster, 0, 2, None);
-    // It has no signing record, so it waits until its epoch is overdue.
-    assert!(cluster.run_until(3 * EPOCH_MS, |cluster| cluster.host(0).signing));
+    // It has no signing record, so it waits until its epoch is overdue, and for its peers.
+    assert!(cluster.run_until(RESTART_WAIT_MS + EPOCH_MS, |cluster| cluster.host(0).signing));
     cluster.disk(1).items_from = LAST;
     cluster.start(1);
     assert!(!cluster.run_to_epoch(&[0], 4, 6 * EPOCH_MS));
