@@ -214,7 +214,7 @@ fn text(seeds: &mut Seeds) {
     ] {
         put(seeds, "testnet_toml", file);
     }
-    put(seeds, "package_toml", include_str!("../../node/template/ganglion.toml"));
+    put(seeds, "package_toml", include_str!("../../node/template/task/ganglion.toml"));
     let row = "0,".repeat(64) + "7\n";
     put(seeds, "digits_data", gzip(&row.repeat(3)));
     let vectors = TEXTS.iter().filter(|(target, _)| *target == "yuma_file");

@@ -5,13 +5,10 @@ use std::path::Path;
 
 use ganglion_storage::internal::{read_local, write_local};
 use ganglion_storage::{Reader, Recovered, Store, StoreError};
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_subnet::internal::{Doubt, LAUNCH_MS, LOCAL_RESTORED};
 use ganglion_types::Manifest;
 
 use crate::restart::is_fresh;
-
-/// The time after genesis in which an empty data directory counts as part of the launch.
-const LAUNCH_MS: u64 = 10 * 60_000;
 
 /// Set from a start after a loss of data until the node sees an epoch close. A peer can end the wait
 /// sooner, but only for this subnet: the lost data may have gone on to a successor.
@@ -76,18 +73,16 @@ pub fn is_late_and_empty(
         && now.saturating_sub(manifest.genesis_time) > LAUNCH_MS)
 }
 
-/// Applies the setting `wait_if_empty` to a node that [`is_late_and_empty`], and returns whether it
-/// waits for a peer.
+/// Applies the setting `wait_if_empty` to a node that [`is_late_and_empty`].
 ///
 /// # Errors
 /// Returns any error from the store.
-pub fn mark_empty(store: &mut Store, wait_if_empty: bool) -> Result<bool, StoreError> {
-    match stored(store.reader())? {
-        Some(Doubt::Restored) => return Ok(true),
-        Some(Doubt::Accepted) => return Ok(false),
-        _ if wait_if_empty => store.put_local(LOCAL_RESTORED, &Doubt::Empty.to_bytes())?,
-        Some(Doubt::Empty) => store.put_local(LOCAL_RESTORED, &Doubt::Copied.to_bytes())?,
-        Some(Doubt::Copied) | None => {}
-    }
-    Ok(wait_if_empty)
+pub fn mark_empty(store: &mut Store, wait_if_empty: bool) -> Result<(), StoreError> {
+    let doubt = match stored(store.reader())? {
+        Some(Doubt::Restored | Doubt::Accepted) => return Ok(()),
+        _ if wait_if_empty => Doubt::Empty,
+        Some(Doubt::Empty) => Doubt::Copied,
+        Some(Doubt::Copied) | None => return Ok(()),
+    };
+    store.put_local(LOCAL_RESTORED, &doubt.to_bytes())
 }

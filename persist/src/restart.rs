@@ -20,7 +20,9 @@ use ganglion_storage::{
     StoreError,
 };
 use ganglion_subnet::divergence::Decided;
-use ganglion_subnet::internal::{LOCAL_ANSWERS, LOCAL_MARKS, restore_answers, restore_marks};
+use ganglion_subnet::internal::{
+    LOCAL_ANSWERS, LOCAL_MARKS, disable_restart_wait, restore_answers, restore_marks,
+};
 use ganglion_subnet::{Behaviour, Commit, Config, Participant, Recovered};
 use ganglion_types::internal::inject;
 use ganglion_types::{
@@ -399,6 +401,8 @@ pub struct Who {
     pub seed_chains: Vec<Digest>,
     /// The participant's behaviour, which is always honest outside a testnet.
     pub behaviour: Behaviour,
+    /// Whether it waits for its peers if it is a quorum by itself. Only a testnet's need not.
+    pub waits_after_restart: bool,
 }
 
 /// Reconstructs the participant as it was when the previous process ended.
@@ -423,6 +427,9 @@ pub fn participant(
         forks: forks.iter().filter_map(|(_, fork)| fork.clone()).collect(),
     };
     let mut participant = Participant::new(config, state, past).ok_or(RestartError::NoCommittee)?;
+    if !who.waits_after_restart {
+        disable_restart_wait(&mut participant);
+    }
 
     if let Some(bytes) = reader.local(ganglion_subnet::supplied::LOCAL_SUPPLIED)? {
         participant.restore_supplied(&bytes);

@@ -267,6 +267,7 @@ impl Node {
                 key: Some(self.key.clone()),
                 seed_chains: self.seeds.clone(),
                 behaviour: self.behaviour(),
+                waits_after_restart: true,
             };
             restart::participant(manifest, &reader, (state, past), &forks, name)
         };

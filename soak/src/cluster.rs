@@ -303,6 +303,8 @@ impl Cluster {
     ) -> anyhow::Result<()> {
         let name = &self.nodes[at].record.name;
         let mut command = process::command(&self.binary, &self.layout).into_std();
+        // These runs check the defaults of a real node.
+        command.env_remove("GANGLION_TESTNET");
         command.args(["run", "--data-dir"]).arg(self.layout.node(name));
         change(&mut command);
         let mut command = match self.net {

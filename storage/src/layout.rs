@@ -111,7 +111,8 @@ const PARTS: &[Part] = {
         part("settings", (Alone, Copied, IfVerified, Content), "package-consent.json"),
         part("settings", (Alone, Copied, Node, Content),
             "node.toml last-run.json role track python working-directory coldkey joined.json \
-             relaunched.json relaunched-as api-keys.json api-key-usage.json audit.token"),
+             proposed.json relaunched.json relaunched-as api-keys.json api-key-usage.json \
+             audit.token"),
         // A backup has the manifest that the settings name, wherever that is.
         part("settings", (Never, Copied, Node, Nothing),
             "subnet.toml api.addr api.token api-keys.lock settings.lock ssh successor.toml \

@@ -15,8 +15,9 @@ use crate::ApiToken;
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// Maximum size of a response body; far above the largest page.
 const RESPONSE_BYTES_MAX: u64 = 64 << 20;
-/// Prefixes of the GET routes that need the token to show private submissions.
-const PRIVATE_READS: [&str; 4] = ["/v1/submissions/", "/v1/rounds", "/v1/node", "/readyz"];
+/// Prefixes of the GET routes that need the token to show private submissions or unrevealed scores.
+const PRIVATE_READS: [&str; 6] =
+    ["/v1/submissions/", "/v1/rounds", "/v1/scores", "/v1/weights", "/v1/node", "/readyz"];
 
 /// Returns the address for connecting to a local listener: an unspecified IP becomes loopback.
 #[must_use]

@@ -67,6 +67,6 @@ pub struct OwnOutcomes {
     pub scored_ms: Option<u64>,
     /// For how many epochs a working validator of this subnet may publish no weights.
     pub scoring_limit_epochs: u64,
-    /// When the approved package that lacks the node's consent applies; null if there is none.
+    /// When the approved package that the node may not or cannot run applies; null if there is none.
     pub upgrade_applies_ms: Option<u64>,
 }

@@ -9,7 +9,7 @@ pub use crate::json::is_json;
 pub use crate::media::{Media, MediaFiles, attach, describe_media};
 pub use crate::output_file::OutputFile;
 pub use crate::publishing::{
-    Listing, SelectError, is_declared_harmless, is_secret, list_files, matches_pattern,
+    Listing, Patterns, Secret, SelectError, find_secret, is_declared_harmless, list_files,
     select_files, source_of,
 };
 pub use crate::settings_lock::lock_settings;

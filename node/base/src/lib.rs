@@ -7,6 +7,7 @@ compile_error!("Ganglion needs Linux or macOS. On Windows, use WSL2: see docs/IN
 mod allocator;
 pub mod bucket;
 mod compat;
+pub mod credentials;
 pub mod diagnostics;
 pub mod document;
 mod exhaustion;

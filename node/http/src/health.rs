@@ -11,7 +11,7 @@ use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
 use ganglion_api::types::{MarkingReport, Ready};
 use ganglion_services::condition::{Condition, missing_text};
-use ganglion_services::internal::{signing_state, with_hidden_files};
+use ganglion_services::internal::signing_state;
 use ganglion_services::quorum::stake_to_halt;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
@@ -108,8 +108,7 @@ pub(super) fn readiness(app: &App, access: Access) -> Ready {
     let reasons =
         reasons_not_ready(&now, signing_state(view), view.still(), connected, &worker, &notices);
     let mut warnings = warnings(&now, &view.condition(), &notices);
-    let marking = marking_warning(&now);
-    warnings.extend(marking.map(|warning| with_hidden_files(view, warning, access.is_public())));
+    warnings.extend(marking_warning(&now));
     if !access.is_public()
         && let Some((epoch, problems)) = view.rounds().last_problems()
     {

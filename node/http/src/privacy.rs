@@ -1,5 +1,5 @@
-//! Hides private submissions, and messages that may quote them or private inputs, from callers
-//! without the API token.
+//! Hides from callers without the API token: private submissions, messages that may quote them or
+//! private inputs, and a validator's scores before it has revealed its weights.
 
 use axum::http::HeaderMap;
 use ganglion_api::internal::{Privacy, private_epochs};
@@ -7,6 +7,8 @@ use ganglion_api::rounds::{RoundProblem, RoundsWithScores};
 use ganglion_api::submissions::SubmissionReports;
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::Submission;
+use ganglion_services::rounds::revealed_epochs;
+use ganglion_types::Epoch;
 
 use crate::{ApiError, App, token};
 
@@ -51,6 +53,23 @@ pub(crate) fn redact_reports(reports: &mut SubmissionReports) {
 /// Replaces a message by one that names only the cause, which is a fixed code and public anyway.
 fn redact_problem(RoundProblem { cause, message }: &mut RoundProblem) {
     *message = format!("{cause} (see `ganglion explain {cause}`); {WITHHELD}");
+}
+
+/// Any program on this machine reaches the API, even a confined miner.
+pub(crate) fn hide_unrevealed_scores(app: &App, headers: &HeaderMap, all: &mut RoundsWithScores) {
+    if token::allowed(app, headers).is_ok() {
+        return;
+    }
+    let is_revealed = revealed_epochs(&app.context.view);
+    for round in all.rounds.iter_mut().filter(|round| !is_revealed(Epoch::new(round.report.epoch)))
+    {
+        round.miner_reasons.clear();
+        for miner in round.report.validator.iter_mut().flat_map(|validator| &mut validator.miners) {
+            miner.score = None;
+            miner.service = None;
+            miner.problem = None;
+        }
+    }
 }
 
 pub(crate) fn redact_rounds(all: &mut RoundsWithScores) {

@@ -5,6 +5,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+use ganglion_base::credentials::{self, Content};
 use ganglion_base::files;
 use ganglion_config::internal::{PackageSettings, package_settings};
 use ganglion_config::settings::Config;
@@ -13,6 +14,7 @@ use ganglion_worker::internal::{Confinement, Enforcement, enforcement, sdk_dir};
 use crate::indexes::InstallerSettings;
 use crate::interpreter::Interpreter;
 use crate::programs::path_entries;
+use crate::variables::Variables;
 use crate::workspace::workspaces;
 
 /// The private home directory of confined packages, relative to the data directory.
@@ -56,6 +58,18 @@ const INDEX_VARIABLES: [&str; 6] = [
     "UV_INDEX_URL",
     "UV_EXTRA_INDEX_URL",
 ];
+/// Readable files of the system in which operators keep credentials, or set the node's variables.
+const SYSTEM_SETTINGS: [&str; 6] = [
+    "/etc/environment",
+    "/etc/pip.conf",
+    "/etc/uv/uv.toml",
+    "/etc/xdg/pip/pip.conf",
+    "/etc/xdg/uv/uv.toml",
+    "/etc/default/ganglion",
+];
+/// Directories of such files, each with the prefix of the entries that concern the node.
+const SYSTEM_SETTINGS_DIRS: [(&str, &str); 2] =
+    [("/etc/profile.d", ""), ("/etc/systemd/system", "ganglion")];
 /// Subdirectories of a Ganglion home directory that contain keys or node data.
 const SECRET_DIRS: [&str; 3] = ["keys", "nodes", "wallets"];
 
@@ -99,10 +113,29 @@ fn warn_of_resolver(read: &[PathBuf]) {
     if is_listed("/etc/resolv.conf") && !is_listed("/etc") {
         tracing::warn!(
             target: "ganglion_runtime::package::allow_list",
-            "this user can read a directory of secrets in /etc, so if /etc/resolv.conf is \
+            "this user can read secrets in /etc, so if /etc/resolv.conf is \
              replaced, a confined worker has no DNS until it restarts"
         );
     }
+}
+
+/// Returns whether a file of settings, or any file in a directory of them, has a credential.
+fn has_credential(path: &Path) -> bool {
+    if let Ok(entries) = path.read_dir() {
+        return entries
+            .flatten()
+            .any(|entry| entry.path().is_file() && has_credential(&entry.path()));
+    }
+    let text = files::read_system(path).unwrap_or_default();
+    let assigns_one = |line: &str| {
+        let line = line.trim().trim_start_matches("export ").trim_start_matches("Environment=");
+        let assignment = line.trim_matches('"').split_once('=');
+        assignment.is_some_and(|(name, value)| credentials::in_variable(name.trim(), value))
+    };
+    // Comments link to all sorts of pages, but may also keep an old password.
+    let mut lines = text.lines().filter(|line| !line.trim_start().starts_with(['#', ';']));
+    lines.any(|line| assigns_one(line) || credentials::has_url_with_credential(line))
+        || credentials::find(&text, Content::Source).is_some()
 }
 
 fn user_home() -> PathBuf {
@@ -175,6 +208,41 @@ impl AllowList {
     /// Keeps confined programs away from `path` too.
     pub(crate) fn hide(&mut self, path: &Path) {
         self.secrets.extend(path.canonicalize());
+    }
+
+    /// Hides those of these files that have credentials, and returns whether there are any.
+    pub(crate) fn hide_credentials(&mut self, files: &[PathBuf]) -> bool {
+        let found = canonical(files.iter().filter(|file| has_credential(file)).cloned());
+        let has_any = !found.is_empty();
+        self.secrets.extend(found);
+        has_any
+    }
+
+    /// Hides the settings with credentials that lie among the files that every program may read.
+    pub(crate) fn hide_system_credentials(&mut self, python: Option<&Interpreter>) {
+        let mut files = Vec::from(SYSTEM_SETTINGS.map(PathBuf::from));
+        for (dir, prefix) in SYSTEM_SETTINGS_DIRS {
+            let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+            let entries =
+                entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(prefix));
+            files.extend(entries.map(|entry| entry.path()));
+        }
+        files.extend(python.iter().flat_map(|it| &it.paths).map(|dir| dir.join("pip.conf")));
+        files.extend(
+            ["PIP_CONFIG_FILE", "UV_CONFIG_FILE"].iter().filter_map(env::var_os).map(PathBuf::from),
+        );
+        self.hide_credentials(&files);
+    }
+
+    /// Returns the rule for the variables of confined programs.
+    #[must_use]
+    pub fn variables(&self) -> Variables<'_> {
+        Variables { named: &self.settings.variables }
+    }
+
+    /// Gives confined programs these variables too.
+    pub fn pass_variables(&mut self, names: &[String]) {
+        self.settings.variables.extend_from_slice(names);
     }
 
     fn hidden(&self) -> impl Iterator<Item = &PathBuf> {
@@ -317,7 +385,8 @@ impl AllowList {
         env.extend(
             python.map(|python| ("PYTHONUSERBASE".into(), canonical_text(&python.user_base))),
         );
-        Ok(Confinement { read, write, list: Vec::new(), env, dir: "/".into() })
+        let inherited = self.variables().passed();
+        Ok(Confinement { read, write, list: Vec::new(), inherited, env, dir: "/".into() })
     }
 
     /// Adds read access to the installer's executable, its configuration files, and the local paths

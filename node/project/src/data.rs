@@ -13,8 +13,8 @@ use ganglion_types::Hyperparameters;
 use ganglion_worker::internal::TestData;
 
 use crate::allow_list::canonical;
+use crate::data_links::{is_hidden, with_links};
 use crate::disk::hash_file;
-use crate::hidden_files::{HiddenFiles, is_hidden};
 use crate::host::Host;
 use crate::progress::Progress;
 
@@ -80,7 +80,7 @@ impl Diagnose for DataError {
     }
 }
 
-fn unreadable(path: &Path) -> impl Fn(io::Error) -> DataError {
+pub(crate) fn unreadable(path: &Path) -> impl Fn(io::Error) -> DataError {
     move |error| DataError::Unreadable(path.into(), error.to_string())
 }
 
@@ -89,7 +89,7 @@ fn overlaps(one: &Path, other: &Path) -> bool {
 }
 
 /// Lists a set's files with their sizes. Hidden ones differ between copies, and do not count.
-fn files_of(root: &Path) -> Result<BTreeMap<PathBuf, u64>, DataError> {
+pub(crate) fn files_of(root: &Path) -> Result<BTreeMap<PathBuf, u64>, DataError> {
     let mut files = BTreeMap::new();
     let mut open = vec![root.to_owned()];
     while let Some(path) = open.pop() {
@@ -155,7 +155,8 @@ pub fn read_test_data(host: &Host) -> Result<Option<TestData>, DataError> {
         hasher.update(file.strip_prefix(&path).unwrap_or(file).as_os_str().as_encoded_bytes());
         hasher.update(&[0]).update(hash_file(file).map_err(unreadable(file))?.as_bytes());
     }
-    Ok(Some(TestData { path: named, key: Some(hasher.finalize().into()), withholds_texts: true }))
+    let key = Some(hasher.finalize().into());
+    Ok(Some(TestData { path: named, links: None, key, withholds_texts: true }))
 }
 
 /// Checks that a validator with this test set may score for `project`.
@@ -185,13 +186,6 @@ pub fn check_marking(project: &Project, rules: &Hyperparameters) -> Result<(), D
 pub fn check_pinned(project: &Project) -> Result<(), DataError> {
     let may_differ = project.public_data.is_some() && project.test_data_id.is_none();
     if may_differ { Err(DataError::Unpinned) } else { Ok(()) }
-}
-
-/// Warns if the set has files that its id leaves out. This never fails `dev --strict`.
-pub fn note_hidden_files(data: &TestData, progress: &mut dyn Progress) {
-    if let Some(hidden) = HiddenFiles::of(&data.path) {
-        progress.note(&format!("Warning: {}.", hidden.warning()));
-    }
 }
 
 /// Says that a local run's scores come from the stand-in, if the project has one.
@@ -232,8 +226,15 @@ impl Host {
         check_data(project, Some(&data))?;
         let id = data.id().unwrap_or_default();
         progress.note(&format!("Test data: {}, id {id}.", data.path.display()));
-        note_hidden_files(&data, progress);
-        Ok(Some(TestData { withholds_texts: false, ..data }))
+        self.linked(TestData { withholds_texts: false, ..data }).map(Some)
+    }
+
+    /// Hides from a local run's scorer what the set's id does not cover.
+    ///
+    /// # Errors
+    /// As [`with_links`].
+    pub fn linked(&self, data: TestData) -> Result<TestData, DataError> {
+        with_links(data, &self.home.join(crate::data_links::LOCAL_LINKS))
     }
 
     /// Checks that publishing the files `names` of `dir` gives nothing of the test set away.
@@ -293,7 +294,7 @@ mod tests {
     fn host(top: &TempDir, data: &str) -> Host {
         let at = |name| top.path().join(name).display().to_string();
         let package_paths = vec![at("models")];
-        let args = HostArgs { test_data: Some(at(data)), package_paths, sandbox_command: None };
+        let args = HostArgs { test_data: Some(at(data)), package_paths, ..HostArgs::default() };
         Host::resolve(&args, &top.path().join("home"), None).unwrap()
     }
 
@@ -320,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn hidden_files_are_named_at_any_depth_but_their_paths_are_not_public() {
+    fn a_scorer_sees_exactly_the_files_that_the_id_covers() {
         let top = tree(&[
             ("a/cats/1", "1"),
             ("b/cats/1", "1"),
@@ -329,16 +330,19 @@ mod tests {
             ("b/.labels", ""),
             ("b/__MACOSX/x/y", ""),
         ]);
-        assert!(HiddenFiles::of(&top.path().join("a")).is_none());
+        fs::create_dir(top.path().join("b/empty")).unwrap();
         assert_eq!(read(&top, "a").unwrap().id(), read(&top, "b").unwrap().id());
 
-        let hidden = HiddenFiles::of(&top.path().join("b")).unwrap();
-        assert!(
-            hidden.warning().contains("(.labels, __MACOSX/, cats/.ipynb_checkpoints/, cats/._1)")
-        );
-        let public = hidden.public_warning();
-        assert!(public.contains("(._*, .ipynb_checkpoints, __MACOSX, names that"), "{public}");
-        assert!(!public.contains("cats") && !public.contains("labels"), "{public}");
+        let shown =
+            |name| with_links(read(&top, name).unwrap(), &top.path().join("links")).unwrap();
+        let names = |dir: &Path| -> Vec<_> {
+            dir.read_dir().unwrap().map(|entry| entry.unwrap().file_name()).collect()
+        };
+        assert_eq!(shown("a").links, None);
+        let links = shown("b").links.unwrap();
+        assert_eq!([names(&links), names(&links.join("cats"))], [["cats"], ["1"]]);
+        assert_eq!(fs::read(links.join("cats/1")).unwrap(), b"1");
+        assert_eq!(shown("b").links, Some(links));
     }
 
     #[test]

@@ -93,6 +93,12 @@ impl Host {
         self.allowed.settings.test_data.as_deref()
     }
 
+    /// Returns the setting `package_env`.
+    #[must_use]
+    pub fn package_env(&self) -> &[String] {
+        &self.allowed.settings.variables
+    }
+
     /// Returns the setting `package_paths`.
     #[must_use]
     pub fn package_paths(&self) -> &[PathBuf] {

@@ -147,7 +147,9 @@ pub async fn prepare(
         python.as_ref().and_then(|python| Some(python.executable.parent()?.to_owned()));
 
     let venv = site.environment.join(VENV);
+    let mut allowed = allowed.clone();
     if is_confined {
+        allowed.hide_system_credentials(python.as_ref());
         let own = [site.dir.join(FILES), venv.clone(), site.environment.join(BUILD)];
         own.iter()
             .try_for_each(|dir| create_private_dir(dir))
@@ -170,7 +172,7 @@ pub async fn prepare(
     if (needs_venv || site.is_isolated)
         && let Some(python) = python
     {
-        let installer = Installer::new(project, site, &python, allowed, &environment).await?;
+        let installer = Installer::new(project, site, &python, &allowed, &environment).await?;
         warning = installer.install(project, progress).await?;
         environment.bin = Some(venv.join("bin"));
         environment.venv = Some(venv);

@@ -19,11 +19,12 @@ use tokio::time::{Instant, interval_at};
 
 use crate::allow_list::{AllowList, create_home, with_home};
 use crate::disk::{blocking, copy_dir, remove_dir};
-use crate::indexes::{Choice, Indexes, InstallerSettings, choose, package_indexes};
+use crate::indexes::{Choice, Indexes, InstallerSettings, Relay, choose, package_indexes};
 use crate::install::{BUILD, FILES, InstallError, Site, VENV};
 use crate::interpreter::Interpreter;
 use crate::programs::{Environment, path_entries};
 use crate::progress::Progress;
+use crate::variables::INSTALLER_PREFIXES;
 use crate::versions::{Versions, difference};
 
 /// Marker file that is created in the virtual environment once the requirements are installed.
@@ -56,6 +57,9 @@ pub(crate) struct Installer<'a> {
     /// Whether the requirements replace the default index.
     names_main_index: bool,
     confinement: Option<Confinement>,
+    /// The settings of pip and uv in the node's environment that a confined installer does not get.
+    withheld: Vec<String>,
+    relay: Option<Relay>,
     /// The last line that the running command wrote.
     last_line: Mutex<String>,
 }
@@ -79,7 +83,7 @@ impl<'a> Installer<'a> {
         }
 
         let shared = named.iter().map(|index| index.location.as_str());
-        let uv_indexes = settings.uv_indexes_with(package_indexes(&files).without(shared));
+        let mut uv_indexes = settings.uv_indexes_with(package_indexes(&files).without(shared));
         let choice = if uv.is_some() && project.requirements.is_some() {
             choose(&uv_indexes, &settings.pip_indexes_with(&named))
         } else {
@@ -87,7 +91,12 @@ impl<'a> Installer<'a> {
         };
 
         let mut confinement = None;
+        let mut relay = None;
         if let Some(rules) = environment.confinement.clone() {
+            let mut allowed = allowed.clone();
+            relay = settings.conceal(base, &mut allowed).await?;
+            relay.iter().for_each(|relay| uv_indexes.redirect(relay));
+
             // In the workers' home, they could leave settings that make it fill the cache for them.
             let own_home = site.cache.as_deref().map(create_home).transpose()?;
             let mut rules = with_home(rules, own_home.as_ref().unwrap_or(&environment.homes));
@@ -95,6 +104,11 @@ impl<'a> Installer<'a> {
             settings.show_to_confined(&mut rules, &site.environment)?;
             rules.write.extend([VENV, BUILD].map(|name| site.environment.join(name)));
             rules.dir = site.environment.join(BUILD);
+            rules.inherited.extend(INSTALLER_PREFIXES.map(|prefix| format!("{prefix}*")));
+            rules.inherited.push("NO_COLOR".into());
+            if relay.is_some() {
+                bypass_proxies(&mut rules);
+            }
             confinement = Some(rules);
         }
         Ok(Self {
@@ -106,6 +120,8 @@ impl<'a> Installer<'a> {
             choice,
             names_main_index: named.iter().any(|index| index.is_main),
             confinement,
+            withheld: allowed.variables().withheld_from_installer(),
+            relay,
             last_line: Mutex::default(),
         })
     }
@@ -126,6 +142,7 @@ impl<'a> Installer<'a> {
             Some(launcher) => {
                 let mut command = child_command(&launcher[0]);
                 command.args(&launcher[1..]).arg(program);
+                self.withheld.iter().for_each(|name| _ = command.env_remove(name));
                 command
             }
             None => {
@@ -329,7 +346,13 @@ impl<'a> Installer<'a> {
         if uv.is_some() {
             install.args(["pip", "install", "--compile-bytecode", "--python"]);
             if self.choice != Choice::Uv && !self.uv_indexes.covers(&self.settings.pip.indexes()) {
-                self.settings.pip.give_to_uv(&mut install, self.names_main_index);
+                self.settings.pip.indexes().give_to_uv(&mut install, self.names_main_index);
+            } else if self.relay.is_some() || self.settings.uv.are_files_hidden {
+                install.env_remove("UV_INDEX").env_remove("UV_INDEX_URL");
+                self.settings.uv.indexes.clone().give_to_uv(&mut install, false);
+            }
+            if self.settings.uv.are_files_hidden {
+                install.env_remove("UV_CONFIG_FILE").env("UV_NO_CONFIG", "1");
             }
             if !self.settings.uv.admits_package_settings() {
                 // uv looks for a project's settings in this directory, and in those above it.
@@ -356,6 +379,15 @@ impl<'a> Installer<'a> {
             }
         }
         install
+    }
+}
+
+/// Makes an installer reach the relay directly.
+fn bypass_proxies(rules: &mut Confinement) {
+    for name in ["NO_PROXY", "no_proxy"] {
+        let hosts = std::env::var(name).or_else(|_| std::env::var(name.to_uppercase()));
+        let hosts = hosts.into_iter().chain(["127.0.0.1".into()]);
+        rules.env.insert(name.into(), Some(hosts.collect::<Vec<String>>().join(",")));
     }
 }
 

@@ -5,12 +5,11 @@ pub use crate::conditions::{
     STARTUP_TIMEOUT, feature_conflict, limits_of, pack_of, subnet_of, worker_spec,
 };
 pub use crate::data::{
-    DataError, check_data, check_marking, check_pinned, note_hidden_files, note_stand_in,
-    read_test_data,
+    DataError, check_data, check_marking, check_pinned, note_stand_in, read_test_data,
 };
+pub use crate::data_links::{LOCAL_LINKS, NODE_LINKS, with_links};
 pub use crate::disk::{RESERVE_BYTES, blocking, remove_dir, require_space, scratch};
 pub use crate::edits::Watched;
-pub use crate::hidden_files::HiddenFiles;
 pub use crate::host::Host;
 pub use crate::install::{InstallError, Site, note_quoted, prepare, sample, unpack};
 pub use crate::installer::PIP_INSTALL;
@@ -34,4 +33,5 @@ pub use crate::progress::Progress;
 pub use crate::readme::readme;
 pub use crate::readme::warnings::front_page_warnings;
 pub use crate::replies::{disqualification_text, record_call, replies_of};
+pub use crate::variables::{Variables, configures_workers};
 pub use crate::workspace::{Workspace, shared_cache, workspaces};

@@ -12,9 +12,9 @@
 mod allow_list;
 mod conditions;
 mod data;
+mod data_links;
 mod disk;
 mod edits;
-mod hidden_files;
 mod host;
 mod indexes;
 mod install;
@@ -28,5 +28,6 @@ mod programs;
 mod progress;
 mod readme;
 mod replies;
+mod variables;
 mod versions;
 mod workspace;

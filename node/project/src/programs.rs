@@ -89,6 +89,18 @@ impl Installed {
         self.allowed.enforcement(self.project.confined)
     }
 
+    /// Returns whether the package's programs run confined.
+    #[must_use]
+    pub const fn is_confined(&self) -> bool {
+        self.environment.confinement.is_some()
+    }
+
+    /// Names the variables with credentials that the package's programs do not get, if there are any.
+    #[must_use]
+    pub fn variables_advice(&self) -> Option<String> {
+        if self.is_confined() { self.allowed.variables().advice() } else { None }
+    }
+
     /// Returns the packed stand-in for a private test set, if the package has one.
     #[must_use]
     pub fn stand_in(&self) -> Option<TestData> {
@@ -107,16 +119,6 @@ impl Installed {
         let files = self.dir.join(FILES);
         (!words.is_empty())
             .then(|| self.start(words, &files, self.rules(&files, state, data), data))
-    }
-
-    /// Returns whether the user's command `words` must be confined as the package is: if it is one
-    /// of the package's, or if there is test data that it must not read.
-    #[must_use]
-    pub fn confines(&self, words: &[String], dir: &Path) -> bool {
-        let absolute = |words: &[String]| make_absolute(words, dir).ok();
-        let packaged = [&self.project.validator, &self.project.miner];
-        self.project.public_data.is_some()
-            || packaged.iter().any(|own| absolute(own) == absolute(words))
     }
 
     /// Like [`Self::program`], for a command that starts in the user's directory `dir`, which it may
@@ -164,6 +166,7 @@ impl Installed {
         }
         rules.write.push(state.into());
         rules.read.extend(data.and_then(|data| self.allowed.readable_data(&data.path)));
+        rules.read.extend(data.and_then(|data| data.links.clone()));
         Some(rules)
     }
 

@@ -6,7 +6,6 @@ pub use crate::anchors::task::{limit_publishers, stored_parked_reason};
 pub use crate::anchors::trusted::open_for_reading;
 pub use crate::condition::bootnodes::report_bootnodes;
 pub use crate::connectivity::{connectivity, reached_text, record_connectivity, unreachable_text};
-pub use crate::hidden_files::{HiddenFilesWarning, warn_of_hidden_files, with_hidden_files};
 pub use crate::history::{Fetcher, RowsError, Sources, decode_pay, history_peers};
 pub use crate::lag::{LAGGING, LagMeter, ScorerCall, StoreWrite, stall_reason};
 pub use crate::memory::{Memory, largest_child_bytes};
@@ -30,6 +29,7 @@ pub use crate::telemetry::journal::logs_to_journal;
 pub mod prizes {
     pub use crate::metrics::prizes::prize_metrics;
     pub use crate::prizes::headline::prize_list;
+    pub use crate::prizes::key::{keep_referee_key, referee_key_copy};
     pub use crate::prizes::names::{Token, chain_text, round_tokens};
     pub use crate::prizes::notes::Notes;
     pub use crate::prizes::pay::{Miner, Stretch, Unsettled, pay_report};

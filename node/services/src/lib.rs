@@ -14,7 +14,6 @@ pub mod condition;
 mod connectivity;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
-mod hidden_files;
 mod history;
 #[doc(hidden)]
 pub mod internal;

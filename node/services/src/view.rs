@@ -43,7 +43,6 @@ pub struct View {
     pub(crate) outcomes: crate::outcomes::Outcomes,
     pub(crate) prizes: crate::prizes::Prizes,
     pub(crate) signing_state: Arc<RwLock<Option<SigningState>>>,
-    pub(crate) hidden_files: Arc<OnceLock<crate::hidden_files::HiddenFilesWarning>>,
     condition: Arc<RwLock<Condition>>,
     worker: Arc<OnceLock<WorkerHandle>>,
 }
@@ -180,7 +179,6 @@ impl View {
             outcomes: crate::outcomes::Outcomes::default(),
             prizes: crate::prizes::Prizes::default(),
             signing_state: Arc::default(),
-            hidden_files: Arc::default(),
             condition: Arc::default(),
             worker: Arc::default(),
         }

@@ -28,6 +28,7 @@ mod submission;
 mod submit;
 mod subnet;
 mod testnet;
+mod variables;
 mod wallet;
 mod worker;
 
@@ -90,6 +91,7 @@ impl Global {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Create a subnet project, with the newest rules and recommended values
+    #[command(alias = "new")]
     Create(create::CreateArgs),
     /// Run a project locally, without a network, and again after each edit
     Dev(dev::DevArgs),
@@ -101,8 +103,6 @@ enum Command {
     Propose(Box<propose::ProposeArgs>),
     /// Read and vote on upgrades and new validators, or undo an upgrade
     Review(Box<review::ReviewArgs>),
-    /// Create a subnet project with the defaults of earlier releases
-    New(create::NewArgs),
     /// Create, import and list hotkeys and coldkeys
     #[command(subcommand)]
     Keys(keys::KeysCommand),
@@ -275,7 +275,31 @@ fn parse() -> Result<Cli, clap::Error> {
         program = help::flags::shorten(program);
     }
     let mut matches = program.try_get_matches_from_mut(std::env::args_os())?;
+    if let Some(words) = with_node_of_subnet(&matches) {
+        matches = program.try_get_matches_from_mut(words)?;
+    }
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
+}
+
+/// Returns the command line with a node's name in place of `--node subnet-XXXXXXXX`, if that stands
+/// for one. Commands that create a node take the name as it is.
+fn with_node_of_subnet(matches: &clap::ArgMatches) -> Option<Vec<std::ffi::OsString>> {
+    if matches!(matches.subcommand_name()?, "init" | "join" | "founder" | "launch" | "restore") {
+        return None;
+    }
+    let last = std::iter::successors(Some(matches), |it| Some(it.subcommand()?.1)).last()?;
+    let given: &String = last.try_get_one("node").ok()??;
+    let name = common::node_choice::by_subnet(&Global::from_arg_matches(last).ok()?, given)?;
+
+    let mut words: Vec<_> = std::env::args_os().collect();
+    let joined = format!("--node={given}");
+    if let Some(word) = words.iter_mut().find(|word| **word == *joined) {
+        *word = format!("--node={name}").into();
+    } else {
+        let at = words.windows(2).position(|pair| pair[0] == "--node" && pair[1] == **given)?;
+        words[at + 1] = name.into();
+    }
+    Some(words)
 }
 
 /// Installs a panic hook that reports thread or file descriptor exhaustion as an environment error.
@@ -357,17 +381,17 @@ fn run(cli: Cli) -> Result<(), Failure> {
         // clap's `arg_required_else_help` would count a set `GANGLION_HOME` as an argument.
         return output::print(&format!("{}\n", program().render_help()));
     };
+    variables::refuse_misspelt()?;
     if command.reads_settings() {
-        paths::check_environment()?;
+        variables::require_utf8()?;
     }
     match command {
-        Command::Create(args) => create::create(&cli.global, &args),
+        Command::Create(args) => create::run(&cli.global, &args),
         Command::Dev(args) => dev::run(&cli.global, &args),
         Command::Founder(args) => founder::run(&cli.global, *args),
         Command::Launch(args) => launch::run(&cli.global, *args),
         Command::Propose(args) => propose::run(&cli.global, &args),
         Command::Review(args) => review::run(&cli.global, &args),
-        Command::New(args) => create::run(&cli.global, &args),
         Command::Keys(command) => keys::run(&cli.global, command),
         Command::Package(command) => package::run(&cli.global, &command),
         Command::Subnet(command) => subnet::run(&cli.global, command),

@@ -1,6 +1,5 @@
 //! Expands `~` in every path argument of the command tree, and in the variables that stand for them.
 
-use std::ffi::OsString;
 use std::path::{Component, PathBuf};
 use std::sync::Once;
 
@@ -8,10 +7,7 @@ use clap::builder::{PathBufValueParser, StringValueParser, TypedValueParser as _
 use clap::{Arg, Command};
 use ganglion_config::paths::{self, PathError};
 
-use super::exit::Failure;
 use super::output;
-use crate::config::all_settings;
-use crate::diagnostics::Code;
 
 /// Makes the path arguments of `command` and its subcommands expand `~`.
 pub(super) fn expand_arguments(command: Command) -> Command {
@@ -61,23 +57,6 @@ pub(super) fn variable(name: &str) -> Option<PathBuf> {
     let path = PathBuf::from(std::env::var_os(name).filter(|value| !value.is_empty())?);
     // A path that cannot be expanded is reported as a missing file.
     Some(expand(path.clone()).unwrap_or(path))
-}
-
-/// Rejects a setting's environment variable that is not UTF-8, which would otherwise be ignored
-/// silently.
-pub(super) fn check_environment() -> Result<(), Failure> {
-    let is_invalid = |value: OsString| value.to_str().is_none();
-    match all_settings()
-        .iter()
-        .find(|setting| std::env::var_os(setting.env).is_some_and(is_invalid))
-    {
-        None => Ok(()),
-        Some(setting) => {
-            let message = format!("environment {}: the value is not valid UTF-8", setting.env);
-            Err(Failure::input(Code::SETTINGS, message)
-                .with_hint("Rename the file, or name a symbolic link to it."))
-        }
-    }
 }
 
 /// Returns whether `PATH` has a program of this name.

@@ -48,15 +48,17 @@ pub(super) fn manifest(config: &Config, report: &mut Report) -> Option<Manifest>
     }
 }
 
-/// Warns if one validator can halt the subnet at genesis. Skipped for a running node, which reports
+/// Warns if one coldkey can halt the subnet at genesis. Skipped for a running node, which reports
 /// on the current stake.
 pub(super) fn stake(manifest: &Manifest, report: &mut Report) {
     let committee = Committee::at_genesis(manifest);
-    if let [(uid, largest), _, ..] = committee.members[..]
+    if let [(coldkey, largest), ..] = committee.holders[..]
+        && committee.members.len() > 1
         && largest >= committee.to_halt()
     {
         report.warning_with_hint(Code::STAKE_CONCENTRATED, format!(
-                "uid {uid} holds {} of the committee's stake at genesis: no epoch can be certified without it",
+                "the coldkey {} holds {} of the committee's stake at genesis: no epoch can be certified without it",
+                crate::abbreviation::short(&coldkey.to_string()),
                 committee.share(largest)
             ), "Spread the stake with `ganglion delegate`, or change the manifest before genesis.");
     }

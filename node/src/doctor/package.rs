@@ -1,7 +1,7 @@
 //! Checks whether the node runs the subnet's package, and how its code is confined.
 
 use ganglion_api::package::{PackageStatus, SubnetPackages};
-use ganglion_project::internal::{AllowList, HiddenFiles, Host, read_test_data};
+use ganglion_project::internal::{AllowList, Host, read_test_data};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 use ganglion_worker::internal::Enforcement;
@@ -38,10 +38,6 @@ pub(super) fn test_data(Target { config, .. }: &Target, report: &mut Report) {
         Ok(Some(id)) => report.good("test-data", format!("readable, with the id {id}")),
         Ok(None) => return,
         Err(error) => return report.error(Code::TEST_DATA, error.to_string()),
-    }
-    // A warning would change the exit code of `doctor --strict`.
-    if let Some(hidden) = host.test_data().and_then(HiddenFiles::of) {
-        report.note("test-data", hidden.warning());
     }
     if let Enforcement::None(why) = host.allowed.enforcement(true) {
         let message = format!("the installers of upgrades can read the test data: {why}");

@@ -14,12 +14,13 @@ use crate::abbreviation::short;
 use crate::manifest::Committee;
 use crate::models::DEFAULT_PACK;
 
-const PUBLIC: &str = "--public";
-const RULES: &str = "--rules 5";
+const PUBLIC: &str = "the public preset";
+const RULES: &str = "the newest rules";
+const APPROVAL: &str = "approval of new validators";
 /// Keeps a good verdict from being read as a promise that pay is fair.
 const SCOPE: &str = "This is about control of the ledger, not about cheating for pay.";
 
-/// What makes a subnet unsafe, and the flags of `subnet new` that prevent it, if there are any.
+/// What makes a subnet unsafe, and the default of `subnet new` that prevents it, if there is one.
 type Flaw = (&'static str, &'static str);
 
 /// Says what a validator with this stake can do alone.
@@ -36,14 +37,12 @@ pub(crate) fn takeovers(manifest: &Manifest) -> Vec<String> {
     if manifest.registry.is_some() || manifest.succession().is_some() {
         return Vec::new();
     }
-    let mut stakes = BTreeMap::<Coldkey, u128>::new();
-    for (uid, stake) in &Committee::at_genesis(manifest).members {
-        *stakes.entry(manifest.participants[*uid].coldkey).or_default() += u128::from(stake.get());
-    }
-    let total: u128 = stakes.values().sum();
+    let committee = Committee::at_genesis(manifest);
+    let stakes = BTreeMap::from_iter(committee.holders.iter().copied());
+    let total = u128::from(committee.total().get());
 
     let warning = |(coldkey, balance): &(Coldkey, Rao)| {
-        let (before, more) = (*stakes.get(coldkey)?, u128::from(balance.get()));
+        let (before, more) = (u128::from(stakes.get(coldkey)?.get()), u128::from(balance.get()));
         let gained = power(before + more, total + more);
         let gained = gained.filter(|gained| Some(*gained) != power(before, total))?;
         Some(format!(
@@ -63,7 +62,7 @@ pub(crate) fn small_reserve(manifest: &Manifest) -> Option<String> {
     if manifest.registry.is_some() || manifest.succession().is_some() {
         return None;
     }
-    let [(_, stake)] = Committee::at_genesis(manifest).members[..] else { return None };
+    let [(_, stake)] = Committee::at_genesis(manifest).holders[..] else { return None };
     let balances = manifest.accounts.iter().map(|(_, balance)| balance.get());
     let reserve = Rao::new(balances.fold(0, u64::saturating_add));
     let needed = Rao::new(stake.get().saturating_mul(2));
@@ -77,9 +76,9 @@ pub(crate) fn small_reserve(manifest: &Manifest) -> Option<String> {
     })
 }
 
-/// Says how many founders may fail, whichever they are.
+/// Says how many founders may fail, whichever they are. Validators of one coldkey are one founder.
 pub(crate) fn tolerance(committee: &Committee) -> String {
-    let all = committee.members.len();
+    let all = committee.holders.len();
     let spare = committee.fewest_holding(committee.to_halt()).saturating_sub(1);
     match (spare, all) {
         (0, 1) => {
@@ -111,14 +110,14 @@ pub(crate) fn verdict(flaws: &[Flaw], rules: Rules, when: &str) -> String {
     flags.retain(|flag| !flag.is_empty());
     flags.sort_unstable();
     flags.dedup();
-    let remedy = match flags.join(" ") {
+    let remedy = match flags.join(" and ") {
         flags if flags.is_empty() => flags,
-        flags => format!(" It lacks the values of `subnet new {flags}`."),
+        flags => format!(" It lacks {flags}."),
     };
     format!("{label}: UNSAFE for strangers: {}.{remedy}", harms.join("; "))
 }
 
-pub(crate) fn old_rules(rules: Rules) -> Option<Flaw> {
+fn old_rules(rules: Rules) -> Option<Flaw> {
     (rules < Rules::V3)
         .then_some(("anyone can end a newcomer's immunity and inflate the ledger", RULES))
 }
@@ -133,7 +132,7 @@ pub(crate) fn flaws(manifest: &Manifest) -> Vec<Flaw> {
         flaws.push(match (rules.stake_threshold.is_zero(), tables.rules < Rules::V3) {
             (true, true) => ("anyone can validate with next to no stake", RULES),
             (true, false) => ("anyone can validate with next to no stake", PUBLIC),
-            (false, _) => ("miners can buy control with their pay", "--approval"),
+            (false, _) => ("miners can buy control with their pay", APPROVAL),
         });
     }
     if !takeovers(manifest).is_empty() {
@@ -150,8 +149,10 @@ pub(crate) fn flaws(manifest: &Manifest) -> Vec<Flaw> {
 
     let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
     if has_package && manifest.task.task_type == DEFAULT_PACK.task() {
-        flaws
-            .push(("its task is the built-in digits for ever, despite its package", "--task NAME"));
+        flaws.push((
+            "its task is the built-in digits for ever, despite its package",
+            "a task of its own (--task NAME)",
+        ));
     }
     flaws
 }
@@ -203,5 +204,14 @@ mod tests {
         let said = |founders| tolerance(&Committee::at_genesis(&founded(founders, 1000, 0)));
         assert!(said(3).starts_with("one of the 3 can stop"));
         assert_eq!([said(6), said(7)], ["any 1 of the 6 may fail", "any 2 of the 7 may fail"]);
+    }
+
+    #[test]
+    fn validators_of_one_coldkey_count_as_one_founder() {
+        let mut manifest = founded(4, 1000, 0);
+        let shared = manifest.participants[1].coldkey;
+        manifest.participants[2..].iter_mut().for_each(|founder| founder.coldkey = shared);
+        let said = tolerance(&Committee::at_genesis(&manifest));
+        assert!(said.starts_with("one of the 2 decides alone"), "{said}");
     }
 }

@@ -16,7 +16,7 @@ pub(crate) struct Period {
     pub(crate) parameter: &'static Declaration,
     /// The minimum length, in epochs.
     pub(crate) floor: fn(&Hyperparameters) -> u64,
-    /// The duration under `--public`.
+    /// The duration in the public preset.
     pub(crate) public_ms: u64,
     /// `subnet show` warns of a shorter duration.
     short_ms: u64,

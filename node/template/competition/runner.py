@@ -21,4 +21,4 @@ def load(path: Path) -> Callable[[list[float]], float]:
 
 
 if __name__ == "__main__":
-    ganglion_sdk.serve()
+    ganglion_sdk.serve(packed_arrays=True)  # numpy arrays travel as bytes, not as digits

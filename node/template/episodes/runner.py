@@ -18,4 +18,4 @@ def load(path: Path) -> NewAgent:
 
 
 if __name__ == "__main__":
-    ganglion_sdk.serve()
+    ganglion_sdk.serve(packed_arrays=True)  # numpy arrays travel as bytes, not as digits

@@ -30,4 +30,4 @@ def play(rng: random.Random, ctx: Context) -> Generator[dict[str, int], int, Sco
 
 
 if __name__ == "__main__":
-    ganglion_sdk.serve()
+    ganglion_sdk.serve(packed_arrays=True)  # numpy arrays travel as bytes, not as digits

@@ -111,7 +111,7 @@ impl Chain {
     }
 
     fn key_file(&self, name: &str) -> PathBuf {
-        self.layout.anchor_keys().join(format!("{name}.key"))
+        self.layout.anchor_key(name)
     }
 
     async fn spawn(&self, flags: &[&str]) -> Result<Service, String> {
@@ -128,7 +128,7 @@ impl Chain {
         let validators = spec.nodes.iter().filter(|node| node.role == Role::Validator);
         let names: Vec<&str> = validators.map(|node| node.name.as_str()).chain([NAME]).collect();
         files::create_private_dir(&self.layout.anchor_keys())?;
-        let list = self.layout.anchor_keys().join("accounts.json");
+        let list = self.layout.anchor_accounts();
         let (count, path) = (names.len().to_string(), list.display().to_string());
         let flags = ["--mnemonic-random", "--accounts", &count, "--config-out", &path];
         self.process = Mutex::new(Some(self.spawn(&flags).await.map_err(start_error)?));

@@ -6,8 +6,8 @@
 //! ├── keys/{hotkeys,coldkeys}/NAME.json    mode 0600, not encrypted
 //! ├── keys/.gitignore  keeps the keys out of version control
 //! ├── workers/NAME.env the worker settings of each node that has a command or URL
-//! ├── bootnodes.env    GANGLION_BOOTNODES, for every node but the bootnodes
-//! └── compose.env      GANGLION_BOOTNODES, DIR, and the user who owns the hotkeys
+//! ├── bootnodes.env    GANGLION_BOOTNODES and GANGLION_TESTNET, for every node but the bootnodes
+//! └── compose.env      the same, DIR, and the user who owns the hotkeys
 //! ```
 
 use std::io;
@@ -187,7 +187,8 @@ pub(crate) fn write(
     let shared = |name: &str, text: &str| {
         files::write_atomic(&dir.join(name), text.as_bytes(), Access::Shared, false)
     };
-    let bootnodes_env = format!("GANGLION_BOOTNODES={}\n", bootnodes.join(","));
+    let bootnodes_env =
+        format!("GANGLION_BOOTNODES={}\nGANGLION_TESTNET=true\n", bootnodes.join(","));
     let compose = format!("GANGLION_NET={}\nGANGLION_UID={uid}\n{bootnodes_env}", dir.display());
     shared(MANIFEST_NAME, &manifest::render(&manifest))?;
     shared("bootnodes.env", &bootnodes_env)?;
@@ -212,7 +213,7 @@ fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
         // Shells, systemd and Compose all parse double quotes with these escapes in the same way.
         let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
         let quote = |text: String| ['\\', '"', '$', '`'].into_iter().fold(text, escape);
-        let command = quote(command.name());
+        let command = quote(command.verbatim());
         let mut text = format!("GANGLION_WORKER_{variable}=\"{command}\"\n");
         for (_, runner) in spec.settings.iter().filter(|(key, _)| *key == RUNNER_SETTING) {
             text.push_str(&format!("GANGLION_RUNNER_COMMAND=\"{}\"\n", quote(runner.clone())));
@@ -314,7 +315,10 @@ mod tests {
         let dns_address = format!("/dns4/bootnode/tcp/7800/p2p/{}", peer_id(&hotkey("bootnode")));
         assert_eq!(written.bootnodes, std::slice::from_ref(&dns_address));
         let read = |name: &str| std::fs::read_to_string(bundle.dir.join(name)).unwrap();
-        assert_eq!(read("bootnodes.env"), format!("GANGLION_BOOTNODES={dns_address}\n"));
+        assert_eq!(
+            read("bootnodes.env"),
+            format!("GANGLION_BOOTNODES={dns_address}\nGANGLION_TESTNET=true\n")
+        );
         let compose = read("compose.env");
         assert!(compose.contains(&format!("GANGLION_UID={}\n", written.uid)), "{compose}");
         assert!(compose.contains("GANGLION_NET=/"), "{compose}");

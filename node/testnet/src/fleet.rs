@@ -428,14 +428,14 @@ impl Fleet {
         let broken = |error| {
             let reason = trial::reason(error);
             let hint = match launcher.pack() {
-                Some(_) => format!("Try `ganglion worker check -- {}`.", model.name()),
+                Some(_) => format!("Try `ganglion worker check -- {model}`."),
                 None => trial::start_hint(&reason).into(),
             };
             refused(format!("the miner's worker failed: {reason}"), hint)
         };
 
         let verb = if launcher.pack().is_some() { "measuring" } else { "checking" };
-        client.send_line(&Line::Note(format!("{verb} {}", model.name()))).await;
+        client.send_line(&Line::Note(format!("{verb} {model}"))).await;
         let trial = launcher.start(worker::Role::Miner, model, None).map_err(broken)?;
         let ready = loop {
             if let Ok(ready) = timeout(PROGRESS_INTERVAL, trial.ready()).await {

@@ -3,6 +3,7 @@
 //! ```text
 //! testnet/             a ganglion home: `ganglion --home testnet keys list` works
 //! ├── testnet.json     the nodes and their process ids
+//! ├── created          the names and addresses of the nodes, noted as each is created
 //! ├── .gitignore       keeps the keys out of version control
 //! ├── lock             locked while `testnet up` runs
 //! ├── control.sock     the control socket
@@ -22,7 +23,6 @@ use std::path::{Path, PathBuf};
 use ganglion_base::files;
 use ganglion_base::files::{Access, FileError};
 use ganglion_config::home::Home;
-use ganglion_project::internal::workspaces;
 
 use crate::spec::processes::MAIN;
 
@@ -122,6 +122,15 @@ impl Layout {
         self.0.join("keys/anchors")
     }
 
+    pub(crate) fn anchor_key(&self, name: &str) -> PathBuf {
+        self.anchor_keys().join(format!("{name}.key"))
+    }
+
+    /// Returns the path to which the chain writes its accounts when it starts.
+    pub(crate) fn anchor_accounts(&self) -> PathBuf {
+        self.anchor_keys().join("accounts.json")
+    }
+
     pub(crate) fn prometheus(&self) -> PathBuf {
         self.0.join("prometheus")
     }
@@ -170,35 +179,6 @@ impl Layout {
         }
     }
 
-    /// Removes only the files that a testnet creates, and then the directory if it is empty.
-    ///
-    /// # Errors
-    /// If a file cannot be removed.
-    pub fn purge(&self) -> Result<(), FileError> {
-        let own = ["nodes", "keys", "logs", "wallets", "operations", "packages", "subtensor"];
-        for dir in own.map(|name| self.0.join(name)).into_iter().chain(workspaces(&self.0)) {
-            remove(&dir, |path| std::fs::remove_dir_all(path))?;
-        }
-        let _ = std::fs::remove_dir(self.0.join("projects"));
-        // The user may keep rules or Prometheus's data beside the configuration.
-        for path in crate::prometheus::paths(self).filter(|path| path.is_file()) {
-            remove(&path, |path| std::fs::remove_file(path))?;
-        }
-        let _ = std::fs::remove_dir(self.prometheus());
-        for path in [self.manifest(), self.chain_state(), self.socket(), self.state(), self.lock()]
-        {
-            remove(&path, |path| std::fs::remove_file(path))?;
-        }
-        // Keep a `.gitignore` that the user wrote or edited.
-        let gitignore = self.0.join(GITIGNORE);
-        if files::read_text(&gitignore, 1_024).is_ok_and(|text| text == GITIGNORE_TEXT) {
-            remove(&gitignore, |path| std::fs::remove_file(path))?;
-        }
-        // This fails if the user has other files there, which is not an error.
-        let _ = std::fs::remove_dir(&self.0);
-        Ok(())
-    }
-
     /// Returns whether the directory contains unrelated files and no testnet state file.
     ///
     /// # Errors
@@ -229,15 +209,6 @@ fn has_only_sdk(dir: &Path) -> bool {
     dir.ends_with("packages")
         && dir.join("sdk/sdk-files").is_dir()
         && dir.read_dir().is_ok_and(|entries| entries.count() == 1)
-}
-
-fn remove(path: &Path, how: impl Fn(&Path) -> io::Result<()>) -> Result<(), FileError> {
-    match how(path) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => {
-            Err(FileError::Io { verb: "remove", path: path.into(), source: error })
-        }
-        _ => Ok(()),
-    }
 }
 
 /// An exclusive lock that prevents a second `testnet up` in the same directory. The operating
@@ -288,34 +259,6 @@ mod tests {
         assert!(!layout.is_foreign().unwrap());
         std::fs::write(dir.path().join("packages/saved.tar"), "x").unwrap();
         assert!(layout.is_foreign().unwrap());
-    }
-
-    #[test]
-    fn purge_keeps_unrelated_files() {
-        let dir = tempfile::tempdir().unwrap();
-        let layout = Layout::new(&dir.path().join("net")).unwrap();
-        drop(Lock::take(&layout).unwrap());
-        assert!(!layout.is_foreign().unwrap());
-        let mine = layout.dir().join("projects/mine");
-        let made = [
-            "projects/0123456789abcdef/source",
-            "testnet.json",
-            "nodes/a/log",
-            "wallets/a/coldkey",
-            "operations/a/lock",
-            "subtensor/a/lock",
-        ];
-        for path in made.map(|name| layout.dir().join(name)).iter().chain([&mine]) {
-            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, "x").unwrap();
-        }
-        assert!(!layout.is_foreign().unwrap());
-        layout.purge().unwrap();
-        assert!(mine.exists() && !layout.node("a").exists());
-        assert!(layout.is_foreign().unwrap());
-        std::fs::remove_file(mine).unwrap();
-        layout.purge().unwrap();
-        assert!(!layout.dir().exists());
     }
 
     #[test]

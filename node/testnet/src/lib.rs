@@ -48,6 +48,7 @@ pub mod problems;
 pub mod process;
 mod project;
 mod prometheus;
+mod purge;
 mod rankings;
 pub mod report;
 pub mod screen;

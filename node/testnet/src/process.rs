@@ -142,12 +142,13 @@ impl Process {
     }
 }
 
-/// Builds a `ganglion` command with the testnet as its home and no inherited `GANGLION_*`
-/// variables.
+/// Builds a `ganglion` command with the testnet as its home, the setting `testnet`, and no inherited
+/// `GANGLION_*` variables.
 #[must_use]
 pub fn command(ganglion: &Path, layout: &Layout) -> Command {
     let mut command = Command::new(ganglion);
     set_home(command.as_std_mut(), layout.dir());
+    command.env("GANGLION_TESTNET", "true");
     command
 }
 

@@ -11,7 +11,7 @@ use ganglion_config::paths::absolute_text;
 use ganglion_config::paths::command::make_absolute;
 use ganglion_config::settings::split_words;
 use ganglion_project::internal::{
-    Entry, Host, Installed, Lineup, Packed, Player, Progress, Workspace, command_line,
+    Entry, Host, Installed, Lineup, NODE_LINKS, Packed, Player, Progress, Workspace, command_line,
 };
 use ganglion_worker::internal::{Enforcement, TestData};
 use ganglion_worker::{Program, Role as WorkerRole};
@@ -99,7 +99,7 @@ impl Programs {
         programs.sandbox.sandbox_command =
             make_absolute(&host.sandbox.sandbox_command, ".".as_ref())?;
         if !host.sandbox.sandbox_command.is_empty() {
-            let line = Model::Command(programs.sandbox.sandbox_command.clone()).name();
+            let line = Model::Command(programs.sandbox.sandbox_command.clone()).verbatim();
             spec.settings.push(("sandbox_command", line));
         }
         let Some(first) = installed_dir(parts) else { return Ok(programs) };
@@ -139,7 +139,7 @@ impl Programs {
         self.sandbox.runner_paths = runner_paths.collect();
         self.sandbox.runner = installed.runner_in(dir, &self.sandbox.runner);
         for (_, line) in spec.settings.iter_mut().filter(|(key, _)| *key == RUNNER_SETTING) {
-            *line = Model::Command(self.sandbox.runner.clone()).name();
+            *line = Model::Command(self.sandbox.runner.clone()).verbatim();
         }
 
         let data = self.data.as_ref().map(|data| data.path.clone());
@@ -153,12 +153,18 @@ impl Programs {
             let text = texts.collect::<Result<Vec<_>, _>>()?.join(",");
             spec.settings.extend((!text.is_empty()).then_some((key, text)));
         }
+        let names = host.package_env().join(",");
+        spec.settings.extend((!names.is_empty()).then_some(("package_env", names)));
         Ok(())
     }
 
     /// Returns the program that runs `words`. It uses the project's directory and not the packed
     /// copy, so that `testnet restart` loads edits.
     pub(crate) fn program(&self, words: &[String], is_validator: bool, state: &Path) -> Program {
+        self.program_with(words, if is_validator { self.data.clone() } else { None }, state)
+    }
+
+    fn program_with(&self, words: &[String], data: Option<TestData>, state: &Path) -> Program {
         // An upgrade's directory may lie within the first project.
         let named = self.projects.iter();
         let named =
@@ -168,14 +174,16 @@ impl Programs {
             return Program::new(words.to_vec());
         };
 
-        let data = if is_validator { self.data.as_ref() } else { None };
-        installed.program_in(dir, words, state, data, installed.confines(words, dir))
+        installed.program_in(dir, words, state, data.as_ref(), true)
     }
 
     /// Returns a model as the node in `dir` must start it.
     pub(crate) fn on_node(&self, model: Model, role: Role, dir: &Path) -> Model {
         let Model::Command(words) = &model else { return model };
-        let program = self.program(words, role == Role::Validator, &dir.join("worker"));
+        let mut data = if role == Role::Validator { self.data.clone() } else { None };
+        // The node makes links of its own.
+        data.iter_mut().for_each(|data| data.links = Some(dir.join(NODE_LINKS)));
+        let program = self.program_with(words, data, &dir.join("worker"));
         Model::Command(command_line(program))
     }
 }
@@ -193,9 +201,7 @@ pub fn line_up(
     let program = |model: &Model, track: Option<&str>, state: &Path| {
         let words = worker_command(spec, model, track, ganglion.into());
         match model {
-            Model::Command(_) => {
-                installed.program_in(dir, &words, state, None, installed.confines(&words, dir))
-            }
+            Model::Command(_) => installed.program_in(dir, &words, state, None, true),
             Model::Builtin(_) | Model::Url { .. } => Program::new(words),
         }
     };

@@ -64,7 +64,8 @@ pub(crate) fn targets(seen: &Observation) -> Value {
     let started = seen.nodes.iter().filter(|node| node.starts > 0);
     let groups = started.map(|node| {
         let address = format!("127.0.0.1:{}", node.record.api_port);
-        json!({"targets": [address], "labels": {"instance": node.record.name}})
+        // The rules then take a target that leaves this list for a node that was removed.
+        json!({"targets": [address], "labels": {"instance": node.record.name, "listed": "true"}})
     });
     groups.collect()
 }
@@ -111,7 +112,7 @@ mod tests {
         };
         assert_eq!(saved(), json!([]));
 
-        let listed = json!([{"targets": ["127.0.0.1:10002"], "labels": {"instance": "m1"}}]);
+        let listed = json!([{"targets": ["127.0.0.1:10002"], "labels": {"instance": "m1", "listed": "true"}}]);
         fleet.seen().node_mut("m1").unwrap().begin_life(Some(1));
         assert_eq!(saved(), listed);
 

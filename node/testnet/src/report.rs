@@ -212,7 +212,7 @@ impl Report {
                 name: node.map(|node| node.record.name.clone()),
                 behaviour: node.map(|node| node.record.behaviour).unwrap_or_default().name().into(),
                 hotkey: row.hotkey.clone(),
-                model: model.map(super::spec::Model::name),
+                model: model.map(super::spec::Model::to_string),
                 accuracy: node.and_then(|node| node.accuracy),
                 score: seen.score(&row.hotkey),
                 incentive: row.incentive,

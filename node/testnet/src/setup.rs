@@ -81,7 +81,7 @@ impl NodeRecord {
     /// Describes the node's model and any dishonest behaviour. Empty for most validators.
     #[must_use]
     pub fn does(&self) -> String {
-        let model = self.model.as_ref().map(Model::name);
+        let model = self.model.as_ref().map(Model::to_string);
         let behaviour = Some(self.behaviour).filter(|behaviour| *behaviour != Behaviour::Honest);
         match (behaviour, model) {
             (None, model) => model.unwrap_or_default(),
@@ -182,6 +182,14 @@ pub enum SetupError {
     /// A node's store could not be initialised.
     #[error(transparent)]
     Node(#[from] NodeError),
+    /// The user has something in the testnet's directory under a node's name.
+    #[error("cannot create the node {name}: the testnet did not create {}", path.display())]
+    NameTaken {
+        /// The node's name.
+        name: String,
+        /// The file or directory.
+        path: std::path::PathBuf,
+    },
     /// No port is free.
     #[error("cannot find a free port: {0}")]
     Port(std::io::Error),
@@ -202,6 +210,7 @@ impl Diagnose for SetupError {
             Self::Key(error) => error.code(),
             Self::Manifest(error) => error.code(),
             Self::Node(error) => error.code(),
+            Self::NameTaken { .. } => Code::TESTNET_FOREIGN,
             Self::Port(_) => Code::TESTNET_PORTS,
             Self::State { .. } => Code::TESTNET_STATE,
         }
@@ -214,7 +223,7 @@ impl Diagnose for SetupError {
             Self::Manifest(error) => error.fault(),
             Self::Node(error) => error.fault(),
             Self::Port(_) => Fault::Environment,
-            Self::State { .. } => Fault::Input,
+            Self::State { .. } | Self::NameTaken { .. } => Fault::Input,
         }
     }
 
@@ -224,6 +233,7 @@ impl Diagnose for SetupError {
             Self::Key(error) => error.hint(),
             Self::Manifest(error) => error.hint(),
             Self::Node(error) => error.hint(),
+            Self::NameTaken { .. } => "Move it elsewhere, or give the node another name.".into(),
             Self::Port(_) | Self::State { .. } => self.code().hint().into(),
         }
     }
@@ -275,6 +285,9 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     }
     let mut document: toml_edit::DocumentMut =
         manifest::render(&base).parse().expect("a rendered manifest is TOML");
+    // A stored manifest without this key has rules 1, but a new subnet gets the newest.
+    document["rules"] =
+        toml_edit::value(i64::from(ganglion_types::internal::Rules::LATEST.number()));
     if spec.marking_line.is_some() {
         document[marking::TABLE] = toml_edit::table();
     }
@@ -411,10 +424,12 @@ pub fn make_keys(home: &Home, spec: &NodeSpec) -> Result<NodeKeys, SetupError> {
 /// # Errors
 /// If the keys cannot be generated or written, or no port is free.
 pub fn make_node(layout: &Layout, spec: &NodeSpec, ports: &mut Ports) -> Result<Made, SetupError> {
-    let NodeKeys { hotkey, coldkey, participant } = make_keys(&layout.home(), spec)?;
+    layout.require_unused(&spec.name)?;
     let p2p_port = ports.take()?;
     let api_port = ports.take()?;
+    let NodeKeys { hotkey, coldkey, participant } = make_keys(&layout.home(), spec)?;
     let record = NodeRecord { p2p_port, api_port, ..NodeRecord::new(spec, hotkey, coldkey) };
+    layout.note_created(&record)?;
     Ok(Made { record, participant })
 }
 
@@ -452,7 +467,9 @@ pub fn write_node(
     match &node.model {
         Some(Model::Builtin(name)) => given.push(("worker", vec![name.clone()])),
         // This setting takes a single value, so the command is written as one shell-quoted string.
-        Some(command @ Model::Command(_)) => given.push(("worker_command", vec![command.name()])),
+        Some(command @ Model::Command(_)) => {
+            given.push(("worker_command", vec![command.verbatim()]))
+        }
         Some(Model::Url { url, .. }) => given.push(("worker_url", vec![url.clone()])),
         None => {}
     }

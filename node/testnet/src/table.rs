@@ -343,7 +343,7 @@ fn earned(seen: &Observation, detail: &EpochDetail, row: &ResultRow) -> String {
     let node = seen.by_hotkey(&row.hotkey);
     let model = node.and_then(|node| node.record.model.as_ref());
     let model = model
-        .map(|model| format!(" ({})", elide(&model.name(), COMMAND_CHARS_MAX)))
+        .map(|model| format!(" ({})", elide(&model.to_string(), COMMAND_CHARS_MAX)))
         .unwrap_or_default();
     let accuracy = node.and_then(|node| node.accuracy);
     let right = accuracy

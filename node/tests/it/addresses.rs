@@ -173,7 +173,7 @@ fn on_terminal(home: &Ganglion, world: &World, more: &[&str], typed: &str) -> Op
 }
 
 #[test]
-fn an_unseen_receiver_needs_a_yes_on_a_terminal_and_gets_a_warning_in_scripts() {
+fn an_unseen_receiver_needs_a_yes_on_a_terminal_and_in_scripts() {
     let home = home(&[1]);
     for (more, typed, code) in
         [(&[][..], "\n", 1), (&[], "n\n", 1), (&[], "y\n", 0), (&["--yes"], "n\n", 0)]
@@ -183,11 +183,13 @@ fn an_unseen_receiver_needs_a_yes_on_a_terminal_and_gets_a_warning_in_scripts() 
         assert_eq!(world.view.state().accounts().contains_key(&coldkey(40)), code == 0);
     }
     let (world, to) = (World::new(&[100], 1).eager(), coldkey(40).to_string());
-    for warns in [true, false] {
-        let output = run_against(&home, &world, &["transfer", "1", "--to", &to, "--coldkey", "c1"]);
+    for (more, code, warns) in [(&[][..], 1, true), (&["--yes"], 0, true), (&[], 0, false)] {
+        let command = [&["transfer", "1", "--to", &to, "--coldkey", "c1"], more].concat();
+        let output = run_against(&home, &world, &command);
+        assert_eq!(output.err.contains("--yes"), code == 1, "{output:?}");
         assert_eq!(
             (output.code, output.err.contains("has never been seen")),
-            (0, warns),
+            (code, warns),
             "{output:?}"
         );
     }

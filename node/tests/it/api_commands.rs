@@ -278,6 +278,10 @@ fn a_node_of_this_machine_is_found_by_its_directory() {
     assert_eq!(unstarted.code, 3, "{unstarted:?}");
     assert!(unstarted.err.contains("has not been started yet"), "{unstarted:?}");
     ganglion::http::announce(&dir, world.address).unwrap();
-    let status = ganglion.json(&["status", "--node", "mine"]);
-    assert_eq!(status["epoch"], 0);
+    assert!(ganglion.run(&["status", "--node", "mine"]).err.contains("another node does"));
+
+    let manifest = ganglion::manifest::render(world.view.state().manifest());
+    std::fs::write(dir.join("subnet.toml"), manifest).unwrap();
+    assert_eq!(ganglion.json(&["status", "--node", "mine"])["epoch"], 0);
+    assert_eq!(ganglion.json(&["status"])["epoch"], 0, "the only node needs no name");
 }

@@ -296,7 +296,8 @@ fn only_the_flag_gives_up_a_lead() {
     }
     for mode in ["--dry-run", "--no-wait"] {
         assert_eq!(board(&world).leader.unwrap().uid, Some(2));
-        let output = as_miner(&world, &["submit", "new.py", "--give-up-lead", mode], |_| ());
+        let output =
+            as_miner(&world, &["submit", "new.py", "--give-up-lead", "--yes", mode], |_| ());
         assert!(output.code == 0 && output.err.contains("This ends your lead"), "{output:?}");
     }
     let board = board(&world);

@@ -103,8 +103,9 @@ fn a_new_competition_has_a_runner_and_overwrites_nothing() {
     let made = ganglion.json(&["new", "--competition", "demo"]);
     for file in made["files"].as_array().unwrap() {
         let text = fs::read_to_string(ganglion.path(file.as_str().unwrap())).unwrap();
-        assert!(text.contains("demo") && !text.contains("__NAME__"), "{file}");
+        assert!(!text.contains("__NAME__"), "{file}");
     }
+    assert!(fs::read_to_string(ganglion.path("demo/README.md")).unwrap().contains("demo"));
     assert!(ganglion.path("demo/runner.py").exists() && !ganglion.path("demo/miner.py").exists());
 
     fs::remove_file(ganglion.path("demo/validator.py")).unwrap();

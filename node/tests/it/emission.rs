@@ -10,7 +10,7 @@ fn fits_emission_to_90_days_and_warns_if_larger() {
     let home = Ganglion::new();
     subnet_of_two(&home, "10s");
     let show = |flags: &str| {
-        let new = "subnet new --name s --force --participants v.toml";
+        let new = "subnet new --name s --no-preset --force --participants v.toml";
         home.ok(&format!("{new} {flags}").split_whitespace().collect::<Vec<_>>());
         let shown = home.json(&["subnet", "show", "s.toml"]);
         let is_warned = shown["warnings"].to_string().contains("the emission is large");

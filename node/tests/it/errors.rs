@@ -76,7 +76,9 @@ fn a_mistyped_node_is_reported_with_the_nodes_that_exist() {
     let status = |flags: &[&str]| {
         let args = [&["status"][..], flags].concat();
         let output = home.run_with(&args, &[("GANGLION_API", &closed)], "");
-        assert!(output.code == 3 && output.err.contains("error[api-unreachable]"), "{output:?}");
+        let (code, name) =
+            if output.err.contains(&closed) { (3, "api-unreachable") } else { (2, "no-such-node") };
+        assert!(output.code == code && output.err.contains(name), "{output:?}");
         output.err
     };
     assert!(status(&["--node", "v2"]).contains("Check --home"));
@@ -88,6 +90,7 @@ fn a_mistyped_node_is_reported_with_the_nodes_that_exist() {
     let error = status(&["--node", "v2"]);
     assert!(error.contains("no node \"v2\"") && error.contains("one of: m1, v1."), "{error}");
     assert!(!error.contains(&closed), "{error}");
+    assert!(status(&[]).contains("one of: m1, v1."));
 
     // A stopped node and an explicit address are still reported as unreachable.
     assert!(status(&["--node", "v1"]).contains(&closed));

@@ -63,7 +63,8 @@ fn registry_subnet_warns_of_burns_and_rules_1() {
         assert_eq!(output.code, 0, "{output:?}");
         ["reduces the TAO", "--on-full-burn", "let node keys"].map(|part| output.err.contains(part))
     };
-    assert_eq!(warned(&["--registry-netuid=2", &genesis, "--burn=0.2", "--leader"]), [true; 3]);
+    let risky = ["--registry-netuid=2", &genesis, "--burn=0.2", "--leader", "--rules=1"];
+    assert_eq!(warned(&risky), [true; 3]);
     assert_eq!(warned(&["--registry-netuid=2", &genesis, "--rules=2"]), [false; 3]);
     assert_eq!(warned(&["--burn=0.2", "--leader"]), [false; 3]);
 }

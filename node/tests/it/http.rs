@@ -160,6 +160,15 @@ fn routes_return_their_published_types() {
 }
 
 #[test]
+fn unrevealed_scores_need_the_token() {
+    let token = ApiToken::new("0123456789abcdef0123").unwrap();
+    let world = World::guarded(token.clone());
+    world.view.update(|view| _ = view.scores.insert(hotkey(1), Default::default()));
+    let count = |client: Client| client.get::<Vec<Score>>("/v1/scores").unwrap().len();
+    assert_eq!([count(world.client()), count(world.client().with_token(Some(token)))], [0, 1]);
+}
+
+#[test]
 fn epochs_come_in_bounded_pages_newest_first() {
     let world = subnet_with_history();
     let client = world.client();

@@ -51,7 +51,7 @@ fn only_a_validator_gets_advice_on_the_subnets_settings() {
     let validator = notes(&["--validate"]);
     let miner = notes(&["--worker-command", "true"]);
 
-    for advice in ["Warning:", "`subnet new --", "create --competition", "enforce = true"] {
+    for advice in ["Warning:", "It lacks", "create --competition", "enforce = true"] {
         assert!(validator.contains(advice), "{validator}\nlacks {advice}");
         assert!(!miner.contains(advice), "{miner}\nhas {advice}");
     }

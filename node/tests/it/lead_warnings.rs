@@ -49,13 +49,14 @@ fn terminal(node: &MinerNode, line: &str) -> Terminal {
 }
 
 #[test]
-fn a_script_is_warned_once_and_goes_on() {
+fn a_script_is_warned_once_and_needs_yes() {
     for line in ENDINGS {
         let (world, node) = contested();
-        for flag in ["--dry-run", "--json"] {
+        for (flag, code) in [("--dry-run", 0), ("--json", 1), ("--json --yes", 0)] {
             assert!(board(&world).leader.is_some());
             let output = node.run(&words(&format!("{line} {flag}")));
-            assert_eq!((output.code, output.err.matches(WARNING).count()), (0, 1), "{output:?}");
+            assert_eq!((output.code, output.err.matches(WARNING).count()), (code, 1), "{output:?}");
+            assert_eq!(output.err.contains("add --yes"), code == 1, "{output:?}");
             assert_shows(&output.err, &["on track a", "from statements", "entry of uid 3 waits"]);
             assert!(!output.out.contains("prize"), "{output:?}");
         }

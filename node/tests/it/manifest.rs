@@ -1,5 +1,6 @@
 //! Tests of creating, showing and validating manifests.
 
+use ganglion::keys::KeyPair;
 use std::fs;
 
 use crate::support::run::Ganglion;
@@ -21,7 +22,7 @@ fn subnet() -> (Ganglion, String) {
             "--hotkey",
             name,
             "--coldkey",
-            "c",
+            &KeyPair::from_seed(&[stake.parse().unwrap(); 32]).coldkey().to_string(),
             "--stake",
             stake,
         ]);
@@ -46,6 +47,7 @@ fn subnet() -> (Ganglion, String) {
         "new",
         "--name",
         "demo",
+        "--rules=1",
         "--participants",
         &entries,
         "--genesis-time",
@@ -132,9 +134,9 @@ fn new_manifests_get_distinct_salts() {
 fn a_stake_that_can_halt_alone_is_warned_of() {
     let (ganglion, text) = subnet();
     for (stake, warning) in [
-        ("35", Some("uid 0 holds 32.7 % of the stake and can halt the subnet alone.")),
-        ("36", Some("uid 0 holds 33.3 % of the stake and can halt the subnet alone.")),
-        ("145", Some("uid 0 holds 66.8 % of the stake and decides alone.")),
+        ("35", Some("holds 32.7 % of the stake and can halt the subnet alone.")),
+        ("36", Some("holds 33.3 % of the stake and can halt the subnet alone.")),
+        ("145", Some("holds 66.8 % of the stake and decides alone.")),
     ] {
         let file = text.replace("stake = 28\n", &format!("stake = {stake}\n"));
         let file = ganglion.file("w.toml", &file, 0o644);
@@ -142,7 +144,8 @@ fn a_stake_that_can_halt_alone_is_warned_of() {
         let expected = if stake == "35" { None } else { warning };
         let first =
             shown["warnings"][0].as_str().filter(|warning| !warning.starts_with("periods "));
-        assert_eq!(first, expected, "{stake}");
+        let statement = first.and_then(|text| Some(&text[text.find("holds")?..]));
+        assert_eq!(statement.or(first), expected, "{stake}");
     }
 }
 

@@ -59,7 +59,7 @@ fn show_explains_the_rule_and_warns_when_it_works_badly() {
         let found: Vec<&str> = found
             .filter(|warning| {
                 !warning.starts_with("periods ")
-                    && !warning.starts_with("uid ")
+                    && !warning.starts_with("the coldkey ")
                     && !warning.contains("can stake its reserve")
                     && !warning.starts_with("the emission")
             })
@@ -117,11 +117,12 @@ fn new_launches_what_a_testnet_file_tested() {
         let args =
             ["subnet", "new", "--name=a", "--out=-", "--public", "--testnet=demo/testnet.toml"];
         let output = ganglion.run(&[&args[..], &["--participants", &entries], more].concat());
-        assert!(output.out.contains("# private_epochs = 0"), "{output:?}");
+        assert!(output.out.contains("\nprivate_epochs = 1"), "{output:?}");
         (manifest::parse("a.toml", &output.out).unwrap(), output.err)
     };
-    let text = std::fs::read_to_string(ganglion.path("demo/testnet.toml")).unwrap();
-    let spec = ganglion_testnet::spec::Spec::parse("", &text, &Default::default()).unwrap();
+    let file = ganglion.path("demo/testnet.toml");
+    let (spec, _) =
+        ganglion_testnet::spec::Spec::load_with_entrants(Some(&file), &Default::default()).unwrap();
     let tested = ganglion_testnet::setup::base_manifest(&spec).unwrap();
     let taken = |manifest: &Manifest| {
         let Extensions { rules, payout, competition, .. } = manifest.hyperparameters.extensions;

@@ -21,8 +21,9 @@ fn new(ganglion: &Ganglion, flags: &str) -> CommandOutput {
 fn durations_are_rounded_up_to_epochs_and_short_ones_are_warned_of() {
     let ganglion = Ganglion::new();
     for (flags, epochs, is_short) in [
-        ("", [10, 1_000, 100, 14, 100], true),
-        ("--notice 61s --absence 0s", [7, 1_000, 100, 14, 0], true),
+        ("--no-preset", [10, 1_000, 100, 14, 100], true),
+        ("--no-preset --notice 61s --absence 0s", [7, 1_000, 100, 14, 0], true),
+        ("", [17_280, 60_480, 17_280, 4_320, 2_160], false),
         ("--public", [17_280, 60_480, 17_280, 4_320, 2_160], false),
         ("--public --absence-epochs 100", [17_280, 60_480, 17_280, 4_320, 100], true),
         (
@@ -39,19 +40,21 @@ fn durations_are_rounded_up_to_epochs_and_short_ones_are_warned_of() {
         let warnings = shown["warnings"].to_string();
         assert_eq!(warnings.contains("periods are too short"), is_short, "{flags}");
         assert!(!warnings.contains("immune newcomers"), "{flags}");
-        let is_public = flags.contains("--public");
-        assert_eq!(shown["rules"] == 2, is_public);
+        let is_public = !flags.contains("--no-preset");
+        assert_eq!(shown["rules"], ganglion_types::internal::Rules::LATEST.number());
         assert_eq!(shown["parameters"]["serving.least_stake"] == "0.02", is_public);
         assert_eq!(shown["fixed"]["task.batch_size"], "64");
     }
 }
 
 #[test]
-fn public_with_rules_3_guards_the_committee_and_public_alone_warns() {
+fn the_preset_guards_the_committee_from_rules_3_on() {
     let ganglion = Ganglion::new();
     for (flags, approval, is_guarded) in [
-        ("--public", false, false),
-        ("--rules 3", false, false),
+        ("", true, true),
+        ("--competition", true, true),
+        ("--rules 2", false, false),
+        ("--no-preset", false, false),
         ("--public --rules 3", true, true),
         ("--public --rules 4", true, true),
         ("--public --rules 3 --open", false, true),
@@ -63,6 +66,8 @@ fn public_with_rules_3_guards_the_committee_and_public_alone_warns() {
         let stake: u64 = manifest.participants.iter().map(|other| other.stake.get()).sum();
         let rules = manifest.hyperparameters;
         assert_eq!(rules.extensions.committee.approval, approval, "{flags}");
+        let is_private = rules.extensions.competition.is_some_and(|it| it.private_epochs > 0);
+        assert_eq!(is_private, flags == "--competition");
         assert_eq!(rules.stake_threshold.get(), if is_guarded { stake / 100 } else { 0 });
         let shown = ganglion.ok(&["subnet", "show", &file]);
         assert_eq!(shown.contains("two thirds, which control"), !approval, "{flags}: {shown}");
@@ -74,15 +79,15 @@ fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     let ganglion = Ganglion::new();
     for (flags, cause) in [
         ("--rules 6", "newer release"),
-        ("--voting 7d", "--voting needs rules = 2"),
+        ("--rules 1 --voting 7d", "--voting needs rules = 2"),
         ("--public --rules 1", "--public needs rules = 2"),
-        ("--unbonding 21d", "at most 100000 epochs with rules = 1"),
+        ("--rules 1 --unbonding 21d", "at most 100000 epochs with rules = 1"),
         ("--public --voting 9999999d", "must be 2 to 1000000 epochs"),
     ] {
         let output = new(&ganglion, flags);
         assert!(output.code == 2 && output.err.contains(cause), "{output:?}");
     }
-    let text = new(&ganglion, "").out;
+    let text = new(&ganglion, "--rules 1").out;
     assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"), "0.2.0 reads it");
     let with = |line: &str| manifest::parse("m.toml", &format!("{line}\n{text}"));
     assert_eq!(with("rules = 1").unwrap().subnet_id(), with("").unwrap().subnet_id());

@@ -91,7 +91,7 @@ fn unsettled_pay_is_the_leaders_if_the_entry_loses_and_the_entrys_if_it_wins() {
     let parts = [
         "only if the waiting entries lose",
         "`ganglion prize show --rpc URL --coldkey",
-        "any pay waits. Set one with `ganglion payee ADDRESS`",
+        "any pay waits. Set one with `ganglion payee ADDRESS --node subnet-",
     ];
     assert_shows(&wallet(&world, 2), &parts);
     assert_shows(&as_miner(&world, &["prize", "show"], |_| ()).out, &parts);

@@ -13,10 +13,10 @@ const LAST: u64 = 70;
 const HISTORY: HistoryOptions = HistoryOptions { epochs: LAST, snapshot_every: 64, archive: true };
 
 #[test]
-fn a_late_empty_founder_waits_if_it_is_told_to_and_otherwise_warns() {
+fn a_late_empty_founder_waits_unless_it_is_told_not_to() {
     let home = home(&Manifest { epoch_ms: 2_000, ..slow_subnet(1, 2) });
     let own = init_node(&home, "h0", &[]);
-    let node = Node::run(&home, "h0", &own.api, &["--wait-if-empty"]);
+    let node = Node::run(&home, "h0", &own.api, &[]);
     node.until("the notice", |node| {
         notice(node, "awaiting_history").is_some_and(|text| text.contains("keys history resume"))
     });
@@ -29,21 +29,19 @@ fn a_late_empty_founder_waits_if_it_is_told_to_and_otherwise_warns() {
     let epoch = home.json(&["backup", "--node", "h0", "--out", "backup"])["epoch"].as_u64();
     home.ok(&["restore", "backup", "--node", "copy", "--yes"]);
     assert!(data_dir(&home, "copy").join("local-restored").exists());
-    Node::run(&home, "copy", &own.api, &["--wait-if-empty"]).until_epoch(epoch.unwrap() + 1);
+    Node::run(&home, "copy", &own.api, &[]).until_epoch(epoch.unwrap() + 1);
 
     // An export may be old, so importing it does not end the wait.
     home.ok(&["db", "export", "--node", "h0", "--out", "export"]);
     fs::remove_dir_all(data_dir(&home, "h0")).unwrap();
-    let own = init_node(&home, "h0", &["--wait-if-empty"]);
+    let own = init_node(&home, "h0", &[]);
     home.ok(&["db", "import", "--node", "h0", "export"]);
     assert!(!data_dir(&home, "h0").join("local-retention").exists(), "the import is kept whole");
     Node::run(&home, "h0", &own.api, &[]).until_logged("started empty");
 
     fs::remove_dir_all(data_dir(&home, "h0")).unwrap();
     let own = init_node(&home, "h0", &[]);
-    let node = Node::run(&home, "h0", &own.api, &[]);
-    node.until_logged("Set `wait_if_empty = true`");
-    node.until_epoch(1);
+    Node::run(&home, "h0", &own.api, &["--wait-if-empty", "false"]).until_epoch(1);
 }
 
 #[test]
@@ -68,7 +66,7 @@ fn damage_is_reported_and_costs_nothing_that_a_peer_has() {
     node.until("the notice", |node| notice(node, "damaged").is_some());
     drop(node);
 
-    home.ok(&["backup", "--node", "h4", "--out", "damaged"]);
+    home.fails_with(&["backup", "--node", "h4", "--out", "damaged"], "damaged");
     assert_eq!(
         home.json(&["restore", "damaged", "--node", "copy", "--wait-for-peer"])["epoch"],
         LAST

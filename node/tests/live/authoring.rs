@@ -265,7 +265,7 @@ fn launch_writes_the_tested_task_with_public_values_and_can_be_repeated() {
     assert_eq!(shown["task"]["params"]["factor"], 3);
     assert_eq!(shown["task"]["score_power"], 2);
     let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
-    assert!(settings.contains("archive = \"true") && settings.contains("wait_if_empty = \"true"));
+    assert!(settings.contains("archive = \"true"));
 
     let again = run(&home, &format!("{launch} --yes"));
     assert_eq!((again.code, &again.out), (0, &first.out), "{again:?}");
@@ -354,6 +354,48 @@ fn a_node_in_the_environment_does_not_replace_the_project() {
 
     let check = run(&home, "worker check --node default digits-majority --draws 1");
     assert!(check.code == 0 && check.err.contains("ignores the node"), "{check:?}");
+}
+
+#[test]
+fn a_confined_project_gets_a_variable_only_if_it_is_named() {
+    let home = project();
+    let search = "{ env; cat /proc/[0-9]*/environ; } 2>/dev/null | grep -aq JUDGE_KEY= && exit 9";
+    edit(&home, "wine/multiply.sh", "fault=$1", &format!("{search}\nfault=$1"));
+    let dev = |more: &[&str]| {
+        home.run_with(&[&["dev", "wine", "--once"], more].concat(), &[("JUDGE_KEY", "a")], "")
+    };
+
+    let hidden = dev(&[]);
+    if !cfg!(target_os = "linux") || hidden.err.contains("Landlock is missing") {
+        return;
+    }
+    assert!(hidden.code == 0 && hidden.out.contains("strong"), "{hidden:?}");
+    assert_ne!(dev(&["--package-env", "JUDGE_KEY"]).code, 0);
+}
+
+#[test]
+fn a_command_reaches_only_the_node_that_it_names() {
+    let home = project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
+    let api = format!("127.0.0.1:{}", free_port());
+    let launch = |name: &str| {
+        let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
+        let report = json_of(&home, &format!("{LAUNCH} --yes --name {name} {flags}"));
+        fs::remove_file(home.path("wine/subnet.toml")).unwrap();
+        report["node"].as_str().unwrap().to_owned()
+    };
+    let (_, stopped) = (launch("beer"), launch("wine"));
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until_epoch(1);
+
+    assert_fails(&home, "metagraph --node missing", "no-such-node");
+    assert_fails(&home, &format!("metagraph --node {stopped}"), "another node does");
+    assert_fails(&home, "submit wine/multiply.sh", "several subnets");
+
+    let id = node.get("/v1/status").unwrap()["subnet"].as_str().unwrap().to_owned();
+    assert_eq!(json_of(&home, &format!("status --node subnet-{id:.8}"))["name"], "beer");
+    let shown = run(&home, &format!("config show --node=subnet-{id:.8}")).out;
+    assert!(shown.contains("nodes/default"), "{shown}");
 }
 
 #[test]

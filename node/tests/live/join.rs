@@ -49,6 +49,31 @@ fn join_registers_only_after_confirmation() {
 }
 
 #[test]
+fn the_same_command_undoes_nothing_with_or_without_a_record_of_its_steps() {
+    let (founder, home) = (Ganglion::new(), Ganglion::new());
+    let node = start_subnet(&founder);
+    let invitation = founder.ok(&["subnet", "invite"]);
+    let flags = "--worker digits-majority --no-password --yes --threads 1 --name first";
+    let join = |log: &str| {
+        let words = ["join", invitation.trim()].into_iter().chain(flags.split(' ')).chain(PORTS);
+        let (mut join, log) = (home.command(&words.collect::<Vec<_>>()), home.path(log));
+        let joined = Launched::spawn(log_to(join.stdin(Stdio::null()), &log).unwrap()).unwrap();
+        until("joining", || fs::read_to_string(&log).unwrap().contains("Joined."));
+        joined
+    };
+
+    let first = join("first.log");
+    home.ok(&["record", "set", "name", "second"]);
+    drop(first);
+    drop(join("again.log"));
+    fs::remove_file(home.path("home/nodes/default/joined.json")).unwrap();
+    drop(join("unrecorded.log"));
+
+    let records = node.text("/v1/records").unwrap();
+    assert!(records.contains("second") && !records.contains("first"), "{records}");
+}
+
+#[test]
 fn a_new_coldkey_signs_the_payout_address_without_a_second_password() {
     let founder = Ganglion::new();
     let _node = start_subnet(&founder);

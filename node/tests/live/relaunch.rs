@@ -2,7 +2,7 @@
 //! covers running ones.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use ganglion::invitation::{Invitation, PeerAddress};
@@ -232,16 +232,10 @@ fn waits(home: &Ganglion, name: &str) -> bool {
     home.ok(&["db", "info", "--node", name]).contains("waits until a peer")
 }
 
-/// Makes a node like a founder's.
-fn wait_if_empty(dir: &Path) {
-    let settings = fs::read_to_string(dir.join("node.toml")).unwrap();
-    fs::write(dir.join("node.toml"), format!("wait_if_empty = true\n{settings}")).unwrap();
-}
-
 #[test]
 fn a_voucher_for_the_parent_does_not_count_for_the_successor() {
     let home = Ganglion::new();
-    wait_if_empty(&node(&home, "a", &parent(), 3));
+    node(&home, "a", &parent(), 3);
     let (file, _) = relaunch(&home, "a");
     home.ok(&["backup", "--node", "a", "--out", "backup"]);
     home.ok(&["restore", "backup", "--node", "b", "--wait-for-peer"]);
@@ -260,8 +254,10 @@ fn a_voucher_for_the_parent_does_not_count_for_the_successor() {
 #[test]
 fn reinstating_begins_a_wait_only_with_wait_if_empty() {
     let home = Ganglion::new();
-    wait_if_empty(&node(&home, "founder", &parent(), 3));
-    node(&home, "plain", &parent(), 3);
+    node(&home, "founder", &parent(), 3);
+    let file = node(&home, "plain", &parent(), 3).join("node.toml");
+    let settings = fs::read_to_string(&file).unwrap();
+    fs::write(file, format!("wait_if_empty = false\n{settings}")).unwrap();
     for (name, expected) in [("founder", true), ("plain", false)] {
         home.ok(&["keys", "history", "export", "--node", name]);
         home.ok(&["keys", "history", "reinstate", "--node", name, "--yes"]);

@@ -178,7 +178,7 @@ pub(crate) fn subnet_of_two_with(home: &Ganglion, flags: &[&str]) {
     };
     let validator = entry("validator", "v", &["--stake", "100"]);
     let miner = entry("miner", "m", &[]);
-    let args = ["subnet", "new", "--name", "s", "--genesis-in", "1s"];
+    let args = ["subnet", "new", "--name", "s", "--genesis-in", "1s", "--no-preset"];
     let participants = ["--participants", validator.as_str(), "--participants", miner.as_str()];
     home.ok(&[&args[..], flags, &participants].concat());
 }

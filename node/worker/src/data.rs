@@ -11,8 +11,10 @@ const WITHHELD: &str = "the reason is withheld, because the test set is private:
 /// A test set, or its public stand-in.
 #[derive(Clone, PartialEq, Eq)]
 pub struct TestData {
-    /// The path that `hello` names. It is canonical, except that a link to one file keeps its name.
+    /// Where the set is. The path is canonical, except that a link to one file keeps its name.
     pub path: PathBuf,
+    /// A directory of links that `hello` names instead, if the set has files that its id leaves out.
+    pub links: Option<PathBuf>,
     /// A secret hash of the files; `None` for the stand-in.
     pub key: Option<[u8; 32]>,
     /// Whether texts about answers reach others, and must therefore be withheld.
@@ -23,7 +25,7 @@ impl TestData {
     /// Creates a set that changes neither seeds nor texts, such as a stand-in.
     #[must_use]
     pub const fn without_key(path: PathBuf) -> Self {
-        Self { path, key: None, withholds_texts: false }
+        Self { path, links: None, key: None, withholds_texts: false }
     }
 
     /// Returns the public name of a private set.

@@ -13,7 +13,6 @@ use ganglion::testnet::setup::{self, NodeRecord};
 use ganglion::testnet::spec::{NodeSpec, Role};
 use ganglion::{files, manifest};
 use ganglion_types::Rao;
-use ganglion_types::internal::Rules;
 use serde_json::Value;
 
 use super::plan::{BOOTNODES, FOUNDERS, Plan, REFERENCE};
@@ -77,9 +76,8 @@ pub(super) fn launch(cluster: &mut Cluster, plan: &Plan) -> anyhow::Result<()> {
     write_project(cluster, "first")?;
     let line = format!(
         "subnet new --name endurance --out - --participants entries.toml --package first \
-         --rules {} --batch-size 1 --emission 1 --genesis-in 10s \
+         --no-preset --batch-size 1 --emission 1 --genesis-in 10s \
          --task {} --epoch-length {}ms --absence-epochs {} --owner {}",
-        Rules::LATEST.number(),
         worker::TASK,
         cluster.epoch_ms,
         plan.absence_epochs,

@@ -11,7 +11,6 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use ganglion::api::types::Status;
 use ganglion::testnet::spec::Role;
-use ganglion_types::internal::Rules;
 
 use self::checks::Watch;
 use self::hosts::{First, Internet, Kind, OTHER_PORT, PORT};
@@ -149,9 +148,8 @@ impl Subnet {
         std::fs::write(&participants, entries)?;
         let founder = &mut nodes[0];
         let settings = format!(
-            "subnet new --name internet --rules {} --task {} --batch-size {} --answer-time 4s \
+            "subnet new --name internet --no-preset --task {} --batch-size {} --answer-time 4s \
              --scoring-time 2s --genesis-in 15s",
-            Rules::LATEST.number(),
             worker::TASK,
             worker::TASKS
         );

@@ -152,9 +152,6 @@ impl Operator {
         if self.shape.role(node) != Role::Observer {
             flags += " --worker-command ./worker";
         }
-        if self.can_wait && self.shape.role(node) == Role::Validator {
-            flags += " --wait-if-empty true";
-        }
         flags
     }
 

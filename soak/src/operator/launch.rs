@@ -50,10 +50,6 @@ impl Operator {
         }
         self.cluster.separate_logs = true;
 
-        self.can_wait = self.call("run --help")?.contains("--wait-if-empty");
-        self.report
-            .figure("wait_if_empty", if self.can_wait { "set" } else { "unknown to this binary" });
-
         let program = std::env::current_exe()?.display().to_string().replace('\'', r"'\''");
         fs::write(
             self.path("worker"),

@@ -116,8 +116,6 @@ struct Operator {
     shape: Shape,
     cluster: Cluster,
     sites: Vec<Site>,
-    /// Whether the binary has the setting `wait_if_empty`.
-    can_wait: bool,
     timeout: Duration,
     /// Seeded again for each step, so that timing in one does not change the next.
     random: Random,
@@ -157,7 +155,6 @@ pub(crate) fn run(options: &Options, arguments: Arguments) -> anyhow::Result<Rep
         shape: plan.shape,
         cluster: Cluster::empty(options, "operator", EPOCH_MS)?.on_own_address(),
         sites: Vec::new(),
-        can_wait: false,
         timeout: Duration::from_secs(arguments.timeout.into()),
         random: Random::new(options.seed),
         cuts: BTreeMap::new(),

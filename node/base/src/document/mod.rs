@@ -163,6 +163,12 @@ impl Notes {
         self.lines.get(field).map_or(1, |span| self.line(span.start))
     }
 
+    /// Returns whether a field has been read from the file.
+    #[must_use]
+    pub fn has_field(&self, field: &str) -> bool {
+        self.lines.contains_key(field)
+    }
+
     /// Returns whether a problem was recorded for exactly this field.
     #[must_use]
     pub fn has_problem(&self, field: &str) -> bool {

@@ -7,11 +7,11 @@ mod pattern;
 mod secrets;
 
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::{fs, io};
 
-use self::pattern::matches_name;
-pub use self::pattern::matches_pattern;
-pub use self::secrets::{is_declared_harmless, is_secret};
+pub use self::pattern::Patterns;
+pub use self::secrets::{Secret, find_secret, is_declared_harmless};
 
 /// Names that are never published: artifacts of tools, editors and operating systems, and key
 /// directories.
@@ -46,6 +46,8 @@ const SKIPPED: [&str; 29] = [
     "hotkeys",
     "coldkeys",
 ];
+static IS_SKIPPED: LazyLock<Patterns> =
+    LazyLock::new(|| Patterns::new(SKIPPED).expect("the list is short"));
 /// Metadata that Hugging Face's client stores beside a downloaded model.
 const DOWNLOAD_METADATA: [&str; 2] =
     [".cache/huggingface/download", ".cache/huggingface/.gitignore"];
@@ -70,7 +72,7 @@ pub struct Listing {
 #[derive(Debug)]
 pub enum SelectError {
     /// This file looks like a secret.
-    Secret(String),
+    Secret(String, Secret),
     /// This name is not UTF-8.
     Name(String),
     /// The number of files and directories exceeds the limit.
@@ -92,8 +94,9 @@ pub fn select_files(
     let listing = list_files(dir, entries_max, is_wanted)?;
     for name in &listing.files {
         let source = source_of(dir.join(name));
-        if is_secret(name, &source).map_err(|error| SelectError::Io(source, error))? {
-            return Err(SelectError::Secret(name.clone()));
+        let found = find_secret(name, &source).map_err(|error| SelectError::Io(source, error))?;
+        if let Some(secret) = found {
+            return Err(SelectError::Secret(name.clone(), secret));
         }
     }
     Ok(listing)
@@ -134,7 +137,7 @@ impl Walk<'_> {
             let is_dir = found.file_type().map_err(io_error)?.is_dir();
             let path = format!("{prefix}{}", name.display());
             let is_skipped = !(self.is_wanted)(&path, is_dir)
-                || SKIPPED.iter().any(|pattern| matches_name(pattern, &name.to_string_lossy()))
+                || IS_SKIPPED.matches(&name.to_string_lossy())
                 || DOWNLOAD_METADATA.iter().any(|record| path.ends_with(record))
                 || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
 

@@ -1,36 +1,41 @@
 //! Glob matching for a package's `include` and `exclude` lists.
 
-/// Returns whether `path` matches the glob. A pattern without `/` matches a name at any depth; any
-/// other is anchored at the root. `**` matches any number of directories. If a directory matches,
-/// so does everything in it.
-#[must_use]
-pub fn matches_pattern(pattern: &str, path: &str) -> bool {
-    let names: Vec<&str> = path.split('/').collect();
-    match pattern.split('/').collect::<Vec<_>>()[..] {
-        [name] => matches_from(&["**", name], &names),
-        ref parts => matches_from(parts, &names),
-    }
-}
+use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
-fn matches_from(parts: &[&str], names: &[&str]) -> bool {
-    match (parts, names) {
-        ([], _) => true,
-        (["**", rest @ ..], _) => (0..names.len()).any(|at| matches_from(rest, &names[at..])),
-        ([part, rest @ ..], [name, below @ ..]) => {
-            matches_name(part, name) && matches_from(rest, below)
+/// A list of globs, in which only `*` and `**` are special.
+///
+/// A pattern without `/` matches a name at any depth. Any other, such as `./data`, is anchored at the
+/// root. If a directory matches, so does everything in it.
+#[derive(Clone, Debug)]
+pub struct Patterns(GlobSet);
+
+impl Patterns {
+    /// Compiles the patterns.
+    ///
+    /// # Errors
+    /// If they are too large.
+    pub fn new(
+        patterns: impl IntoIterator<Item = impl AsRef<str>>,
+    ) -> Result<Self, globset::Error> {
+        let mut set = GlobSetBuilder::new();
+        for pattern in patterns {
+            let pattern = pattern.as_ref();
+            let depth = if pattern.contains('/') { "" } else { "**/" };
+            let literals = pattern.trim_start_matches("./").split('*').map(globset::escape);
+            let glob = format!("{depth}{}", literals.collect::<Vec<_>>().join("*"));
+            for glob in [format!("{glob}/**"), glob] {
+                let mut glob = GlobBuilder::new(&glob);
+                set.add(glob.literal_separator(true).backslash_escape(false).build()?);
+            }
         }
-        (_, []) => false,
+        set.build().map(Self)
     }
-}
 
-/// Matches one path component against a pattern in which `*` matches any characters.
-pub(super) fn matches_name(pattern: &str, name: &str) -> bool {
-    let Some((first, others)) = pattern.split_once('*') else { return pattern == name };
-    let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
-    let Some(rest) = name.strip_prefix(first).and_then(|rest| rest.strip_suffix(last)) else {
-        return false;
-    };
-    middle.split('*').try_fold(rest, |rest, part| Some(rest.split_once(part)?.1)).is_some()
+    /// Returns whether any of the patterns matches `path`.
+    #[must_use]
+    pub fn matches(&self, path: &str) -> bool {
+        self.0.is_match(path)
+    }
 }
 
 #[cfg(test)]
@@ -52,8 +57,18 @@ mod tests {
             ("data/**", "data/a/b", true),
             ("a*b*c", "abbc", true),
             ("ab*ba", "aba", false),
+            ("./data", "data/a", true),
+            ("./data", "private/data/a", false),
+            ("./*.py", "a/b.py", false),
+            ("a**b", "a/b", false),
+            ("a?[1]{x,y}", "a?[1]{x,y}", true),
+            ("a?.csv", "a1.csv", false),
         ] {
-            assert_eq!(matches_pattern(pattern, path), expected, "{pattern} {path}");
+            assert_eq!(
+                Patterns::new([pattern]).unwrap().matches(path),
+                expected,
+                "{pattern} {path}"
+            );
         }
     }
 }

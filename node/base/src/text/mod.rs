@@ -6,12 +6,12 @@
 //! * Reading it as editors save it: [`decode`], [`trim`] and [`plain_spaces`].
 
 mod input;
-mod redact;
 
 use std::borrow::Cow;
 
 pub use input::{decode, plain_spaces, trim};
-pub use redact::{redact_command, redact_url, redact_urls};
+
+pub use crate::credentials::redact::{redact_command, redact_url, redact_urls};
 
 /// Returns whether `c` must not reach a terminal or a log as it is: the C0 and C1 controls, DEL,
 /// the line and paragraph separators, and Unicode's bidirectional controls. Joiners, which emoji

@@ -1,6 +1,6 @@
 //! Derives the epoch timetable and the committee's stake thresholds from a manifest.
 
-use ganglion_types::{GenesisParticipant, Manifest, Rao, Role};
+use ganglion_types::{Coldkey, GenesisParticipant, Manifest, Rao, Role};
 
 /// A scheduled event in every epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +69,9 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
 pub struct Committee {
     /// Uid and stake of each member, most stake first.
     pub members: Vec<(usize, Rao)>,
+    /// The stake of each coldkey's members together, most stake first. Whoever holds a coldkey
+    /// controls all of its validators.
+    pub holders: Vec<(Coldkey, Rao)>,
     total: u128,
 }
 
@@ -82,28 +85,37 @@ impl Committee {
         let staked = Self::of(&manifest.participants, u16::MAX).members.into_iter();
         let seated = staked.filter_map(|(position, stake)| {
             let member = succession.members.get(position).filter(|member| member.permit)?;
-            Some((member.uid.index(), stake))
+            Some((member.uid.index(), stake, manifest.participants[position].coldkey))
         });
-        let members: Vec<(usize, Rao)> = seated.collect();
-        Self { total: members.iter().map(|(_, stake)| u128::from(stake.get())).sum(), members }
+        Self::seat(&seated.collect::<Vec<_>>())
+    }
+
+    fn seat(members: &[(usize, Rao, Coldkey)]) -> Self {
+        let mut stakes = std::collections::BTreeMap::<Coldkey, u128>::new();
+        for (_, stake, coldkey) in members {
+            *stakes.entry(*coldkey).or_default() += u128::from(stake.get());
+        }
+        let mut holders: Vec<_> = stakes.iter().map(|(key, stake)| (*key, rao(*stake))).collect();
+        holders.sort_by_key(|(_, stake)| std::cmp::Reverse(*stake));
+        let members = members.iter().map(|(uid, stake, _)| (*uid, *stake)).collect();
+        Self { members, holders, total: stakes.values().sum() }
     }
 
     /// Selects up to `max_validators` staked validators, by descending stake and then ascending
     /// uid.
     #[must_use]
     pub fn of(participants: &[GenesisParticipant], max_validators: u16) -> Self {
-        let mut members: Vec<(usize, Rao)> = participants
+        let mut members: Vec<_> = participants
             .iter()
             .enumerate()
             .filter(|(_, participant)| {
                 participant.role == Role::Validator && !participant.stake.is_zero()
             })
-            .map(|(uid, participant)| (uid, participant.stake))
+            .map(|(uid, participant)| (uid, participant.stake, participant.coldkey))
             .collect();
-        members.sort_by_key(|(uid, stake)| (std::cmp::Reverse(*stake), *uid));
+        members.sort_by_key(|(uid, stake, _)| (std::cmp::Reverse(*stake), *uid));
         members.truncate(usize::from(max_validators));
-        let total = members.iter().map(|(_, stake)| u128::from(stake.get())).sum();
-        Self { members, total }
+        Self::seat(&members)
     }
 
     /// Returns the committee's total stake.
@@ -124,11 +136,11 @@ impl Committee {
         rao(self.total - self.total * 2 / 3)
     }
 
-    /// Returns the smallest number of members that together have at least `stake`.
+    /// Returns the smallest number of coldkeys that together have at least `stake`.
     #[must_use]
     pub fn fewest_holding(&self, stake: Rao) -> usize {
         let mut stake_sum: u128 = 0;
-        let short = self.members.iter().take_while(|(_, member_stake)| {
+        let short = self.holders.iter().take_while(|(_, member_stake)| {
             let is_short = stake_sum < u128::from(stake.get());
             stake_sum += u128::from(member_stake.get());
             is_short
@@ -150,16 +162,17 @@ fn rao(amount: u128) -> Rao {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_types::{Coldkey, Hotkey};
+    use ganglion_types::Hotkey;
 
     use super::*;
 
     fn committee(stakes: &[u64], seats: u16) -> Committee {
         let participants: Vec<GenesisParticipant> = stakes
             .iter()
-            .map(|stake| GenesisParticipant {
+            .zip(0..)
+            .map(|(stake, number)| GenesisParticipant {
                 hotkey: Hotkey::default(),
-                coldkey: Coldkey::default(),
+                coldkey: Coldkey::new([number; 32]),
                 role: if *stake == 0 { Role::Miner } else { Role::Validator },
                 stake: Rao::new(*stake),
                 seed_tail: None,

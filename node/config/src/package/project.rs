@@ -110,7 +110,7 @@ impl Project {
             confined: root.read(n, &CONFINED, take::boolean).unwrap_or_default(),
             public_data: root.read(n, &PUBLIC_DATA, public_path),
             test_data_id: root.read(n, &TEST_DATA_ID, data_id),
-            include: root.read(n, &INCLUDE, paths).unwrap_or_else(default_include),
+            include: root.read(n, &INCLUDE, includes).unwrap_or_else(default_include),
             exclude: root.read(n, &EXCLUDE, paths).unwrap_or_default(),
         };
         root.finish(n);
@@ -268,6 +268,15 @@ fn paths(found: &Found<'_>) -> Result<Vec<String>, String> {
         return Err(format!("must have at most {PATHS_MAX} entries"));
     }
     texts.iter().map(|text| path(text)).collect()
+}
+
+/// Like [`paths`], but keeps a leading `./`, which anchors a pattern. An `exclude` is never anchored
+/// by it, because that would publish more.
+fn includes(found: &Found<'_>) -> Result<Vec<String>, String> {
+    let anchored = |(text, path): (String, String)| {
+        if text.starts_with("./") { format!("./{path}") } else { path }
+    };
+    Ok(take::texts(found)?.into_iter().zip(paths(found)?).map(anchored).collect())
 }
 
 /// Validates a path inside the project, and strips a leading `./` and a trailing `/`.

@@ -73,6 +73,8 @@ fn scan(dir: &Path, file: &str) -> Result<(Vec<String>, Vec<NamedIndex>), Packag
             text => text?,
         };
         let base_dir = Path::new(&file).parent().unwrap_or(Path::new(""));
+        // pip also ends a line at a bare carriage return.
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
         for (line, number) in text.lines().zip(1..) {
             let refuse = |why: &str| PackageError::Content(format!("{file}, line {number}: {why}"));
             let inside = |path: &Path| within_project(path).ok_or_else(|| refuse(OUTSIDE));
@@ -142,9 +144,9 @@ fn dependency(line: &str) -> Result<Dependency<'_>, &'static str> {
     {
         return Err("remove Ganglion's own package, since every node provides the SDK");
     }
-    // Each node's installer fills in `${NAME}` from its own environment.
+    // An installer fills in `${NAME}` from the variables that it gets.
     if host.is_some_and(|host| host.contains('@') && !host.contains("${")) {
-        return Err("its URL has or needs credentials, and a package is public");
+        return Err("its URL needs credentials, which other nodes lack, and a package is public");
     }
     if line.contains("file:/") {
         return Err(OUTSIDE);

@@ -2,8 +2,11 @@
 
 use std::path::Path;
 
+use ganglion_base::credentials;
 use ganglion_base::files::FileError;
-use ganglion_base::internal::{SelectError, list_files, matches_pattern, select_files};
+use ganglion_base::internal::{
+    Patterns, SelectError, is_declared_harmless, list_files, select_files,
+};
 
 use super::project::{self, FILE_NAME, SAMPLE_FILE};
 use super::{PackageError, Project, requirements};
@@ -22,6 +25,27 @@ pub struct Selection {
     pub left_out: Vec<String>,
 }
 
+/// Decides for each path of a project whether it is packed.
+struct Filter {
+    include: Patterns,
+    exclude: Patterns,
+    /// The files and directories that `ganglion.toml` refers to.
+    named: Vec<String>,
+    /// The files that the requirements refer to.
+    needed: Vec<String>,
+}
+
+impl Filter {
+    fn packs(&self, path: &str, is_dir: bool) -> bool {
+        is_visible(path, is_dir)
+            && !self.exclude.matches(path)
+            && (is_dir
+                || self.include.matches(path)
+                || self.named.iter().any(|file| is_within(path, file))
+                || self.needed.iter().any(|file| file == path))
+    }
+}
+
 impl Project {
     /// Selects the files to package from the project in `dir`.
     ///
@@ -30,14 +54,14 @@ impl Project {
     pub fn select(&self, dir: &Path) -> Result<Selection, PackageError> {
         self.check_excludes(dir)?;
         let needed = self.requirements.as_ref().map(|file| requirements::local_paths(dir, file));
-        let needed = needed.transpose()?.unwrap_or_default();
-        let named = self.named_files(dir);
+        let filter = self.filter(dir, needed.transpose()?.unwrap_or_default())?;
+        self.check_commands()?;
 
-        let is_wanted = |path: &str, is_dir| self.packs(path, is_dir, &named, &needed);
+        let is_wanted = |path: &str, is_dir| filter.packs(path, is_dir);
         let listing = select_files(dir, usize::MAX, &is_wanted).map_err(package_error)?;
 
         let is_packed = |path: &String| listing.files.iter().any(|file| is_within(file, path));
-        for (by, paths) in [(FILE_NAME, &named), ("a requirements file", &needed)] {
+        for (by, paths) in [(FILE_NAME, &filter.named), ("a requirements file", &filter.needed)] {
             let Some(missing) = paths.iter().find(|path| !is_packed(path)) else { continue };
             let why = if dir.join(missing).exists() {
                 "it is excluded, hidden, empty or in a directory that is not packed"
@@ -49,15 +73,22 @@ impl Project {
         Ok(Selection { files: listing.files, left_out: listing.left_out })
     }
 
-    fn packs(&self, path: &str, is_dir: bool, named: &[String], needed: &[String]) -> bool {
-        let any =
-            |patterns: &[String]| patterns.iter().any(|pattern| matches_pattern(pattern, path));
-        is_visible(path, is_dir)
-            && !any(&self.exclude)
-            && (is_dir
-                || any(&self.include)
-                || named.iter().any(|file| is_within(path, file))
-                || needed.iter().any(|file| file == path))
+    fn filter(&self, dir: &Path, needed: Vec<String>) -> Result<Filter, PackageError> {
+        let compile = |patterns: &[String]| {
+            Patterns::new(patterns).map_err(|error| PackageError::Content(error.to_string()))
+        };
+        let include = compile(&self.include)?;
+        let exclude = compile(&self.exclude)?;
+        Ok(Filter { include, exclude, named: self.named_files(dir), needed })
+    }
+
+    fn check_commands(&self) -> Result<(), PackageError> {
+        let commands = [&self.validator, &self.miner, &self.runner];
+        let has_credential = commands.into_iter().any(|words| credentials::in_command(words));
+        if has_credential && !is_declared_harmless(FILE_NAME) {
+            return Err(secret_error(FILE_NAME, "a command has a key, token or password"));
+        }
+        Ok(())
     }
 
     /// Lists what a local run of the project depends on, even while it cannot be packed: the files
@@ -66,8 +97,7 @@ impl Project {
     #[must_use]
     pub fn sources(&self, dir: &Path, entries_max: usize) -> Option<Vec<String>> {
         let needed = self.requirements.iter().flat_map(|file| requirements::local_paths(dir, file));
-        let needed: Vec<String> = needed.flatten().collect();
-        let named = self.named_files(dir);
+        let filter = self.filter(dir, needed.flatten().collect()).ok()?;
 
         let is_wanted = |path: &str, is_dir: bool| {
             if is_dir {
@@ -75,8 +105,7 @@ impl Project {
                 let is_testnet = dir.join("testnet.json").exists();
                 return is_visible(path, true) && !is_testnet && dir.read_dir().is_ok();
             }
-            (path.ends_with(".py") && is_visible(path, false))
-                || self.packs(path, false, &named, &needed)
+            (path.ends_with(".py") && is_visible(path, false)) || filter.packs(path, false)
         };
         Some(list_files(dir, entries_max, &is_wanted).ok()?.files)
     }
@@ -120,15 +149,20 @@ fn is_within(path: &str, above: &str) -> bool {
     Path::new(path).starts_with(above)
 }
 
+fn secret_error(file: &str, why: impl std::fmt::Display) -> PackageError {
+    PackageError::Content(format!(
+        "cannot pack {file}: {why}, and a package is public. Read the secret from a variable, which \
+         operators name in `package_env`. If it is harmless, add the file to \
+         GANGLION_NOT_SECRET=PATH,PATH"
+    ))
+}
+
 fn package_error(error: SelectError) -> PackageError {
     PackageError::Content(match error {
         SelectError::Io(path, source) => {
             return FileError::Io { verb: "read", path, source }.into();
         }
-        SelectError::Secret(file) => format!(
-            "cannot pack {file}: it looks like a key or another secret, and a package is public. \
-             If it is harmless, add it to GANGLION_NOT_SECRET=PATH,PATH"
-        ),
+        SelectError::Secret(file, why) => return secret_error(&file, why),
         SelectError::Name(file) => format!("cannot pack {file}: its name is not UTF-8"),
         SelectError::TooMany => "the project has too many files".into(),
     })
@@ -189,6 +223,23 @@ mod tests {
         }
         let error = select("validator = 'python3 v.py'", &[]).unwrap_err().to_string();
         assert_eq!(error, "ganglion.toml names v.py, but it does not exist");
+    }
+
+    #[test]
+    fn an_include_is_anchored_by_a_dot_but_an_exclude_is_not() {
+        let names = ["data/a", "private/data/b", "lib/c", "lib/tests/d"].map(|name| (name, ""));
+        let found = select("include = ['./data', 'lib']\nexclude = ['./tests']", &names).unwrap();
+        assert_eq!(found.files, ["data/a", FILE_NAME, "lib/c"]);
+    }
+
+    #[test]
+    fn a_command_with_a_password_is_refused_without_quoting_it() {
+        let error = select("validator = 'judge --password winter2031'", &[]).unwrap_err();
+        let error = error.to_string();
+        assert!(
+            error.contains("cannot pack ganglion.toml") && !error.contains("winter"),
+            "{error}"
+        );
     }
 
     #[test]

@@ -24,6 +24,9 @@ pub struct ExtraConfigArgs {
     /// File or directory that a confined package may use; may be repeated
     #[arg(long = "package-path", value_name = "PATH", help_heading = "Settings")]
     package_paths: Vec<String>,
+    /// Variable of this environment that a confined package gets; may be repeated
+    #[arg(long, value_name = "NAME", help_heading = "Settings")]
+    package_env: Vec<String>,
     /// A validator's private test set, which only the scorer reads
     #[arg(long, value_name = "PATH", help_heading = "Settings")]
     test_data: Option<String>,
@@ -70,10 +73,10 @@ pub struct ExtraConfigArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     require_checkpoint: Option<String>,
-    /// Whether a validator that starts late without data waits for a peer [default: false]
+    /// Whether a validator that starts late without data waits for a peer [default: true]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
-    pub wait_if_empty: Option<String>,
+    wait_if_empty: Option<String>,
     /// Whether old cuts and certificates are deleted: auto, true or false [default: auto]
     #[arg(long, value_name = "WHEN", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
@@ -96,6 +99,9 @@ pub struct HostArgs {
     /// File or directory that confined code may use, such as your models; may be repeated
     #[arg(long = "package-path", value_name = "PATH", help_heading = "This machine")]
     pub package_paths: Vec<String>,
+    /// Variable of this environment that confined code gets, such as a key; may be repeated
+    #[arg(long, value_name = "NAME", help_heading = "This machine")]
+    pub package_env: Vec<String>,
     /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
     #[arg(long, value_name = "COMMAND", help_heading = "This machine")]
     pub sandbox_command: Option<String>,
@@ -111,9 +117,14 @@ impl HostArgs {
         data_dir: &Path,
         env: &dyn Fn(&str) -> Option<String>,
     ) -> Result<(PackageSettings, Vec<String>), ConfigError> {
-        let Self { test_data, package_paths, sandbox_command } = self.clone();
-        let extra =
-            ExtraConfigArgs { test_data, package_paths, sandbox_command, ..Default::default() };
+        let Self { test_data, package_paths, package_env, sandbox_command } = self.clone();
+        let extra = ExtraConfigArgs {
+            test_data,
+            package_paths,
+            package_env,
+            sandbox_command,
+            ..Default::default()
+        };
         let args = ConfigArgs::default();
 
         let mut resolver = Resolver::new(&args, &extra, env, data_dir)?;
@@ -131,6 +142,7 @@ impl ExtraConfigArgs {
             "worker_host" => single(&self.worker_host),
             "confine_packages" => single(&self.confine_packages),
             "package_paths" => self.package_paths.clone(),
+            "package_env" => self.package_env.clone(),
             "test_data" => single(&self.test_data),
             "trial_rounds" => single(&self.trial_rounds),
             "worker_references" => self.worker_references.clone(),

@@ -1,8 +1,8 @@
 //! The settings that decide how much history a node keeps, and whether it may skip some.
 
-use super::Config;
 use super::resolve::{Resolver, boolean, number};
 use super::table::{Setting, setting};
+use super::{Config, Source};
 
 pub(super) const HISTORY_EPOCHS: Setting = setting!(
     "history_epochs",
@@ -48,12 +48,23 @@ pub(super) const WAIT_IF_EMPTY: Setting = setting!(
     false,
     "word",
     "true or false",
-    "\"false\"",
+    "\"true\"",
     "Whether a validator that starts with an empty data directory, over ten minutes after genesis, \
      signs only once a peer has confirmed the last epoch. This keeps a validator that has lost \
-     its disk from forking the subnet. Set it in the command or the environment, because \
-     node.toml is lost with the disk. If the subnet itself starts that late, its validators need \
-     `ganglion keys history resume --yes`."
+     its disk from forking the subnet. If the subnet itself starts that late, a founder whose \
+     hotkey `launch` or `founder` did not create needs `ganglion keys history resume --yes`."
+);
+
+pub(super) const TESTNET: Setting = setting!(
+    "testnet",
+    "GANGLION_TESTNET",
+    false,
+    "word",
+    "true or false",
+    "\"false\"",
+    "Whether the node's key is a testnet's throwaway key. `ganglion testnet` sets it. It makes \
+     false the default of `wait_if_empty`. Unless that is set to true, a validator that is a quorum \
+     by itself also does not wait for its peers after a restart."
 );
 
 /// The setting `history_epochs`.
@@ -75,6 +86,7 @@ pub(super) struct Gaps {
     prune_log: Option<bool>,
     require_checkpoint: bool,
     wait_if_empty: bool,
+    testnet: bool,
 }
 
 /// Returns whether a node may skip epochs only from a checkpoint.
@@ -95,17 +107,28 @@ pub const fn waits_if_empty(config: &Config) -> bool {
     config.gaps.wait_if_empty
 }
 
+/// Returns whether a validator that is a quorum by itself waits for its peers after a restart.
+#[must_use]
+pub const fn waits_after_restart(config: &Config) -> bool {
+    config.gaps.wait_if_empty || !config.gaps.testnet
+}
+
 impl Resolver<'_> {
     pub(super) fn gaps(&mut self) -> Gaps {
         let parse = |text: &str| match text {
             "auto" => Ok(None),
             _ => boolean(text).map(Some).map_err(|_| "must be auto, true or false".to_owned()),
         };
-        Gaps {
-            prune_log: self.single(&PRUNE_LOG, parse).flatten(),
-            require_checkpoint: self.single(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default(),
-            wait_if_empty: self.single(&WAIT_IF_EMPTY, boolean).unwrap_or_default(),
+        let prune_log = self.single(&PRUNE_LOG, parse).flatten();
+        let require_checkpoint = self.single(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default();
+
+        let mut wait_if_empty = self.single(&WAIT_IF_EMPTY, boolean).unwrap_or(true);
+        let testnet = self.single(&TESTNET, boolean).unwrap_or_default();
+        if testnet && self.source(&WAIT_IF_EMPTY) == Source::Default {
+            wait_if_empty = false;
+            self.show_default(&WAIT_IF_EMPTY, "false");
         }
+        Gaps { prune_log, require_checkpoint, wait_if_empty, testnet }
     }
 
     pub(super) fn history(&mut self) -> History {

@@ -347,7 +347,8 @@ mod tests {
         let command = ExtraConfigArgs::augment_args(command);
         let flags: Vec<_> = command.get_arguments().filter_map(clap::Arg::get_long).collect();
         for key in all_settings().iter().map(|setting| setting.field.key) {
-            let has_flag = !key.starts_with("anchor") && key != "registry_rpc";
+            let has_flag =
+                !key.starts_with("anchor") && !["registry_rpc", "testnet"].contains(&key);
             assert_eq!(flags.contains(&flag_name(key).as_str()), has_flag, "{key}");
         }
     }

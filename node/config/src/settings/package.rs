@@ -42,6 +42,17 @@ pub(super) const PACKAGE_PATHS: Setting = setting!(
      models. A path with this node's keys, data or programs is refused."
 );
 
+pub(super) const PACKAGE_ENV: Setting = setting!(
+    "package_env",
+    "GANGLION_PACKAGE_ENV",
+    true,
+    "names",
+    "at most 256",
+    "[]",
+    "Variables of the node's environment that a confined package gets, such as HF_TOKEN. Otherwise it \
+     gets only those that select languages, devices, threads, certificates and proxies."
+);
+
 pub(super) const TRIAL_ROUNDS: Setting = setting!(
     "trial_rounds",
     "GANGLION_TRIAL_ROUNDS",
@@ -72,6 +83,8 @@ pub struct PackageSettings {
     pub confines_all: bool,
     /// The setting `package_paths`.
     pub paths: Vec<PathBuf>,
+    /// The setting `package_env`.
+    pub variables: Vec<String>,
     /// Whether the setting `trial_rounds` is off.
     pub skips_trials: bool,
     /// The setting `test_data`.
@@ -84,12 +97,26 @@ pub const fn package_settings(config: &Config) -> &PackageSettings {
     &config.packages
 }
 
+/// Returns whether `text` can name an environment variable in a shell and in a unit file.
+#[must_use]
+pub fn is_variable_name(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+}
+
+fn variable_name(text: &str) -> Result<String, String> {
+    if is_variable_name(text) {
+        return Ok(text.to_owned());
+    }
+    Err("must be the name of a variable, without its value".into())
+}
+
 impl Resolver<'_> {
     pub(super) fn packages(&mut self) -> PackageSettings {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
         PackageSettings {
             confines_all: self.single(&CONFINE_PACKAGES, boolean).unwrap_or_default(),
             paths: self.paths(&PACKAGE_PATHS, 32),
+            variables: self.list(&PACKAGE_ENV, 0, 256, variable_name),
             skips_trials: self.single(&TRIAL_ROUNDS, boolean) == Some(false),
             test_data: self.file(&TEST_DATA),
         }

@@ -339,6 +339,13 @@ impl<'a> Resolver<'a> {
         shown.map_or(Source::Default, |shown| shown.source.clone())
     }
 
+    /// Records that another setting has changed the default of one that has already been read.
+    pub(super) fn show_default(&mut self, setting: &Setting, value: &str) {
+        if let Some(shown) = self.shown.iter_mut().rfind(|shown| shown.key == setting.field.key) {
+            shown.values = vec![value.to_owned()];
+        }
+    }
+
     pub(super) fn last_value(&self, setting: &Setting) -> String {
         let shown = self.shown.iter().rfind(|shown| shown.key == setting.field.key);
         shown.and_then(|shown| shown.values.first().cloned()).unwrap_or_default()

@@ -255,15 +255,17 @@ pub fn all_settings() -> &'static [Setting] {
 }
 
 /// The settings that [`SETTINGS`] lacks, each after the one that precedes it in `node.toml`.
-const LATER_SETTINGS: [(Setting, Setting); 9] = [
+const LATER_SETTINGS: [(Setting, Setting); 11] = [
     (WORKER, super::remote::WORKER_HOST),
     (serving::WORKER_URL, serving::WORKER_REFERENCES),
-    (package::PACKAGE_PATHS, package::TRIAL_ROUNDS),
+    (package::PACKAGE_PATHS, package::PACKAGE_ENV),
+    (package::PACKAGE_ENV, package::TRIAL_ROUNDS),
     (package::TRIAL_ROUNDS, package::TEST_DATA),
     (competition::HOST_LEADER, competition::HOST_TRACK),
     (competition::HOST_TRACK, competition::OFFER_LEADER),
     (explorer::EXPLORER_PLAYGROUND, explorer::DOWNLOAD_RATE),
     (history::REQUIRE_CHECKPOINT, history::WAIT_IF_EMPTY),
+    (history::WAIT_IF_EMPTY, history::TESTNET),
     (anchor::ANCHOR_DAILY_BUDGET, anchor::ANCHOR_PUBLISHERS),
 ];
 

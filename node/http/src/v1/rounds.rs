@@ -20,7 +20,8 @@ pub(crate) struct RoundsQuery {
     limit: Option<usize>,
 }
 
-/// This node's recent task rounds, their scores, and problems that lowered its score.
+/// This node's recent task rounds, their scores, and problems that lowered its score. Without the
+/// token, a validator's scores of an epoch are null until it is revealed.
 #[utoipa::path(
     get, path = "/rounds", operation_id = "rounds", tag = "node",
     params(RoundsQuery),
@@ -46,5 +47,6 @@ pub(crate) async fn get(
     if privacy::hides_worker_texts(&app, &headers) {
         privacy::redact_rounds(&mut response);
     }
+    privacy::hide_unrevealed_scores(&app, &headers, &mut response);
     Ok(Json(response))
 }

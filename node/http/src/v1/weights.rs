@@ -5,16 +5,17 @@ use std::collections::BTreeSet;
 use axum::Json;
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, StatusCode};
 use ganglion_api::own_weights::{DroppedWeight, OwnWeight, OwnWeights, SetWeights, scale};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::{RowRules, State as Ledger};
+use ganglion_services::rounds::revealed_epochs;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_types::{Epoch, Hotkey, Uid};
 
 use crate::guard::read_json;
-use crate::{ApiError, App, Shared};
+use crate::{ApiError, App, Shared, token};
 
 /// Maximum body size; enough for 4,096 hotkeys in indented JSON.
 pub(crate) const BODY_BYTES: usize = 512 << 10;
@@ -54,16 +55,24 @@ pub(crate) async fn set(
 }
 
 /// The weight vector that this validator got from its own program or from the worker method
-/// `weigh`.
+/// `weigh`. Until it is revealed, this needs the token.
 #[utoipa::path(
     get, path = "/weights", operation_id = "own_weights", tag = "subnet",
     responses((status = 200, description = "The last vector, which may have expired.", body = OwnWeights))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<OwnWeights>, ApiError> {
+pub(crate) async fn get(
+    State(app): Shared,
+    headers: HeaderMap,
+) -> Result<Json<OwnWeights>, ApiError> {
     let now = app.now();
     let stored = app.read(stored).await?;
     let none = || ApiError::not_found("this node has been given no weights");
     let (signer, stored) = now.uid().zip(stored).ok_or_else(none)?;
+    if token::allowed(&app, &headers).is_err() && !revealed_epochs(&app.context.view)(stored.since)
+    {
+        let message = "these weights are not revealed yet, so they need the token from api.token";
+        return Err(ApiError::new(StatusCode::UNAUTHORIZED, message));
+    }
     Ok(Json(show(&now.state, signer, &stored)))
 }
 

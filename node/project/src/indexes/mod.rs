@@ -5,6 +5,7 @@
 //! look for its names in the public one, where anyone can publish a library of the same name.
 
 mod pip;
+mod relay;
 mod uv;
 
 use std::collections::BTreeSet;
@@ -12,11 +13,15 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::{env, fs};
 
+use ganglion_base::credentials::url_has_credential;
 use ganglion_config::internal::NamedIndex;
 use ganglion_worker::internal::Confinement;
+use tokio::process::Command;
 
 pub(crate) use self::pip::PipSettings;
+pub(crate) use self::relay::Relay;
 pub(crate) use self::uv::{UvSettings, package_indexes};
+use crate::allow_list::AllowList;
 use crate::disk::remove_dir;
 use crate::interpreter::Interpreter;
 
@@ -88,6 +93,41 @@ impl InstallerSettings {
         indexes
     }
 
+    /// Takes all credentials out of these settings, and hides the files that have them. The indexes
+    /// that need them are then reached through the relay that is returned.
+    pub(crate) async fn conceal(
+        &mut self,
+        python: &Interpreter,
+        allowed: &mut AllowList,
+    ) -> Result<Option<Relay>, String> {
+        // pip gets its options as variables anyway, and skips a file that it cannot read.
+        allowed.hide_credentials(&self.pip.files);
+        let uv_files: Vec<_> = self.uv.files.iter().chain(&self.uv.file_above).cloned().collect();
+        if allowed.hide_credentials(&uv_files) {
+            self.uv.forget_files();
+        }
+
+        let options = self.pip.options();
+        let certificate = options.get("client-cert");
+        certificate.inspect(|file| allowed.hide(file.as_ref()));
+        let is_secret = |url: &String| {
+            url.starts_with("http") && (certificate.is_some() || url_has_credential(url))
+        };
+        let mut pip = self.pip.indexes();
+        let all = pip.all_mut().chain(self.uv.indexes.all_mut());
+        let urls: Vec<String> = all.map(|url| url.clone()).filter(is_secret).collect();
+
+        let mut relay = None;
+        if !urls.is_empty() {
+            let started = Relay::start(python, urls, &options).await;
+            relay =
+                Some(started.map_err(|error| format!("cannot relay the package index: {error}"))?);
+        }
+        self.pip.conceal(relay.as_ref());
+        relay.iter().for_each(|relay| self.uv.indexes.redirect(relay));
+        Ok(relay)
+    }
+
     /// Lets a confined installer find the operator's files of settings, although it has a home
     /// directory of its own. `rules` must already allow reading them.
     pub(crate) fn show_to_confined(
@@ -153,6 +193,29 @@ impl Indexes {
         let others = other.locations();
         let adds_public = own.contains(PUBLIC) && !others.contains(PUBLIC);
         !adds_public && others.difference(&own).all(|location| location == PUBLIC)
+    }
+
+    fn all_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        self.main.iter_mut().chain(&mut self.extra).chain(&mut self.links)
+    }
+
+    pub(crate) fn redirect(&mut self, relay: &Relay) {
+        self.all_mut().for_each(|location| relay.redirect(location));
+    }
+
+    /// Makes `uv pip install` use these. For pip, an `--index-url` in the requirements overrides the
+    /// settings, while for uv it does not, so `keeps_main` leaves that one out.
+    pub(crate) fn give_to_uv(mut self, command: &mut Command, keeps_main: bool) {
+        // pip skips a missing directory, whereas uv fails.
+        self.links.retain(|link| link.contains("://") || Path::new(link).exists());
+        let main = if keeps_main { None } else { self.main };
+        let variables = [
+            ("UV_DEFAULT_INDEX", main.unwrap_or_default()),
+            ("UV_EXTRA_INDEX_URL", self.extra.join(" ")),
+            ("UV_FIND_LINKS", self.links.join(",")),
+        ];
+        command.envs(variables.into_iter().filter(|(_, value)| !value.is_empty()));
+        command.args(self.is_closed.then_some("--no-index"));
     }
 
     /// Adds settings of a lower precedence.

@@ -1,12 +1,12 @@
 //! The operator's settings for pip.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use serde::Deserialize;
 use tokio::process::Command;
 
-use super::{Indexes, is_true};
+use super::{Indexes, Relay, is_true};
 use crate::interpreter::{Interpreter, ask};
 
 const PIP_SETTINGS: &str = include_str!("pip_settings.py");
@@ -57,19 +57,24 @@ impl PipSettings {
         }
     }
 
-    /// Makes `uv pip install` use pip's indexes. For pip, an `--index-url` in the requirements
-    /// overrides the settings, while for uv it does not, so `keeps_main` leaves that one out.
-    pub(crate) fn give_to_uv(&self, command: &mut Command, keeps_main: bool) {
-        let Indexes { main, extra, mut links, is_closed, .. } = self.indexes();
-        // pip skips a missing directory, whereas uv fails.
-        links.retain(|link| link.contains("://") || Path::new(link).exists());
+    /// Returns the value of each option.
+    pub(super) fn options(&self) -> BTreeMap<&str, &str> {
+        self.options.iter().map(|(name, setting)| (name.as_str(), setting.value.as_str())).collect()
+    }
 
-        let variables = [
-            ("UV_DEFAULT_INDEX", if keeps_main { String::new() } else { main.unwrap_or_default() }),
-            ("UV_EXTRA_INDEX_URL", extra.join(" ")),
-            ("UV_FIND_LINKS", links.join(",")),
-        ];
-        command.envs(variables.into_iter().filter(|(_, value)| !value.is_empty()));
-        command.args(is_closed.then_some("--no-index"));
+    /// Sends the indexes with credentials to the relay, and drops the other credentials.
+    pub(super) fn conceal(&mut self, relay: Option<&Relay>) {
+        self.options.remove("client-cert");
+        // pip would send even its requests for the relay to this proxy.
+        self.options.retain(|name, setting| {
+            name != "proxy" || (relay.is_none() && !setting.value.contains('@'))
+        });
+
+        let Some(relay) = relay else { return };
+        for setting in self.options.values_mut() {
+            let mut words: Vec<_> = setting.value.split_whitespace().map(String::from).collect();
+            words.iter_mut().for_each(|word| relay.redirect(word));
+            setting.value = words.join(" ");
+        }
     }
 }

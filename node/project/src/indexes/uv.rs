@@ -4,6 +4,7 @@ use std::env;
 use std::path::{Path, PathBuf};
 
 use ganglion_base::files;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use toml_edit::{DocumentMut, Item, TableLike, Value};
 
 use super::{Indexes, is_true};
@@ -22,6 +23,8 @@ pub(crate) struct UvSettings {
     pub(crate) file_above: Option<PathBuf>,
     /// Whether one of these files names an index.
     has_index_in_file: bool,
+    /// Whether uv must read no file of settings, because it may not read one of them.
+    pub(crate) are_files_hidden: bool,
 }
 
 impl UvSettings {
@@ -50,6 +53,13 @@ impl UvSettings {
         settings.indexes = in_variables();
         settings.indexes.add(in_files);
         settings
+    }
+
+    pub(super) fn forget_files(&mut self) {
+        self.files.clear();
+        self.user_dir = None;
+        self.file_above = None;
+        self.are_files_hidden = true;
     }
 
     /// Returns whether uv may read the package's own `uv.toml` or `pyproject.toml`. It must not if
@@ -116,8 +126,27 @@ fn in_variables() -> Indexes {
 
 /// Returns the URL of an index that may be written as `NAME=URL`.
 fn without_name(index: &str) -> String {
-    let named = index.split_once('=').filter(|(name, _)| !name.contains([':', '/']));
-    named.map_or(index, |(_, url)| url).into()
+    match index.split_once('=').filter(|(name, _)| !name.contains([':', '/'])) {
+        Some((name, url)) => with_credentials(url, Some(name)),
+        None => index.into(),
+    }
+}
+
+/// Adds the user and the password that uv takes from the variables of the index `name`.
+fn with_credentials(url: &str, name: Option<&str>) -> String {
+    let add = || {
+        let name = name?.to_uppercase().replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+        let [user, password] =
+            ["USERNAME", "PASSWORD"].map(|part| env::var(format!("UV_INDEX_{name}_{part}")).ok());
+        user.as_ref().or(password.as_ref())?;
+
+        let encoded = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
+        let mut url = url::Url::parse(url).ok()?;
+        url.set_username(&encoded(&user.unwrap_or_default())).ok()?;
+        url.set_password(password.as_deref().map(encoded).as_deref()).ok()?;
+        Some(url.into())
+    };
+    add().unwrap_or_else(|| url.into())
 }
 
 /// Returns the file in `dir` that has settings for uv, if there is one, and its indexes.
@@ -177,11 +206,13 @@ fn in_table(table: &dyn TableLike) -> Indexes {
     let inline = values("index").filter_map(Value::as_inline_table);
     let inline = inline.map(|it| it as &dyn TableLike);
     for entry in sections.map(|it| it as &dyn TableLike).chain(inline) {
+        let url =
+            text(entry, "url").map(|url| with_credentials(&url, text(entry, "name").as_deref()));
         if is_on(entry, "default") {
-            indexes.main = text(entry, "url");
+            indexes.main = url;
         } else if !is_on(entry, "explicit") {
             // An explicit index serves only the libraries that a project assigns to it.
-            indexes.extra.extend(text(entry, "url"));
+            indexes.extra.extend(url);
         }
     }
     indexes

@@ -199,5 +199,6 @@ impl NodeHost {
                 score.average = miner.average;
             }
         });
+        self.view.rounds().keep_averages(self.view.read(|view| view.scores.clone()));
     }
 }

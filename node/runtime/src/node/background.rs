@@ -83,6 +83,7 @@ impl BackgroundTasks {
             packages: server.workers.packages().cloned(),
             reports: server.workers.reports().cloned(),
             prizes: Prizes {
+                home: ganglion_config::home::Home::new(Some(config.home().into())),
                 data_dir: config.data_dir.clone(),
                 view: context.view.clone(),
                 reader: context.library.clone(),

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
+use ganglion_base::units::now_ms;
 use ganglion_config::internal::waits_if_empty;
 use ganglion_config::settings::{Config, Relaunched};
 use ganglion_persist::internal::{is_late_and_empty, is_unproven, mark_empty, set_unproven};
 use ganglion_project::internal::blocking;
 use ganglion_services::view::View;
 use ganglion_storage::{Recovered, Store, StoreError};
-use ganglion_types::{Hotkey, Manifest, Role};
+use ganglion_types::Manifest;
 
 use super::LOG;
 
@@ -16,11 +17,14 @@ use super::LOG;
 pub(super) fn guard(
     config: &Config,
     manifest: &Manifest,
-    me: Hotkey,
     store: &mut Store,
     found: &Recovered,
 ) -> Result<(), StoreError> {
-    guard_empty(config, manifest, me, store, found)?;
+    // `subnet switch` leaves an empty store, and a successor's genesis may be long past.
+    let has_switched = Relaunched::read(&config.data_dir).is_some();
+    if !has_switched && is_late_and_empty(store.reader(), found, manifest, now_ms())? {
+        mark_empty(store, waits_if_empty(config))?;
+    }
 
     // A peer may soon end the doubt, which a relaunch must still know of.
     let subnet = *manifest.subnet_id().as_bytes();
@@ -45,37 +49,4 @@ pub(super) async fn await_proof(dir: PathBuf, view: View) {
     if let Err(error) = blocking(end).await {
         tracing::warn!(target: LOG, %error, "after a relaunch, this node may needlessly wait for a peer");
     }
-}
-
-/// Makes a node that starts without data, long after genesis, wait for a peer if its settings say
-/// so, and otherwise warns a founder.
-fn guard_empty(
-    config: &Config,
-    manifest: &Manifest,
-    me: Hotkey,
-    store: &mut Store,
-    found: &Recovered,
-) -> Result<(), StoreError> {
-    // `subnet switch` leaves an empty store, and a successor's genesis may be long past.
-    let has_switched = Relaunched::read(&config.data_dir).is_some();
-    if has_switched
-        || !is_late_and_empty(store.reader(), found, manifest, ganglion_base::units::now_ms())?
-    {
-        return Ok(());
-    }
-
-    let is_set = waits_if_empty(config);
-    let waits = mark_empty(store, is_set)?;
-
-    // A founder's first start has the setting and still does not wait, so it needs no advice.
-    let mut founders = manifest.participants.iter().filter(|entry| entry.role == Role::Validator);
-    if !waits && !is_set && founders.any(|founder| founder.hotkey == me) {
-        tracing::warn!(
-            target: LOG,
-            "this validator starts with a new data directory, over ten minutes after genesis. If \
-             the subnet has later epochs and no peer shows them in time, it signs them again, \
-             which can fork the subnet. Set `wait_if_empty = true` to make it wait for a peer"
-        );
-    }
-    Ok(())
 }

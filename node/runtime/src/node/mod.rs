@@ -269,7 +269,7 @@ async fn assemble(
     crate::returning::dropping::complete(&config, subnet)?;
     let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
     let retention = Retention::new(&config, &mut store, &recovered).map_err(RestartError::from)?;
-    empty_start::guard(&config, &manifest, me, &mut store, &recovered)?;
+    empty_start::guard(&config, &manifest, &mut store, &recovered)?;
     driver_thread::take_ballast(&config.data_dir);
 
     let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;
@@ -294,7 +294,8 @@ async fn assemble(
     let (driver, mailbox) = Driver::channel();
     let (job_sender, job_receiver) = mpsc::channel(jobs::JOBS_MAX);
     let reader = SharedReader::new(store.reader().clone());
-    let identity = parts::identity(&hotkey, behaviour);
+    let waits_after_restart = ganglion_config::internal::waits_after_restart(&config);
+    let identity = Who { waits_after_restart, ..parts::identity(&hotkey, behaviour) };
     let restored = restore_participant(&store, recovered, state, &manifest, identity.clone())?;
     show_forks(&view, restored.forks);
     let host = parts::host(&config, store, &network, &view, record_receiver, job_sender);

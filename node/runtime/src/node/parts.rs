@@ -220,6 +220,7 @@ pub(super) fn identity(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
         key: Some(hotkey.signing_key().clone()),
         seed_chains: (0..SEED_CHAINS).map(|index| hotkey.seed_chain_start(index)).collect(),
         behaviour,
+        waits_after_restart: true,
     }
 }
 

@@ -13,10 +13,10 @@ use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
 use ganglion_consensus::internal::tracks;
 use ganglion_project::internal::{
-    HiddenFiles, Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache,
-    unpack,
+    NODE_LINKS, Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache,
+    unpack, with_links,
 };
-use ganglion_services::internal::{HiddenFilesWarning, set_unconsented_from, warn_of_hidden_files};
+use ganglion_services::internal::set_unconsented_from;
 use ganglion_services::notices::Level;
 use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
@@ -45,25 +45,40 @@ const LAG_EPOCHS: u64 = 5;
 const UPLOADS_KEPT: usize = 4;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
 const LOG_EVERY: Duration = Duration::from_secs(15);
-const PERSISTED_BYTES_MAX: u64 = 4 * 1024;
+const PERSISTED_BYTES_MAX: u64 = 1 << 20;
 
 /// Package state that persists across restarts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Persisted {
     last_run: Option<String>,
-    /// Whether the most recent active package with the operator's consent declared `confined`.
-    pub(super) was_confined: bool,
     /// Hex digests of the current and the former package, if they had consent while in force.
     pub(super) consented: Vec<String>,
     /// Hex digests of uploaded packages, oldest first.
     uploads: Vec<String>,
+    /// It is missing from a file of a release that gave packages all variables.
+    kept: Option<KeptVariables>,
+}
+
+/// The variables that packages have already seen. Withholding them would protect nothing, and could
+/// stop the scorer of every validator that upgrades.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct KeptVariables {
+    /// Hex digests.
+    packages: Vec<String>,
+    names: Vec<String>,
 }
 
 impl Persisted {
     /// Returns the digest of the package whose miner program ran last.
     pub(super) fn last_run(&self) -> Option<Digest> {
         Digest::from_hex(self.last_run.as_ref()?)
+    }
+
+    /// Returns the variables that a package gets beyond those of the settings.
+    pub(super) fn kept_variables(&self, digest: &Digest) -> Vec<String> {
+        let kept = self.kept.iter().filter(|kept| kept.packages.contains(&digest.to_hex()));
+        kept.flat_map(|kept| kept.names.clone()).collect()
     }
 
     pub(super) fn add_upload(&mut self, digest: &Digest) {
@@ -152,10 +167,11 @@ impl Packages {
     /// A large set takes minutes to hash, during which the node already votes.
     async fn load_test_data(self) {
         let host = self.0.host.clone();
-        let data = match blocking(move || read_test_data(&host)).await {
+        let links = self.0.data_dir.join(NODE_LINKS);
+        let read = move || read_test_data(&host)?.map(|data| with_links(data, &links)).transpose();
+        let data = match blocking(read).await {
             Ok(Some(data)) => {
                 tracing::info!(target: LOG, id = data.id(), "read the private test data");
-                self.find_hidden_files(data.path.clone()).await;
                 Data::Ready(data)
             }
             Ok(None) => return,
@@ -163,14 +179,6 @@ impl Packages {
         };
         lock(&self.0.local).data = data;
         self.0.wake.notify_one();
-    }
-
-    async fn find_hidden_files(&self, set: PathBuf) {
-        let Some(hidden) = blocking(move || HiddenFiles::of(&set)).await else { return };
-        let private = hidden.warning();
-        let public = hidden.public_warning();
-        tracing::warn!(target: LOG, "{private}, and restart the node");
-        warn_of_hidden_files(&self.0.view, HiddenFilesWarning { private, public });
     }
 
     fn is_syncing(&self) -> bool {
@@ -268,9 +276,24 @@ impl Packages {
         let Some(project) = self.project(id) else { return Ok(()) };
         let dir = self.dir_of(id);
         let site = Site { cache: shared_cache(&self.0.home, &id.digest), ..Site::at(&dir) };
-        let installed = prepare(&project, &self.0.host, &site, &mut Logged(Instant::now())).await?;
+        let mut kept = lock(&self.0.local).persisted.kept_variables(&id.digest);
+        let mut host = self.0.host.clone();
+        let withheld = host.allowed.variables().withheld();
+        kept.retain(|name| withheld.contains(name));
+        host.allowed.pass_variables(&kept);
+
+        let installed = prepare(&project, &host, &site, &mut Logged(Instant::now())).await?;
         let installed = Arc::new(installed);
         tracing::info!(target: LOG, digest = %id.digest, "a package is ready to run");
+        if installed.is_confined() && !kept.is_empty() {
+            tracing::warn!(
+                target: LOG,
+                "this package keeps the variables that it has already seen: {}. The next package \
+                 gets only those that `package_env` names",
+                kept.join(", ")
+            );
+        }
+        installed.variables_advice().inspect(|advice| tracing::info!(target: LOG, "{advice}"));
 
         let state = self.0.view.state();
         let is_validator = self.0.view.read(|now| now.role()) == Role::Validator.name();
@@ -349,7 +372,17 @@ impl Packages {
     pub(super) fn load_persisted(&self) {
         let text =
             files::read_text(&self.persisted_file(), PERSISTED_BYTES_MAX).unwrap_or_default();
-        lock(&self.0.local).persisted = serde_json::from_str(&text).unwrap_or_default();
+        let stored: Persisted = serde_json::from_str(&text).unwrap_or_default();
+        let has_run = stored.consented.iter().chain(&stored.last_run);
+        let packages: Vec<String> = has_run.cloned().collect();
+        let is_migrated = stored.kept.is_none() && !packages.is_empty();
+        lock(&self.0.local).persisted = stored;
+
+        if is_migrated {
+            let names = self.0.host.allowed.variables().withheld();
+            self.update_persisted(|it| it.kept = Some(KeptVariables { packages, names }));
+        }
+        lock(&self.0.local).persisted.kept.get_or_insert_default();
         self.read_consent();
     }
 
@@ -385,10 +418,9 @@ impl Packages {
             matches!(policy.worker, Worker::Package(Role::Miner))
                 && policy.runnable(*id).is_ok_and(|ready| !ready.miner.is_empty())
         });
-        let allowed = current.filter(|id| policy.allows(&id.digest));
-        let is_confined = allowed.and_then(|id| policy.declares_confined(&id.digest));
-        // Until a package is unpacked, nothing shows whether it drops confinement.
-        let known = if is_confined.is_some() { allowed } else { None };
+        // Until a package is unpacked, nothing shows whether consent to all covers it.
+        let is_unpacked = |id: &PackageId| policy.declares_confined(&id.digest).is_some();
+        let known = current.filter(|id| is_unpacked(id) && policy.allows(&id.digest));
         let former = policy.schedule.former().map(|id| id.digest.to_hex());
         let named = policy.schedule.all().map(|id| id.digest).chain(policy.fallback());
         let wanted: BTreeSet<String> =
@@ -397,7 +429,6 @@ impl Packages {
 
         self.update_persisted(|persisted| {
             persisted.last_run = mined.map(|id| id.digest.to_hex()).or(persisted.last_run.take());
-            persisted.was_confined = is_confined.unwrap_or(persisted.was_confined);
             if let Some(current) = known.map(|id| id.digest.to_hex()) {
                 persisted.consented.retain(|old| Some(old) == former.as_ref() && *old != current);
                 persisted.consented.push(current);

@@ -25,18 +25,18 @@ use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
 pub use ganglion_project::internal::Packed;
-use ganglion_project::internal::{Host, remove_dir};
+use ganglion_project::internal::{Host, NODE_LINKS, remove_dir};
 use ganglion_sandbox::Sandbox;
 use ganglion_services::view::View;
 pub use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Role};
-use ganglion_worker::internal::TrackSetup;
+use ganglion_worker::internal::{Enforcement, TrackSetup};
 use ganglion_worker::{Launch, WorkerHandle, WorkerSpec};
 use tokio::sync::Notify;
 
 use self::follow::Persisted;
 pub(crate) use self::follow::may_be_behind;
-use self::policy::{Data, PolicyInputs, Progress, Worker};
+use self::policy::{Data, PolicyInputs, Progress, Trial, Worker};
 use self::schedule::Schedule;
 use crate::network_faults::TESTNET_MARKER;
 use crate::submissions::{Store, lock};
@@ -58,7 +58,7 @@ pub fn of(state: &State) -> Option<PackageId> {
 /// packages/
 /// ├── archives/DIGEST/{index,archive.tar}
 /// ├── installed/DIGEST/{files,venv,build}/
-/// ├── home/, tmp/, sdk/, scorer/{home,tmp}/
+/// ├── home/, tmp/, sdk/, test-data/, scorer/{home,tmp}/
 /// └── memory.json
 /// ```
 #[derive(Clone, Debug)]
@@ -83,6 +83,7 @@ struct Shared {
     /// The directory of the worker's state.
     worker_dir: PathBuf,
     is_testnet: bool,
+    can_confine: bool,
     /// The node's worker, with the command from the settings. The command matters only if the
     /// worker is the operator's own.
     worker: OnceLock<(WorkerHandle, Vec<String>)>,
@@ -100,7 +101,7 @@ struct LocalState {
     consent_problem: Option<String>,
     progress: BTreeMap<Digest, Progress>,
     /// The outcomes of test rounds, by revision.
-    trials: BTreeMap<u64, Result<(), String>>,
+    trials: BTreeMap<u64, Trial>,
     persisted: Persisted,
     data: Data,
 }
@@ -118,7 +119,7 @@ impl Packages {
         let data_dir = &config.data_dir;
         let data_dir = std::path::absolute(data_dir).unwrap_or_else(|_| data_dir.clone());
         // A failure is ignored, because leftover temporary files only waste space.
-        for dir in ["packages/tmp", "packages/scorer/tmp"] {
+        for dir in ["packages/tmp", "packages/scorer/tmp", NODE_LINKS] {
             let _ = remove_dir(&data_dir.join(dir));
         }
         let data = if host.test_data().is_some() { Data::Loading } else { Data::None };
@@ -128,6 +129,7 @@ impl Packages {
             store: Store::open(data_dir.join(ARCHIVES)),
             worker_dir: data_dir.join("worker"),
             is_testnet: data_dir.join(TESTNET_MARKER).exists(),
+            can_confine: !matches!(host.allowed.enforcement(true), Enforcement::None(_)),
             data_dir,
             home: config.home().into(),
             node_flag: ganglion_config::internal::node_flag(config),
@@ -233,9 +235,9 @@ impl Packages {
             consents: &local.consents,
             progress: &local.progress,
             last_run: local.persisted.last_run(),
-            was_confined: local.persisted.was_confined,
             consented: &local.persisted.consented,
             trials: &local.trials,
+            can_confine: self.0.can_confine,
             confines_all: self.0.host.allowed.confines_all(),
             data: &local.data,
             rules: *state.hyperparameters(),

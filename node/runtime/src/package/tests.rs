@@ -44,6 +44,8 @@ enum PeerKind {
     Founder,
     /// Like `Founder`, but corrupts one byte of each response.
     Corrupting,
+    /// Like `Founder`, and ran the package under a release that gave it all variables.
+    Upgraded,
     Newcomer,
 }
 
@@ -76,6 +78,10 @@ impl Subnet {
         if conduct != PeerKind::Newcomer {
             fs::create_dir(dir.path().join("packages")).unwrap();
             fs::write(saved_archive(dir.path(), &self.digest()), &self.archive).unwrap();
+        }
+        if conduct == PeerKind::Upgraded {
+            let memory = serde_json::json!({"consented": [self.digest().to_hex()]});
+            fs::write(dir.path().join("packages/memory.json"), memory.to_string()).unwrap();
         }
         let args = ConfigArgs { data_dir: Some(dir.path().into()), ..ConfigArgs::default() };
         let mut more = ExtraConfigArgs::default();
@@ -306,4 +312,20 @@ async fn code_runs_only_while_it_has_consent() {
     withdraw(node.dir.path(), Consent::All).unwrap();
     until(|| matches!(*node.worker.state().borrow(), WorkerState::BackOff { attempt: 0, .. }))
         .await;
+}
+
+#[tokio::test]
+async fn only_a_package_that_has_already_seen_the_variables_keeps_them() {
+    let mut subnet = Subnet::with(archive_of(&[("ganglion.toml", "confined = true")]));
+    for (kind, keeps) in [(PeerKind::Founder, false), (PeerKind::Upgraded, true)] {
+        let node = subnet.node(1, kind).await;
+        node.reaches(PackageState::Fetched).await;
+        // A restart must not take the package of a new node for one of an earlier release.
+        node.packages.load_persisted();
+
+        let persisted = lock(&node.packages.0.local).persisted.clone();
+        let kept = persisted.kept_variables(&subnet.digest());
+        assert_eq!(kept.iter().any(|name| name == "CARGO_PKG_NAME"), keeps);
+        assert_eq!(persisted.kept_variables(&Digest::ZERO), [""; 0]);
+    }
 }

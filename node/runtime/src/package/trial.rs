@@ -15,6 +15,7 @@ use ganglion_services::internal::{Memory, largest_child_bytes};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 
+use super::policy::Trial;
 use super::{LOG, Packages};
 use crate::submissions::{blocking, lock};
 
@@ -32,16 +33,19 @@ impl Packages {
             lock(&self.0.local).progress.get(&id.digest).and_then(|it| it.installed.clone());
         let Some((installed, manifest)) = installed.zip(manifest_of(&state, revision)) else {
             // Otherwise it would stay due.
-            lock(&self.0.local).trials.insert(revision, Ok(()));
+            lock(&self.0.local).trials.insert(revision, Trial::Passed);
             return;
         };
 
         let shortage = blocking(|| lack_of_memory(Memory::read()?, largest_child_bytes())).await;
         let outcome = match shortage {
-            Some(why) => Err(format!("had no test round on this validator: {why}")),
-            None => self.play_in_scratch(&state, &manifest, &installed).await,
+            Some(why) => Trial::Skipped(format!("had no test round on this validator: {why}")),
+            None => match self.play_in_scratch(&state, &manifest, &installed).await {
+                Ok(()) => Trial::Passed,
+                Err(why) => Trial::Failed(why),
+            },
         };
-        if outcome.is_ok() && !installed.validator.is_empty() {
+        if matches!(outcome, Trial::Passed) && !installed.validator.is_empty() {
             tracing::info!(target: LOG, revision, "an upgrade passed a test round");
         }
         lock(&self.0.local).trials.insert(revision, outcome);
@@ -65,7 +69,8 @@ impl Packages {
         outcome.map_err(|failure| {
             let why = diagnostics_of(&failure).first().map_or("", |first| &first.sentence);
             let why: String = text::line(why).chars().take(REASON_CHARS).collect();
-            format!("failed a test round on this validator: {why}")
+            let advice = installed.variables_advice().map(|advice| format!(" ({advice})"));
+            format!("failed a test round on this validator: {why}{}", advice.unwrap_or_default())
         })
     }
 

@@ -24,6 +24,7 @@ const LOG: &str = "ganglion::prizes";
 #[derive(Clone)]
 pub(crate) struct Prizes {
     pub(crate) data_dir: PathBuf,
+    pub(crate) home: ganglion_config::home::Home,
     pub(crate) view: View,
     pub(crate) reader: SharedReader,
     pub(crate) network: Network,
@@ -35,7 +36,15 @@ impl Prizes {
     /// Runs for as long as the node does.
     pub(crate) async fn run(self) {
         let this = self.clone();
-        blocking(move || notes::load(&this)).await;
+        blocking(move || {
+            if let Err(error) =
+                ganglion_services::internal::prizes::keep_referee_key(&this.data_dir, &this.home)
+            {
+                tracing::warn!(target: LOG, "cannot keep a copy of the referee's key: {error}");
+            }
+            notes::load(&this);
+        })
+        .await;
 
         let mut certified = self.view.certified();
         // Dropping it ends the referee's thread.

@@ -5,7 +5,7 @@ use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _, Write};
 use std::path::{Path, PathBuf};
 
-use ganglion_base::internal::{Listing, SelectError, is_secret, select_files, source_of};
+use ganglion_base::internal::{Listing, Secret, SelectError, find_secret, select_files, source_of};
 use tar::{EntryType, Header};
 
 use super::{
@@ -109,19 +109,20 @@ fn size(entries: &[Entry]) -> u64 {
 /// # Errors
 /// As for [`pack`], except that links, names and sizes are not checked.
 pub fn list_submission(path: &Path) -> Result<Listing, ArchiveError> {
-    let secret = |name: &str| {
-        refuse("what looks like a key or another secret, and would be public", name.as_bytes())
+    let secret = |name: &str, why: Secret| {
+        let what = format!("what looks like a key or another secret, and would be public ({why})");
+        refuse(&what, name.as_bytes())
     };
     let real = path.canonicalize().map_err(failed("read", path))?;
     if !real.is_dir() {
         let name = checked_name(path.file_name().unwrap_or_default().as_encoded_bytes())?;
-        if is_secret(name, &real).map_err(failed("read", path))? {
-            return Err(secret(name));
+        if let Some(why) = find_secret(name, &real).map_err(failed("read", path))? {
+            return Err(secret(name, why));
         }
         return Ok(Listing { files: vec![name.into()], ..Listing::default() });
     }
     select_files(path, ENTRIES_MAX, &|_, _| true).map_err(|error| match error {
-        SelectError::Secret(name) => secret(&name),
+        SelectError::Secret(name, why) => secret(&name, why),
         SelectError::Name(name) => refuse("a name that is not UTF-8", name.as_bytes()),
         SelectError::TooMany => too_many(),
         SelectError::Io(path, error) => failed("read", &path)(error),

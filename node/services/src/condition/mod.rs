@@ -23,7 +23,7 @@ use ganglion_base::units::{show_ms, show_time};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Mismatch;
 use ganglion_subnet::close::progress::ClosingProgress;
-use ganglion_subnet::internal::SigningState;
+use ganglion_subnet::internal::{RESTART_WAIT_MS, SigningState};
 use ganglion_subnet::{Certified, Now};
 use ganglion_types::internal::TrackId;
 use ganglion_types::{Epoch, Hotkey, Item, ItemId};
@@ -49,6 +49,8 @@ const GRACE_MS: (u64, u64) = (5_000, 60_000);
 /// If no signatures are missing, a late epoch counts as a halt only after this delay or two epoch
 /// lengths, whichever is longer.
 const SLOW_MS: u64 = 30_000;
+/// The epoch lengths for which a founder that starts late may listen for its own key.
+const LISTENING_EPOCHS: u64 = 4;
 /// Maximum number of validators listed in a notice.
 const LISTED_MAX: usize = 5;
 /// Offset from the committee's time above which the local clock counts as wrong.
@@ -201,7 +203,12 @@ impl Monitor {
         let mut halt = None;
         if can_observe {
             self.listen(now, progress);
-            let due = deadline.max(self.out_of_contact_at).saturating_add(grace);
+            // Nobody else can sign while this node waits for its peers after a restart.
+            if decides_alone && signing_state(&self.view) == Some(SigningState::Probing) {
+                self.out_of_contact_at = now.mono;
+            }
+            let able_at = self.out_of_contact_at.max(self.founders_ready_at(epoch_ms));
+            let due = deadline.max(able_at).saturating_add(grace);
             let stuck = !progress.is_lean && self.tracker.check_stuck(now.mono, due, epoch_ms);
             // An isolated validator waits for peers before it signs, so do not report it as
             // missing.
@@ -231,6 +238,16 @@ impl Monitor {
         }
         crate::serving::report(self.view.notices(), &self.state, &self.me, current);
         self.announce(now, syncing);
+    }
+
+    /// Returns the time until which the founders may still listen for their own keys, once enough of
+    /// them are connected. It is 0 otherwise, and after the first epoch.
+    fn founders_ready_at(&self, epoch_ms: u64) -> u64 {
+        if self.state.epoch() > Epoch::GENESIS {
+            return 0;
+        }
+        let listening = epoch_ms.saturating_mul(LISTENING_EPOCHS).saturating_add(RESTART_WAIT_MS);
+        self.tracker.quorum_connected_at(&self.me).map_or(0, |at| at.saturating_add(listening))
     }
 
     fn update_outcomes(&self, now: Now, is_current: bool, scoring: Option<&Scoring>) {

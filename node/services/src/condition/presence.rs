@@ -33,6 +33,7 @@ struct Member {
     signed_at: Option<u64>,
     /// Whether the member missed a due signature and has not signed since.
     absent: bool,
+    connected_at: Option<u64>,
     disconnected_at: Option<u64>,
 }
 
@@ -68,7 +69,8 @@ impl PresenceTracker {
     /// Discards all observations. Called while this node is syncing or isolated.
     pub(super) fn reset(&mut self) {
         for member in self.members.values_mut() {
-            *member = Member { uid: member.uid, stake: member.stake, ..Member::default() };
+            let Member { uid, stake, connected_at, .. } = *member;
+            *member = Member { uid, stake, connected_at, ..Member::default() };
         }
         self.known = false;
         self.aligned = false;
@@ -85,8 +87,30 @@ impl PresenceTracker {
 
     pub(super) fn connection(&mut self, peer: &Hotkey, connected: bool, now: u64) {
         if let Some(member) = self.members.get_mut(peer) {
+            member.connected_at = connected.then_some(now);
             member.disconnected_at = (!connected).then_some(now);
         }
+    }
+
+    /// Returns when the members that are connected now came to make a quorum with `me`, if they do.
+    pub(super) fn quorum_connected_at(&self, me: &Hotkey) -> Option<u64> {
+        let mut connected: Vec<(u64, u64)> = Vec::new();
+        for (hotkey, member) in &self.members {
+            let since = if hotkey == me { Some(0) } else { member.connected_at };
+            connected.extend(since.map(|since| (since, member.stake)));
+        }
+        connected.sort_unstable();
+        self.completing_quorum(connected)
+    }
+
+    /// Adds up the stakes in order, and returns the key of the one that completes a quorum.
+    fn completing_quorum(&self, stakes: impl IntoIterator<Item = (u64, u64)>) -> Option<u64> {
+        let quorum = stake_to_certify(self.total());
+        let mut stake = 0_u64;
+        stakes.into_iter().find_map(|(key, more)| {
+            stake = stake.saturating_add(more);
+            (stake >= quorum).then_some(key)
+        })
     }
 
     /// Records that a member has signed `step` of the open epoch.
@@ -156,12 +180,7 @@ impl PresenceTracker {
         let mut signers: Vec<(u64, u64)> =
             self.members.values().filter_map(|member| Some((member.step?, member.stake))).collect();
         signers.sort_unstable();
-        let quorum = stake_to_certify(self.total());
-        let mut stake = 0_u64;
-        signers.into_iter().rev().find_map(|(step, more)| {
-            stake = stake.saturating_add(more);
-            (stake >= quorum).then_some(step)
-        })
+        self.completing_quorum(signers.into_iter().rev())
     }
 
     /// Returns the missing members other than `exempt`, or `None` if presence is unknown.

@@ -215,6 +215,18 @@ fn a_late_first_epoch_is_a_warning_and_a_later_halt_is_a_problem() {
 }
 
 #[test]
+fn connected_founders_are_not_reported_while_they_may_listen_for_their_keys() {
+    let mut node = Node::new(1, 4, 12_000);
+    for founder in [2, 3] {
+        node.monitor.connection(node.time(), &hotkey(founder), true);
+    }
+    node.wait(80_000);
+    assert_eq!(node.notice("halted"), None);
+    node.wait(40_000);
+    assert!(node.notice("halted").is_some());
+}
+
+#[test]
 fn a_sole_founder_that_waits_to_sign_is_not_told_to_relaunch() {
     let mut node = Node::new(1, 1, 12_000);
     crate::signing::on_signing_state(&node.view, false, SigningState::TakingOver);

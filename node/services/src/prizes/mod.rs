@@ -2,6 +2,7 @@
 //! and, if it has a referee's [`setup`], its own reading of the chain.
 
 pub(crate) mod headline;
+pub(crate) mod key;
 pub(crate) mod names;
 pub(crate) mod notes;
 pub(crate) mod pay;

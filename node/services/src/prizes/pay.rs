@@ -198,7 +198,13 @@ fn about(token: &Token, units: u128) -> String {
     format!("about {}", token.amount(units))
 }
 
-fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> Vec<PayLine> {
+/// `node` selects the reader's node of this subnet in a command, whatever it is called.
+fn lines(
+    prize: &Listed<'_>,
+    figures: &Figures,
+    (coldkey, node): (Coldkey, &str),
+    now: u64,
+) -> Vec<PayLine> {
     let token = prize.token();
     let phase = prize.phase(now);
     let mut lines = Vec::new();
@@ -213,7 +219,7 @@ fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> V
     if let Some(payee) = figures.payee {
         add("paid", token.amount(payee.paid));
     } else {
-        let command = format!("ganglion prize show --rpc URL --coldkey {coldkey}");
+        let command = format!("ganglion prize show --rpc URL --coldkey {coldkey} {node}");
         add("paid", format!("unknown to this node; `{command}` reads it from the chain"));
     }
     if let Some(Payee { owed: owed @ 1.., has_account, .. }) = figures.payee {
@@ -248,14 +254,22 @@ fn lines(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> V
     match figures.account {
         Some(account) => add("address", account.to_string()),
         None if can_still_pay(prize, now) => {
-            add("address", "none, so any pay waits. Set one with `ganglion payee ADDRESS`".into());
+            add(
+                "address",
+                format!("none, so any pay waits. Set one with `ganglion payee ADDRESS {node}`"),
+            );
         }
         None => {}
     }
     lines
 }
 
-fn describe(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -> PrizePay {
+fn describe(
+    prize: &Listed<'_>,
+    figures: &Figures,
+    (coldkey, node): (Coldkey, &str),
+    now: u64,
+) -> PrizePay {
     let token = prize.token();
     let exact = |units| token.exact(units);
     let paid = figures.payee.map(|payee| payee.paid);
@@ -278,7 +292,7 @@ fn describe(prize: &Listed<'_>, figures: &Figures, coldkey: Coldkey, now: u64) -
         if_wins_text: figures.claimed.units().map(|units| about(&token, units)),
         account: figures.account.map(|account| account.to_string()),
         waits_for_address: figures.account.is_none() && can_still_pay(prize, now),
-        lines: lines(prize, figures, coldkey, now),
+        lines: lines(prize, figures, (coldkey, node), now),
     }
 }
 
@@ -297,6 +311,7 @@ pub fn pay_report<'a>(
         all[..=position].rotate_right(1);
     }
     kept_notes(view).follow(state);
+    let node = format!("--node subnet-{:.8}", state.subnet().to_hex());
 
     let coldkey = miner.coldkey;
     let mines = state.participants().any(|(_, it)| it.coldkey == coldkey && it.role == Role::Miner);
@@ -317,7 +332,7 @@ pub fn pay_report<'a>(
         let has_earned = figures.payee.is_some_and(|it| it.paid > 0 || it.owed > 0);
         let is_concerned =
             mines || has_earned || figures.held != Open::Nothing || figures.account.is_some();
-        is_concerned.then(|| describe(prize, &figures, coldkey, now))
+        is_concerned.then(|| describe(prize, &figures, (coldkey, &node), now))
     });
     PrizePayReport {
         coldkey: coldkey.to_string(),

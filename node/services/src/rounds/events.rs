@@ -14,7 +14,6 @@ use super::assignment::assign_worker;
 use super::cause::is_competition;
 use super::{Cause, Round, current_problem, ignored, update_notice, worker_problem, zero_problem};
 use crate::clock::Clock;
-use crate::hidden_files::with_hidden_files;
 use crate::own_track::Unpaid;
 use crate::view::View;
 
@@ -78,7 +77,7 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
         RoundEvent::Void(VoidReason::NoMiners) if is_competition(view) => {}
         RoundEvent::Void(reason) => update(view, |round| void(round, reason)),
         RoundEvent::Marked(outcomes) => update(view, |round| {
-            outcomes.into_iter().for_each(|outcome| marked(view, round, outcome));
+            outcomes.into_iter().for_each(|outcome| marked(round, outcome));
         }),
     }
 }
@@ -164,7 +163,7 @@ fn void(round: &mut Round, reason: VoidReason) {
     round.problem(cause, message.into());
 }
 
-fn marked(view: &View, round: &mut Round, outcome: MarkOutcome) {
+fn marked(round: &mut Round, outcome: MarkOutcome) {
     let message = match outcome {
         MarkOutcome::Scored { done, due } => {
             round.validated.marks += u32::try_from(done).unwrap_or(0);
@@ -187,12 +186,11 @@ fn marked(view: &View, round: &mut Round, outcome: MarkOutcome) {
                 .into()
         }
         MarkOutcome::Mismatch { author } => {
-            let message = format!(
+            format!(
                 "uid {author} was not marked: its seed gives other tasks than it sent. If this \
                  happens with all validators, check that this worker has their version, and that \
                  make_task depends only on its parameters"
-            );
-            with_hidden_files(view, message, false)
+            )
         }
     };
     round.problem(Cause::NotMarked, message);

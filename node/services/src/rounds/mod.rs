@@ -17,15 +17,17 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub use cause::{Cause, current_problem, worker_problem};
 use ganglion_api::rounds::{LatestScores, RoundProblem, RoundReport, RoundWithScores};
-use ganglion_types::Epoch;
+use ganglion_types::{Epoch, Hotkey};
 pub use own_scores::{VALIDATORS_MAX, first_wanted, receive_rows, update_notice, zero_problem};
 pub use round::{Outcome, Round};
-pub use rows::rows_for;
+pub use rows::{revealed_epochs, rows_for};
+
+use crate::view::ScoreView;
 
 /// Number of recent rounds that are kept.
 pub const ROUNDS_MAX: usize = 32;
@@ -48,7 +50,24 @@ impl RoundLog {
             rounds.pop_front();
         }
         rounds.push_back(round);
-        rounds.iter_mut().rev().skip(rows::ROUNDS_WITH_REASONS).for_each(|old| old.reasons.clear());
+        for old in rounds.iter_mut().rev().skip(rows::ROUNDS_WITH_REASONS) {
+            old.reasons.clear();
+            old.averages.clear();
+        }
+    }
+
+    /// Records this validator's scores as they are after the newest round.
+    pub fn keep_averages(&self, scores: BTreeMap<Hotkey, ScoreView>) {
+        if let Some(round) = self.rounds().back_mut() {
+            round.averages = scores;
+        }
+    }
+
+    /// Returns this validator's scores as they were after the newest round that passes `test`.
+    pub fn averages(&self, test: impl Fn(Epoch) -> bool) -> BTreeMap<Hotkey, ScoreView> {
+        let rounds = self.rounds();
+        let round = rounds.iter().rfind(|round| !round.averages.is_empty() && test(round.epoch()));
+        round.map(|round| round.averages.clone()).unwrap_or_default()
     }
 
     /// Applies `change` to the record of an epoch's round, if it exists.

@@ -63,6 +63,8 @@ pub struct Round {
     /// Whether the validator's worker sets the weights, so that no moving average is involved.
     pub(super) is_weighed: bool,
     pub(super) miners: BTreeMap<Hotkey, MinerOutcome>,
+    /// The validator's scores of all miners after this round.
+    pub(super) averages: BTreeMap<Hotkey, crate::view::ScoreView>,
     /// The miners from which this validator got no answer, each with the reason. There is no reason
     /// if the miner's answers arrived, but all were empty or could not be read.
     pub(super) unanswered: BTreeMap<Hotkey, Option<Absence>>,
@@ -114,6 +116,7 @@ impl Round {
             void_tracks: Vec::new(),
             is_weighed: false,
             miners: if role == Some(Role::Validator) { miners.collect() } else { BTreeMap::new() },
+            averages: BTreeMap::new(),
             unanswered: BTreeMap::new(),
             measured: BTreeMap::new(),
             reasons: BTreeMap::new(),

@@ -20,7 +20,8 @@ const REQUESTS_MAX: u8 = 4;
 ///
 /// The caller must have authenticated `miner`. Rounds in which it was not a miner are omitted.
 pub fn rows_for(view: &View, miner: &Hotkey, from_epoch: u64) -> Option<Vec<proto::ScoreRow>> {
-    let (state, own) = view.read(|now| (now.state.clone(), now.uid()));
+    let state = view.state();
+    let is_revealed = revealed_epochs(view);
     // A competition's tasks stay secret, and its miners get submission reports instead.
     if state.uid_of(miner).is_none() || is_competition(view) {
         return Some(Vec::new());
@@ -33,15 +34,19 @@ pub fn rows_for(view: &View, miner: &Hotkey, from_epoch: u64) -> Option<Vec<prot
         }
         *requests += 1;
     }
-    let is_sealed =
-        |epoch| state.commits().any(|(key, _)| Some(key.uid) == own && key.epoch == epoch);
     let kept = rounds.iter().rev().take(ROUNDS_WITH_REASONS);
-    let revealed = kept.filter(|round| {
-        round.epoch().get() >= from_epoch
-            && is_past_reveal(&state, round.epoch())
-            && !is_sealed(round.epoch())
-    });
+    let revealed =
+        kept.filter(|round| round.epoch().get() >= from_epoch && is_revealed(round.epoch()));
     Some(revealed.filter_map(|round| row(round, miner)).take(ROWS_MAX).collect())
+}
+
+/// Returns a test of whether this validator's scores of an epoch can no longer help a weight copier.
+pub fn revealed_epochs(view: &View) -> impl Fn(Epoch) -> bool + use<> {
+    let (state, own) = view.read(|now| (now.state.clone(), now.uid()));
+    move |epoch| {
+        let is_sealed = state.commits().any(|(key, _)| Some(key.uid) == own && key.epoch == epoch);
+        is_past_reveal(&state, epoch) && !is_sealed
+    }
 }
 
 /// Returns whether an epoch's weights and marks were due to be revealed, which happens in the next

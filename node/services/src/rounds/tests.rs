@@ -1,14 +1,13 @@
 //! Tests how a validator's scores reach a miner's round report and notices.
 
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::{Absence, MarkOutcome, MinerScore, RoundEvent};
+use ganglion_subnet::{Absence, MinerScore, RoundEvent};
 use ganglion_types::{Body, Digest, Item, Manifest, Role, TaskSpec, WeightCommit, proto};
 use ganglion_worker::reasons::{REASON_BYTES, REASONS_MAX, Reasons};
 
 use super::*;
 use crate::clock::Clock;
 use crate::fixture::{add_tracks, close, genesis, hotkey, key};
-use crate::hidden_files::{HiddenFilesWarning, warn_of_hidden_files};
 use crate::notices::Level;
 use crate::view::View;
 
@@ -113,6 +112,19 @@ fn serves_scores_only_after_the_weights_are_revealed() {
 }
 
 #[test]
+fn the_public_averages_are_those_of_the_last_revealed_round() {
+    let validator = node(1);
+    for average in 1..=4 {
+        let score = crate::view::ScoreView { average, ..Default::default() };
+        validator.rounds().keep_averages([(hotkey(MINER), score)].into());
+        let public = validator.rounds().averages(revealed_epochs(&validator));
+        let expected = (average > 2).then(|| average - 2);
+        assert_eq!(public.get(&hotkey(MINER)).map(|score| score.average), expected);
+        certify(&validator, Vec::new());
+    }
+}
+
+#[test]
 fn withholds_scores_while_the_commit_is_unrevealed() {
     let validator = node(1);
     score(&validator, 250_000, "too short");
@@ -124,20 +136,6 @@ fn withholds_scores_while_the_commit_is_unrevealed() {
     certify(&validator, Vec::new());
     assert_eq!(validator.state().commits().count(), 1);
     assert_eq!(rows(&validator), []);
-}
-
-#[test]
-fn a_marker_that_draws_other_tasks_is_told_of_its_hidden_files() {
-    let validator = node(1);
-    let (private, public) = ("it has cats/._1".into(), "it has ._*".into());
-    warn_of_hidden_files(&validator, HiddenFilesWarning { private, public });
-    let author = validator.state().participants().next().unwrap().0;
-    let marked = RoundEvent::Marked(vec![MarkOutcome::Mismatch { author }]);
-    events::on_event(&validator, Clock::start(), marked);
-    certify(&validator, Vec::new());
-
-    let (_, problems) = validator.rounds().last_problems().unwrap();
-    assert!(problems.iter().any(|it| it.message.contains("it has cats/._1")), "{problems:?}");
 }
 
 #[test]

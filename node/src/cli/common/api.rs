@@ -1,18 +1,14 @@
 //! Shared by the commands that query a node: API flags and table formatting.
 
-use std::io::ErrorKind;
-use std::net::{SocketAddr, TcpStream};
-use std::path::{Path, PathBuf};
-use std::sync::Once;
-use std::time::Duration;
+use std::path::PathBuf;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
 use comfy_table::{Attribute, Cell, CellAlignment, ContentArrangement, Table, presets};
-use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::Rao;
 
 pub(crate) use super::address::{coldkey, hotkey};
+use super::node_choice;
 pub(crate) use crate::abbreviation::short;
 use crate::api::types::Amount;
 use crate::api::{ApiError, Client, reachable};
@@ -22,9 +18,6 @@ use crate::config::{self, ConfigArgs};
 use crate::diagnostics::Code;
 use crate::files::{FileError, shell_word};
 use crate::http::{self, ApiToken};
-
-/// Time limit for testing whether anything listens at an API address.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Flags that select the node to query.
 #[derive(Clone, Debug, Args)]
@@ -129,14 +122,17 @@ impl ApiArgs {
 
     fn resolve(&self, global: &Global) -> Result<config::Config, Failure> {
         let home = global.home();
-        // For compatibility, an existing node in the home directory takes precedence over
-        // `GANGLION_DATA_DIR`.
-        let has_no_node = self.node == "default" && !home.nodes().join(&self.node).exists();
-        let mut data_dir = self.data_dir.clone();
-        if data_dir.is_none() && has_no_node {
-            data_dir = crate::cli::paths::variable("GANGLION_DATA_DIR");
+        let mut args = ConfigArgs {
+            node: self.node.clone(),
+            data_dir: self.data_dir.clone(),
+            ..ConfigArgs::default()
+        };
+        if !self.is_given() && !home.nodes().join(&self.node).exists() {
+            args.data_dir = crate::cli::paths::variable("GANGLION_DATA_DIR");
+            if args.data_dir.is_none() && !self.is_typed() {
+                args.node = node_choice::only_node(global)?.unwrap_or(args.node);
+            }
         }
-        let args = ConfigArgs { node: self.node.clone(), data_dir, ..ConfigArgs::default() };
         Ok(config::resolve(&args, &home, &crate::last_run::environment(&args, &home))?)
     }
 
@@ -157,6 +153,11 @@ impl ApiArgs {
             return Err(FileError::Missing { path }.into());
         }
         let config = self.resolve(global)?;
+        // Without any local node, the default address is that of a container or a tunnel.
+        let is_local = config.data_dir.exists();
+        if !is_local && (self.is_given() || self.is_typed()) {
+            return Err(node_choice::no_such_node(global, &self.node));
+        }
         let address = match config.api.port() {
             // The OS chose the port, and the node recorded it in its data directory.
             0 => http::announced(&config.data_dir).ok_or_else(|| {
@@ -166,15 +167,8 @@ impl ApiArgs {
             _ => self.data_dir.as_deref().and_then(http::announced).unwrap_or(config.api),
         };
 
-        // An unknown name has always worked if a node answers at the address, so it is an error
-        // only if the request would fail anyway.
-        let is_unknown = self.is_given() && matches!(config.data_dir.try_exists(), Ok(false));
-        if is_unknown && refuses_connections(reachable(address)) {
-            return Err(no_such_node(global, &self.node));
-        }
-        if self.is_given() || config.data_dir.exists() {
-            static CHECKED: Once = Once::new();
-            CHECKED.call_once(|| warn_of_other_node(&config.data_dir, reachable(address)));
+        if is_local {
+            node_choice::require_own_answer(&config, reachable(address))?;
         }
 
         let token = match &self.api_token_file {
@@ -183,47 +177,6 @@ impl ApiArgs {
             None => ApiToken::read(&ApiToken::path(&config.data_dir)).ok(),
         };
         Ok(Client::new(&reachable(address).to_string())?.with_token(token))
-    }
-}
-
-fn refuses_connections(address: SocketAddr) -> bool {
-    TcpStream::connect_timeout(&address, PROBE_TIMEOUT)
-        .is_err_and(|error| error.kind() == ErrorKind::ConnectionRefused)
-}
-
-/// Reports an unknown `--node` with the code of a failed request, on which scripts may rely.
-fn no_such_node(global: &Global, name: &str) -> Failure {
-    let message = format!("there is no node {name:?} in {}", global.home().nodes().display());
-    let names: Vec<String> =
-        super::local_nodes::all(global).into_iter().map(|node| node.name).collect();
-    let hint = if names.is_empty() {
-        "Check --home, or give a node's address with --api.".to_owned()
-    } else {
-        format!("Set --node to one of: {}.", names.join(", "))
-    };
-    Failure::environment(Code::API_UNREACHABLE, message).with_hint(hint)
-}
-
-/// Warns if `dir` has no node, or another process listens at `address`. This is only a warning,
-/// because the address may be a tunnel.
-fn warn_of_other_node(dir: &Path, address: SocketAddr) {
-    let has_port = http::announced(dir).is_some_and(|own| own.port() == address.port());
-    let shown = dir.display();
-    let why = match DirectoryLock::holder(dir) {
-        Ok(Holder::Nobody) if !dir.exists() => {
-            return crate::cli::output::note(&format!(
-                "Warning: there is no node in {shown}; check --node. Trying {address}, which may \
-                 be another node."
-            ));
-        }
-        Ok(Holder::Nobody) => format!("the node in {shown} is stopped or still starting"),
-        Ok(_) if !has_port => format!("the node in {shown} is starting or has another address"),
-        _ => return,
-    };
-    if TcpStream::connect_timeout(&address, PROBE_TIMEOUT).is_ok() {
-        crate::cli::output::note(&format!(
-            "Warning: {why}. The node at {address} may be another one."
-        ));
     }
 }
 

@@ -8,6 +8,7 @@ pub(crate) mod freshness;
 pub(crate) mod key_cache;
 pub(crate) mod local_nodes;
 pub(crate) mod meter;
+pub(crate) mod node_choice;
 pub(crate) mod progress;
 pub(crate) mod stopped_node;
 pub(crate) mod syncing;

@@ -1,6 +1,6 @@
-//! `ganglion create` and `new`: write a subnet project from a template.
+//! `ganglion create`: writes a subnet project from a template.
 
-pub(crate) mod templates;
+mod templates;
 
 use std::path::{Path, PathBuf};
 
@@ -8,9 +8,8 @@ use clap::Args;
 use ganglion_types::internal::Rules;
 use serde_json::json;
 
-use self::templates::{Kind, Template};
+use self::templates::{File, Kind};
 use crate::cli::exit::Failure;
-use crate::cli::subnet::safety;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::{self, Access, FileError};
@@ -33,68 +32,37 @@ Examples:
   ganglion create wine
   ganglion create --competition routes
   ganglion create --chat llm")]
-#[command(group(clap::ArgGroup::new("template").args(["competition", "episodes", "chat", "bittensor"])))]
 pub(crate) struct CreateArgs {
     /// Directory of the project; created if it is missing
     #[arg(value_name = "DIR")]
     dir: PathBuf,
     /// Miners submit a program or model, and the best one is paid
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["chat", "bittensor"])]
     competition: bool,
     /// A competition whose submissions act step by step, in a simulator or with tools
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["chat", "bittensor"])]
     episodes: bool,
     /// Miners serve a pinned language model to OpenAI and Anthropic clients
-    #[arg(long)]
+    #[arg(long, conflicts_with = "bittensor")]
     chat: bool,
     /// Bittensor neurons, which run on a testnet without a chain
     #[arg(long)]
     bittensor: bool,
-}
-
-#[derive(Debug, Args)]
-#[command(after_help = "\
-Writes validator.py, miner.py, ganglion.toml, testnet.toml and README.md, and never overwrites a
-file. The task type is named after the directory. The workers need only Python 3.10 or later.
-`ganglion create` writes a fuller project, with the newest rules.
-
-With --competition, runner.py and two submissions replace miner.py. Running them needs Linux with
-bubblewrap. --episodes writes the same files, with an environment as the validator.
-
-With --bittensor, the miner and the validator use only Bittensor's SDK: an axon, a dendrite and
-set_weights. The testnet needs the package ganglion-bittensor to run them without a chain.
-
-Examples:
-  ganglion new --rules 5 demo
-  ganglion new --competition demo
-  ganglion new --episodes demo
-  ganglion new --bittensor demo
-  ganglion testnet up demo/testnet.toml")]
-pub(crate) struct NewArgs {
-    /// Directory of the project; created if it is missing
-    #[arg(value_name = "DIR")]
-    dir: PathBuf,
-    /// Create a competition: miners submit a program or model, and the best one is paid
-    #[arg(long)]
-    competition: bool,
-    /// Create a competition whose submissions act step by step, in a simulator or with tools
-    #[arg(long, conflicts_with = "bittensor")]
-    episodes: bool,
-    /// Create a Bittensor subnet, whose neurons run on a testnet without a chain
-    #[arg(long, conflicts_with = "competition")]
-    bittensor: bool,
-    /// Version of the ledger's rules in testnet.toml, 2 or later
-    #[arg(long, value_name = "VERSION", default_value_t = 2)]
+    /// Version of the ledger's rules in testnet.toml, to test how an older subnet behaves
+    #[arg(long, value_name = "VERSION", hide = true, default_value_t = Rules::LATEST.number())]
     #[arg(value_parser = clap::value_parser!(u32).range(2..=i64::from(Rules::LATEST.number())))]
     rules: u32,
 }
 
-pub(crate) fn create(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
-    let kind = if args.chat {
-        Kind::Chat
-    } else {
-        Kind::of(args.episodes, args.competition, args.bittensor)
-    };
+pub(crate) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
+    let chosen = [
+        (args.episodes, Kind::Episodes),
+        (args.competition, Kind::Competition),
+        (args.chat, Kind::Chat),
+        (args.bittensor, Kind::Bittensor),
+    ];
+    let kind = chosen.into_iter().find_map(|(is_set, kind)| is_set.then_some(kind));
+    let kind = kind.unwrap_or(Kind::Task);
     let dir = files::shell_word(&args.dir.display().to_string());
     let next = match kind {
         Kind::Bittensor => format!(
@@ -106,42 +74,18 @@ pub(crate) fn create(global: &Global, args: &CreateArgs) -> Result<(), Failure> 
         ),
         _ => format!("Next:\n  cd {dir}\n  ganglion dev\n"),
     };
-    write(global, &args.dir, &Template::recommended(kind), Rules::LATEST, &next)?;
-    safety::note_rules(Rules::LATEST);
-    Ok(())
-}
-
-pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
-    let kind = Kind::of(args.episodes, args.competition, args.bittensor);
-    let word = |name: &str| files::shell_word(&args.dir.join(name).display().to_string());
-    let mut next = match kind {
-        Kind::Bittensor => format!(
-            "Next, with the Python package ganglion-bittensor installed:\n  pip install -r {}\n",
-            word("requirements.txt")
-        ),
-        _ => "Next:\n".into(),
-    };
-    next += &format!("  ganglion testnet up {}\n", word("testnet.toml"));
-    if matches!(kind, Kind::Competition | Kind::Episodes) {
-        next += "Then enter the competition from another terminal:\n";
-        next += &format!("  ganglion submit {} --home testnet --node you\n", word("better.py"));
-    }
-
-    let rules = Rules::from_number(args.rules.into()).unwrap_or(Rules::LATEST);
-    write(global, &args.dir, &Template::released(kind), rules, &next)?;
-    safety::note_rules(rules);
-    Ok(())
+    write(global, &args.dir, kind.files(), args.rules, &next)
 }
 
 /// Writes a project, unless one of its files exists, and reports it with the `next` steps.
 fn write(
     global: &Global,
     dir: &Path,
-    template: &Template,
-    rules: Rules,
+    template: &[File],
+    rules: u32,
     next: &str,
 ) -> Result<(), Failure> {
-    let paths: Vec<_> = template.0.iter().map(|file| dir.join(file.name)).collect();
+    let paths: Vec<_> = template.iter().map(|file| dir.join(file.name)).collect();
     if let Some(path) = paths.iter().find(|path| path.symlink_metadata().is_ok()) {
         let message = format!("{} already exists; nothing was written", path.display());
         return Err(
@@ -155,10 +99,9 @@ fn write(
         if dir.file_name().is_some() { dir.into() } else { dir.canonicalize().map_err(io)? };
     let task = task_name(&named);
 
-    let rules = rules.number();
-    for (path, file) in paths.iter().zip(&template.0) {
-        let text = file.text.replace("__NAME__", &task);
-        let text = text.replace("\nrules = 2 ", &format!("\nrules = {rules} "));
+    let [newest, rules] = [Rules::LATEST.number(), rules].map(|it| format!("\nrules = {it} "));
+    for (path, file) in paths.iter().zip(template) {
+        let text = file.text.replace("__NAME__", &task).replace(&newest, &rules);
         files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
 
@@ -169,10 +112,10 @@ fn write(
             &json!({"schema": "ganglion/project/1", "dir": shown, "task": task, "files": files}),
         );
     }
-    output::print(&format!(
-        "Created the subnet project {task} in {shown}:\n{}\n{next}",
-        template.summary()
-    ))
+    let width = template.iter().map(|file| file.name.len()).max().unwrap_or(0);
+    let rows = template.iter().map(|file| format!("  {:width$}  {}\n", file.name, file.about));
+    let rows: String = rows.collect();
+    output::print(&format!("Created the subnet project {task} in {shown}:\n{rows}\n{next}"))
 }
 
 /// Derives a valid task type from the last path component, avoiding the built-in types.

@@ -11,8 +11,8 @@ use ganglion_base::internal::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
 use ganglion_project::internal::{
-    Host, Installed, Lineup, Plan, Workspace, check_data, note_hidden_files, note_quoted,
-    note_stand_in, read_test_data,
+    Host, Installed, Lineup, Plan, Workspace, check_data, note_quoted, note_stand_in,
+    read_test_data,
 };
 use ganglion_runtime::internal::stored_package;
 use ganglion_runtime::workers::server_options;
@@ -146,10 +146,9 @@ impl Joined {
             }
         }
         if is_nodes_own && plan.validator.data.is_none() {
-            plan.validator.data = Host::of(&self.config).data_without_key();
-            if let Some(data) = &plan.validator.data {
-                note_hidden_files(data, &mut ProgressLine::new());
-            }
+            let host = Host::of(&self.config);
+            let data = host.data_without_key().map(|data| host.linked(data));
+            plan.validator.data = data.transpose()?;
         }
 
         if crate::models::builtin(&plan.task.scorer).is_ok() {

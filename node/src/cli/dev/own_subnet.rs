@@ -15,7 +15,7 @@ use crate::manifest;
 
 /// What a project's files say about its subnet. A directory without them fits every subnet.
 pub(crate) struct OwnSubnet {
-    launched: Option<Manifest>,
+    pub(crate) launched: Option<Manifest>,
     task: Option<String>,
 }
 

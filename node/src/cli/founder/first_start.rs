@@ -2,6 +2,9 @@
 //!
 //! A hotkey that was created here and has never run cannot have signed, so it need not wait for a
 //! peer. Its mark names the key file's inode and time of change, which no copy or backup has.
+//!
+//! Every step can be interrupted: the mark is announced before the key file exists, and moves to the
+//! data directory before `node.toml` does.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -16,6 +19,9 @@ use crate::config::Config;
 use crate::files::{self, Access};
 use crate::node::NodeError;
 
+/// The mark of a key whose file is about to be written. Its line has not been printed yet.
+const ANNOUNCED: &str = "announced";
+
 fn mark_of(global: &Global, hotkey: &Hotkey) -> PathBuf {
     global.home().path().join(format!("new-key-{hotkey}"))
 }
@@ -25,10 +31,26 @@ fn identity(key_file: &Path) -> Option<String> {
     Some(format!("{} {}.{}", file.ino(), file.ctime(), file.ctime_nsec()))
 }
 
-pub(super) fn remember(global: &Global, key_file: &Path, hotkey: &Hotkey) -> Result<(), Failure> {
-    let text = identity(key_file).unwrap_or_default();
+fn read(global: &Global, hotkey: &Hotkey) -> Option<String> {
+    files::read_text(&mark_of(global, hotkey), 256).ok()
+}
+
+fn write(global: &Global, hotkey: &Hotkey, mark: &str) -> Result<(), Failure> {
     files::create_private_dir(global.home().path())?;
-    Ok(files::write_atomic(&mark_of(global, hotkey), text.as_bytes(), Access::Shared, true)?)
+    Ok(files::write_atomic(&mark_of(global, hotkey), mark.as_bytes(), Access::Shared, true)?)
+}
+
+/// Records that this key is new, before its file is written.
+pub(super) fn announce(global: &Global, hotkey: &Hotkey) -> Result<(), Failure> {
+    write(global, hotkey, ANNOUNCED)
+}
+
+/// Ties the mark of an announced key to its file.
+pub(super) fn remember(global: &Global, key_file: &Path, hotkey: &Hotkey) -> Result<(), Failure> {
+    if read(global, hotkey).as_deref() != Some(ANNOUNCED) {
+        return Ok(());
+    }
+    write(global, hotkey, &identity(key_file).unwrap_or_default())
 }
 
 /// Removes the mark. Every start of a node calls this, because the key may then sign.
@@ -38,13 +60,13 @@ pub(crate) fn forget(global: &Global, hotkey: &Hotkey) {
 }
 
 /// Lets a new node sign without a peer until it has seen an epoch close, if its key is marked.
-pub(super) fn apply(
+pub(crate) fn apply(
     global: &Global,
     config: &Config,
     manifest: &Manifest,
     hotkey: &Hotkey,
 ) -> Result<(), Failure> {
-    let mark = files::read_text(&mark_of(global, hotkey), 256).ok();
+    let mark = read(global, hotkey);
     let subnet = *manifest.subnet_id().as_bytes();
     // A restored backup has a doubt of its own.
     let doubt = read_local(&config.data_dir, subnet, LOCAL_RESTORED).map_err(NodeError::from)?;

@@ -5,9 +5,6 @@
 //! founder ► line ► launch ► invitation ► founder INVITATION
 //! ```
 //! Both end as `join` does, with the settings that a genesis validator needs.
-//!
-//! `founder` is separate from `join`, and turns `wait_if_empty` on, because a node cannot tell a
-//! late launch from a lost disk, and the released default cannot change.
 
 mod first_start;
 pub(crate) mod line;
@@ -17,13 +14,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_api::package::PackageStatus;
-use ganglion_config::internal::waits_if_empty;
 use ganglion_config::package::{Consent, Consents};
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
 use serde_json::json;
 
-pub(crate) use self::first_start::forget as forget_new_key;
+pub(crate) use self::first_start::{apply as apply_new_key, forget as forget_new_key};
 use crate::api::Client;
 use crate::api::types::{Peer, Status};
 use crate::cli::common::local_nodes::LocalNode;
@@ -83,7 +79,7 @@ pub(crate) struct NodeArgs {
     /// Accept the summary without asking, and run the subnet's first code if it is confined
     #[arg(long, short)]
     yes: bool,
-    /// Run the package with this digest even unconfined, or `all` versions of it
+    /// Run the package with this digest even unconfined, or `all` confined ones
     #[arg(long, value_name = "DIGEST|all", value_parser = consent_of)]
     allow_code: Option<Consent>,
     /// Create the keys and the node, and do not start it
@@ -166,9 +162,10 @@ pub(crate) fn own_keys(
         Some(name) => global.home().find_key(KeyKind::Hotkey, name)?,
         None => unused_hotkey(global)?,
     };
-    let (pair, phrase) = keys::hotkey_with_phrase(&path, &password, true)?;
+    let announce = |hotkey: &Hotkey| first_start::announce(global, hotkey);
+    let (pair, phrase) = keys::hotkey_with_phrase(&path, &password, Some(&announce))?;
+    first_start::remember(global, &path, &pair.hotkey())?;
     if let Some(phrase) = phrase {
-        first_start::remember(global, &path, &pair.hotkey())?;
         // Without a terminal, standard error is a log file, which must not hold the phrase.
         if terminal::is_interactive(global) {
             output::note(&format!(
@@ -315,9 +312,7 @@ pub(crate) fn confirm(
     }
 
     let own = manifest.participants.iter().find(|entry| entry.hotkey == hotkey);
-    let is_chosen = matches!(nodes::source(&config, "wait_if_empty"), Source::File { .. });
-    let is_set_up =
-        config.data_dir.join(FILE_NAME).exists() && (is_chosen || waits_if_empty(&config));
+    let is_set_up = config.data_dir.join(FILE_NAME).exists();
     let has_founded = is_set_up && nodes::source(&config, "archive") != Source::Default;
     if (has_founded && !args.yes) || (is_set_up && own.is_none()) {
         crate::cli::subnet::safety::note(manifest, "at genesis");
@@ -332,21 +327,7 @@ pub(crate) fn confirm(
     if nodes::source(&config, "archive") == Source::Default {
         args.config.archive = Some("true".into());
     }
-    if nodes::source(&config, "wait_if_empty") == Source::Default {
-        args.extra.wait_if_empty = Some("true".into());
-    }
     Ok(true)
-}
-
-/// Tells a founder who uses `join` what its defaults lack.
-pub(super) fn note_if_founder(config: &Config, manifest: &Manifest, hotkey: &Hotkey) {
-    let mut founders = manifest.participants.iter().filter(|entry| entry.role == Role::Validator);
-    if founders.any(|entry| entry.hotkey == *hotkey) && !waits_if_empty(config) {
-        output::note(
-            "Note: this hotkey is a founder's. `ganglion founder INVITATION` also keeps an archive, \
-             and waits for a peer after a lost disk.",
-        );
-    }
 }
 
 fn ask_for_reference(global: &Global) -> Result<String, Failure> {
@@ -370,19 +351,7 @@ pub(crate) fn start(
     // The manifest names the coldkey.
     args.coldkey = None;
     args.founding = Some(Founding { is_confirmed, invitation: invitation.to_string() });
-    let is_new = !crate::cli::join::resolve(global, &args)?.data_dir.join(FILE_NAME).exists();
     let (hotkey, _) = crate::cli::join::prepare(global, &mut args, invitation, &manifest)?;
-
-    if is_new {
-        first_start::apply(
-            global,
-            &crate::cli::join::resolve(global, &args)?,
-            &manifest,
-            &hotkey.hotkey(),
-        )?;
-    }
-    // A service starts the node without this home, so the mark must go now.
-    first_start::forget(global, &hotkey.hotkey());
     if is_confirmed && args.no_run {
         warn_if_not_allowed(global, &args, &manifest)?;
     }
@@ -434,7 +403,7 @@ impl Enrollment {
             _ => Ok(Step::Done(())),
         })?;
         let package = package::fetched(self, client)?;
-        package::obtain_consent(self, package.as_ref())?;
+        package::obtain_consent(self, client, package.as_ref())?;
 
         let epoch = self.wait_for_epoch(client)?;
         if client.get::<Status>("/v1/status")?.role != Role::Validator.name() {
@@ -483,8 +452,13 @@ impl Enrollment {
             let peers: Vec<Peer> = client.get("/v1/peers").unwrap_or_default();
             let here =
                 1 + peers.iter().filter(|it| it.connected && founders.contains(&it.hotkey)).count();
+            let listening = if here == founders.len() && !report.status.signing {
+                " Each first makes sure that no other node uses its key, for up to four epoch lengths."
+            } else {
+                ""
+            };
             Ok(Step::Waiting(format!(
-                "Waiting for epoch {}: {here} of {} founders are here.",
+                "Waiting for epoch {}: {here} of {} founders are here.{listening}",
                 epoch + 1,
                 founders.len()
             )))

@@ -35,7 +35,7 @@ pub(super) fn confirm(
     question: &str,
 ) -> Result<(), Failure> {
     let committee = Committee::at_genesis(manifest);
-    let mut rows = task_rows(manifest, args.allow_code);
+    let mut rows = task_rows(manifest, args);
     rows.extend(invitation.addresses.iter().map(|it| ("address", endpoint(it.as_str()))));
     rows.extend(stake_rows(manifest, own));
     rows.extend(rule_rows(manifest, &committee));
@@ -80,7 +80,7 @@ fn endpoint(address: &str) -> String {
     }
 }
 
-fn task_rows(manifest: &Manifest, consent: Option<Consent>) -> Vec<(&'static str, String)> {
+fn task_rows(manifest: &Manifest, args: &JoinArgs) -> Vec<(&'static str, String)> {
     let task = &manifest.task;
     let rules = manifest.hyperparameters.extensions.rules.number();
     let epoch = show_ms(manifest.epoch_ms);
@@ -94,11 +94,12 @@ fn task_rows(manifest: &Manifest, consent: Option<Consent>) -> Vec<(&'static str
 
     let params = task.params.clone().unwrap_or_default();
     if let Some(id) = PackageId::of(&params) {
-        let runs = match consent {
-            Some(given) if given == Consent::All || given == Consent::Package(id.digest) => {
-                "your node runs it"
-            }
-            _ => "your node runs it if it is confined, and else asks",
+        let is_allowed = args.own_package == Some(id.digest)
+            || args.allow_code == Some(Consent::Package(id.digest));
+        let runs = if is_allowed {
+            "your node runs it"
+        } else {
+            "your node runs it if it is confined, and else asks"
         };
         rows.push(("package", format!("{:.16}; {runs}", id.digest.to_hex())));
     }
@@ -158,7 +159,7 @@ fn rule_rows(manifest: &Manifest, committee: &Committee) -> Vec<(&'static str, S
     } else {
         ""
     };
-    let founders = committee.members.len();
+    let founders = committee.holders.len();
     let notice = show_ms(rules.revision_delay.saturating_mul(manifest.epoch_ms));
     rows.push((
         "upgrades",

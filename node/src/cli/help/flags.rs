@@ -12,7 +12,7 @@ const SETTINGS: [Row; 6] = [
         "Worker",
         "worker worker-command worker-host worker-startup-timeout worker-url worker-api-key-file \
          worker-model worker-concurrency worker-reference package-worker confine-packages \
-         package-path trial-rounds test-data",
+         package-path package-env trial-rounds test-data",
     ),
     (
         "Gateway",

@@ -8,10 +8,7 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 6] = [
     (
         "Found a subnet",
-        &[
-            "create", "dev", "testnet", "founder", "launch", "propose", "review", "prize",
-            "subnet", "new",
-        ],
+        &["create", "dev", "testnet", "founder", "launch", "propose", "review", "prize", "subnet"],
     ),
     (
         "Mine and validate",

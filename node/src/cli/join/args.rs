@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_config::package::Consent;
-use ganglion_types::Rao;
+use ganglion_types::{Digest, Rao};
 
 use crate::cli::founder::Founding;
 use crate::cli::package::declared::consent_of;
@@ -69,7 +69,7 @@ pub(crate) struct JoinArgs {
     /// Store a new coldkey unencrypted
     #[arg(long, conflicts_with = "password_file")]
     pub(crate) no_password: bool,
-    /// Run the subnet's code without asking: the package with this digest, or `all` versions of it
+    /// Run the subnet's code without asking: the package with this digest, or `all` confined ones
     /// [default: `$GANGLION_ALLOW_CODE`]
     #[arg(long, value_name = "DIGEST|all", value_parser = consent_of)]
     pub(crate) allow_code: Option<Consent>,
@@ -93,10 +93,9 @@ pub(crate) struct JoinArgs {
     /// test round for --submit
     #[arg(long)]
     pub(crate) skip_self_test: bool,
-    /// Apply --stake, --track and --submit only when they have changed, for a command that runs at
-    /// every start
-    #[arg(long)]
-    pub(crate) once: bool,
+    /// Apply --stake, --track, --name and --submit only when they have changed, which is the default
+    #[arg(long = "once", hide_short_help = true)]
+    pub(crate) _once: bool,
     /// Create the keys and the node, and do not start it
     #[arg(long)]
     pub(crate) no_run: bool,
@@ -107,6 +106,9 @@ pub(crate) struct JoinArgs {
     /// Set by `founder` and `launch`.
     #[arg(skip)]
     pub(crate) founding: Option<Founding>,
+    /// The package that `launch` made from the user's own project, which a new node may run.
+    #[arg(skip)]
+    pub(crate) own_package: Option<Digest>,
 }
 
 fn checked_name(text: &str) -> Result<String, String> {

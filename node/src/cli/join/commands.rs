@@ -130,6 +130,7 @@ impl Enrollment {
     pub(super) fn send_submission(&self, client: &Client, path: &Path) -> Result<(), Failure> {
         let mut words = self.common_flags(client);
         words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
+        words.extend(self.args.yes.then(|| "--yes".into()));
         // The round was run before the registration.
         words.extend(["--skip-test".into(), "--".into(), path.into()]);
         let args = arguments(words)?;

@@ -10,7 +10,8 @@ use ganglion_base::internal::pause;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
 
 use super::args::JoinArgs;
-use super::{keys, once, package, summary, terminal};
+use super::once::{Applied, Flag};
+use super::{keys, package, summary, terminal};
 use crate::api::types::{Metagraph, MetagraphRow, Ready, Registration, Status};
 use crate::api::{Client, reachable};
 use crate::cli::common::api::units;
@@ -23,7 +24,7 @@ use crate::cli::wallet::receiver::account;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::worker::self_test;
-use crate::cli::{Global, output};
+use crate::cli::{Global, output, submit};
 use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::files::shell_word;
@@ -125,7 +126,8 @@ impl Enrollment {
         let client = Client::new(&address.to_string())?.with_token(Some(token));
         if self.args.founding.is_some() {
             // The others may need this validator for their quorum, so no failure stops it.
-            self.found(&client).unwrap_or_else(|failure| self.warn(&failure));
+            let recorded = self.assume_applied(&client);
+            self.found(&client).and(recorded).unwrap_or_else(|failure| self.warn(&failure));
             return Ok(());
         }
 
@@ -136,11 +138,7 @@ impl Enrollment {
         key_cache::forget_coldkey();
         // Keep an already registered node running after a failure, because others may depend on it.
         match enrolled {
-            Err(failure)
-                if status.uid.is_some() && (self.args.submit.is_none() || self.args.once) =>
-            {
-                self.warn(&failure)
-            }
+            Err(failure) if status.uid.is_some() => self.warn(&failure),
             result => result?,
         }
         self.watch_entry(&client);
@@ -153,6 +151,7 @@ impl Enrollment {
     }
 
     fn enroll(&self, client: &Client) -> Result<(), Failure> {
+        self.assume_applied(client)?;
         self.check_track(client)?;
         let package = package::fetched(self, client)?;
         let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
@@ -160,7 +159,7 @@ impl Enrollment {
         rows.extend(summary::ledger_rows(client, &self.manifest, &registration, self.role)?);
         summary::note_ledger(client, &self.manifest, &rows, self.role);
         self.check_payee(client)?;
-        package::obtain_consent(self, package.as_ref())?;
+        package::obtain_consent(self, client, package.as_ref())?;
         self.test_sandbox()?;
         self.test_entry(client)?;
         match (self.member(client)?, self.role) {
@@ -190,14 +189,7 @@ impl Enrollment {
         self.publish_payee(client).unwrap_or_else(&mut go_on);
         // The next step can wait for days.
         key_cache::forget_coldkey();
-        let dir = &self.config.data_dir;
-        let staked = match self.args.stake {
-            Some(stake) if self.args.once => {
-                once::if_changed(dir, ("stake", stake.to_string()), || self.stake(client))
-            }
-            _ => self.stake(client),
-        };
-        staked.unwrap_or_else(&mut go_on);
+        self.stake_once(client).unwrap_or_else(&mut go_on);
         match self.submit_entry(client) {
             // Validators may still need this node for the submission that is on trial or leads.
             Err(failure) if failure.has_code(Code::RULE_FROZEN) => go_on(failure),
@@ -282,14 +274,57 @@ impl Enrollment {
 
     fn enter_track(&self, client: &Client) -> Result<(), Failure> {
         let Some(name) = &self.args.track else { return Ok(()) };
-        if !self.args.once {
-            return self.send_track(client, name);
+        let choice = of_registration(name, self.member(client)?.as_ref());
+        self.applied().if_changed(Flag::Track, choice, || self.send_track(client, name)).map(drop)
+    }
+
+    pub(super) fn applied(&self) -> Applied {
+        Applied::read(&self.config.data_dir)
+    }
+
+    /// Takes the flags for applied if the hotkey joined without a record of its steps, as on another
+    /// disk or with an earlier release, and the ledger shows that they may have been.
+    fn assume_applied(&self, client: &Client) -> Result<(), Failure> {
+        let applied = self.applied();
+        if applied.is_complete() {
+            return Ok(());
+        }
+        let Some(row) = self.member(client)? else { return applied.complete(Vec::new()) };
+
+        let mut assumed = Vec::new();
+        if let Some(stake) = self.args.stake
+            && account(client, &row.coldkey)?.is_some_and(|account| account.nonce > 0)
+        {
+            assumed.push((Flag::Stake, of_registration(&stake.to_string(), Some(&row)), "stake"));
+        }
+        if let Some(path) = &self.args.submit
+            && submit::latest(client, &self.hotkey)?.is_some()
+        {
+            assumed.push((Flag::Submit, submit::digest_of(client, path)?, "submit"));
+        }
+        if let Some(name) = &self.args.name
+            && self.published_name(client)?.is_some()
+        {
+            assumed.push((Flag::Name, of_registration(name, Some(&row)), "record set name"));
+        }
+        if let Some(name) = &self.args.track {
+            assumed.push((Flag::Track, of_registration(name, Some(&row)), "set-track"));
         }
 
-        // A miner that registers again starts on the default track again.
-        let since = self.member(client)?.map_or(0, |row| row.registered_at);
-        let choice = ("track", format!("{name} {since}"));
-        once::if_changed(&self.config.data_dir, choice, || self.send_track(client, name))
+        assumed.retain(|(flag, ..)| applied.get(*flag).is_none());
+        for (flag, _, command) in &assumed {
+            output::note(&format!(
+                "The hotkey has joined before, so --{} is not applied again. `ganglion {command}` \
+                 makes a change.",
+                flag.name()
+            ));
+        }
+        let mut values: Vec<_> =
+            assumed.into_iter().map(|(flag, value, _)| (flag, value)).collect();
+        // An incomplete record has the stake without its registration.
+        let stake = applied.get(Flag::Stake).map(|stake| of_registration(stake, Some(&row)));
+        values.extend(stake.map(|stake| (Flag::Stake, stake)));
+        applied.complete(values)
     }
 
     /// Tests the sandbox of a competition's validator, which must not register or stake if it
@@ -441,13 +476,19 @@ impl Enrollment {
         })
     }
 
-    fn publish_name(&self, client: &Client, name: &str) -> Result<(), Failure> {
+    fn published_name(&self, client: &Client) -> Result<Option<String>, Failure> {
         let route = format!("/v1/records?participant={}", self.hotkey);
         let Records { records, .. } = unless_busy(|| client.get(&route))?;
-        let is_set = records
-            .iter()
-            .any(|record| record.name == "name" && record.value.as_deref() == Some(name));
-        if is_set { Ok(()) } else { self.send_name(client, name) }
+        Ok(records.into_iter().find(|record| record.name == "name").and_then(|it| it.value))
+    }
+
+    fn publish_name(&self, client: &Client, name: &str) -> Result<(), Failure> {
+        let value = of_registration(name, self.member(client)?.as_ref());
+        let step = || match self.published_name(client)? {
+            Some(published) if published == name => Ok(()),
+            _ => self.send_name(client, name),
+        };
+        self.applied().if_changed(Flag::Name, value, step).map(drop)
     }
 
     /// Refuses a `--payee` that could not be published, before any work is spent.
@@ -485,11 +526,7 @@ impl Enrollment {
             self.send_payee(client, &coldkey, payee)
         };
         // A restart must not undo a later `ganglion payee`, which may have followed a stolen key.
-        let mut is_sent = false;
-        once::if_changed(&self.config.data_dir, ("payee", payee.to_string()), || {
-            is_sent = true;
-            send()
-        })?;
+        let is_sent = self.applied().if_changed(Flag::Payee, payee.to_string(), send)?;
         let (false, Ok(wanted)) = (is_sent, payee.resolve(client)) else { return Ok(()) };
 
         let notes = payee::known_notes(client)?;
@@ -527,17 +564,25 @@ impl Enrollment {
         )))
     }
 
-    /// Raises a validator's own stake to `--stake`, counting what is queued.
-    fn stake(&self, client: &Client) -> Result<(), Failure> {
+    fn stake_once(&self, client: &Client) -> Result<(), Failure> {
+        let Some(wanted) = self.args.stake else { return self.stake(client, None) };
+        let step = || self.stake(client, Some(wanted));
+        let value = of_registration(&wanted.to_string(), self.member(client)?.as_ref());
+        if self.applied().if_changed(Flag::Stake, value, step)? {
+            return Ok(());
+        }
+        self.stake(client, None)
+    }
+
+    /// Raises a validator's own stake to `wanted`, counting what is queued, or says what it lacks.
+    fn stake(&self, client: &Client, wanted: Option<Rao>) -> Result<(), Failure> {
         let row = self.member(client)?.filter(|row| row.role == Role::Validator.name());
         let Some(row) = row else { return Ok(()) };
 
-        if self.args.stake.is_some() {
+        if wanted.is_some() {
             poll(client, |_| self.admission(client))?;
         } else if let Step::Waiting(text) = self.admission(client)? {
-            output::note(&format!(
-                "{text} Then repeat this command with --stake, or run `ganglion stake`."
-            ));
+            output::note(&format!("{text} Then run `ganglion stake`."));
             return Ok(());
         }
 
@@ -546,7 +591,7 @@ impl Enrollment {
         let queued: u64 =
             queued.filter(|entry| entry.uid == row.uid).map(|entry| entry.amount_rao.0).sum();
         let own = row.stake_rao.0.saturating_sub(row.delegated_rao.0).saturating_add(queued);
-        let missing = self.args.stake.map_or(0, |wanted| wanted.get().saturating_sub(own));
+        let missing = wanted.map_or(0, |wanted| wanted.get().saturating_sub(own));
         if missing > 0 {
             let invalid =
                 |_| Failure::environment(Code::NODE_ANSWER, "the node sent an invalid coldkey");
@@ -566,6 +611,11 @@ impl Enrollment {
         }
         Ok(())
     }
+}
+
+/// Ties a flag's value to one registration, because the next one starts without stake, track and name.
+fn of_registration(value: &str, row: Option<&MetagraphRow>) -> String {
+    format!("{value} {}", row.map_or(0, |row| row.registered_at))
 }
 
 fn wait_for_funds(client: &Client, coldkey: &Coldkey, needed: Rao) -> Result<(), Failure> {

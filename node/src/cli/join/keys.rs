@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use ganglion_types::Coldkey;
+use ganglion_types::{Coldkey, Hotkey};
 
 use super::args::JoinArgs;
 use super::terminal;
@@ -26,24 +26,30 @@ pub(crate) fn hotkey(
     source: &PasswordSource,
     may_create: bool,
 ) -> Result<KeyPair, Failure> {
-    hotkey_with_phrase(path, source, may_create).map(|(pair, _)| pair)
+    let on_new: &OnNewKey<'_> = &|_| Ok(());
+    hotkey_with_phrase(path, source, may_create.then_some(on_new)).map(|(pair, _)| pair)
 }
 
-/// Like [`hotkey`], and also returns the recovery phrase of a new key.
+/// Runs before the file of a new hotkey is written.
+type OnNewKey<'a> = dyn Fn(&Hotkey) -> Result<(), Failure> + 'a;
+
+/// Like [`hotkey`], and also returns the recovery phrase of a new key. It creates one only with
+/// `on_new`.
 pub(crate) fn hotkey_with_phrase(
     path: &Path,
     source: &PasswordSource,
-    may_create: bool,
+    on_new: Option<&OnNewKey<'_>>,
 ) -> Result<(KeyPair, Option<Phrase>), Failure> {
-    if path.exists() || !may_create {
+    let (Some(on_new), false) = (on_new, path.exists()) else {
         return Ok((KeyFile::load(path, KeyKind::Hotkey, source)?, None));
-    }
+    };
     let password = match source {
         PasswordSource::File(_) => source.fresh()?,
         _ => Password::none(),
     };
     let phrase = Phrase::generate(WordCount::Twelve)?;
     let pair = SecretUri::of_phrase(phrase.clone()).pair();
+    on_new(&pair.hotkey())?;
     write(KeyKind::Hotkey, path, &pair, &password)?;
     Ok((pair, Some(phrase)))
 }

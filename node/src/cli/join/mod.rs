@@ -24,6 +24,7 @@ use std::time::Duration;
 use ed25519_dalek::SigningKey;
 use ganglion_base::internal::lock_settings;
 use ganglion_config::intended_role;
+use ganglion_config::package::Consent;
 use ganglion_runtime::manifests;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
@@ -64,8 +65,6 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
         key_cache::expect_coldkey();
     }
     let (hotkey, role) = prepare(global, &mut args, &invitation, &manifest)?;
-    founder::forget_new_key(global, &hotkey.hotkey());
-    founder::note_if_founder(&resolve(global, &args)?, &manifest, &hotkey.hotkey());
     start(global, args, manifest, (hotkey, role))
 }
 
@@ -285,6 +284,9 @@ pub(crate) fn prepare(
     }
 
     files::create_private_dir(&dir)?;
+    if is_new && let Some(digest) = args.own_package {
+        ganglion_config::package::allow(&dir, Consent::Package(digest))?;
+    }
     let lock = lock_settings(&dir)?;
     // Another command may have written the settings while this one waited.
     let config = resolve(global, args)?;
@@ -302,6 +304,11 @@ pub(crate) fn prepare(
         Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
         Err(error) => return Err(NodeError::from(error).into()),
     }
+    if is_new && args.founding.is_some() {
+        founder::apply_new_key(global, &config, manifest, &hotkey.hotkey())?;
+    }
+    // A service starts the node without this home, so the mark must go now.
+    founder::forget_new_key(global, &hotkey.hotkey());
     if is_new {
         let text = manifest::render(manifest);
         files::write_atomic(&dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;

@@ -25,7 +25,7 @@ pub(crate) const IPV4: &[&str] = &["/ip4/0.0.0.0"];
 pub(crate) const DUAL_STACK: &[&str] = &["/ip4/0.0.0.0", "/ip6/::"];
 
 /// Derives a node name from the subnet id, for when `default` belongs to another subnet.
-fn fallback_name(subnet: SubnetId) -> String {
+pub(crate) fn fallback_name(subnet: SubnetId) -> String {
     format!("{FALLBACK_PREFIX}{}", &subnet.to_hex()[..8])
 }
 

@@ -1,38 +1,85 @@
-//! Records the steps that `join --once` has applied, so that a restart does not undo a later
-//! `unstake` or replace a later submission.
+//! Records which of its flags `join` has applied, so that a restart by the same command does not
+//! undo a later `unstake`, `submit` or other command.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::cli::exit::Failure;
 use crate::files::{self, Access};
 
 const FILE: &str = "joined.json";
+/// Marks a file that has recorded every step since the node had no uid.
+const COMPLETE: &str = "complete";
 
-/// Returns the value of each flag with which its step last succeeded.
-pub(super) fn applied(data_dir: &Path) -> BTreeMap<String, String> {
-    let text = files::read_text(&data_dir.join(FILE), 4 << 10).unwrap_or_default();
-    serde_json::from_str(&text).unwrap_or_default()
+/// A flag that signs an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Flag {
+    Name,
+    Payee,
+    Stake,
+    Submit,
+    Track,
 }
 
-/// Runs `step`, unless it last succeeded with this `value` of the flag `name`.
-pub(super) fn if_changed(
-    data_dir: &Path,
-    (name, value): (&str, String),
-    step: impl FnOnce() -> Result<(), Failure>,
-) -> Result<(), Failure> {
-    let path = data_dir.join(FILE);
-    let mut applied = applied(data_dir);
-    if applied.insert(name.into(), value.clone()) == Some(value) {
-        return Ok(());
+impl Flag {
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Self::Name => "name",
+            Self::Payee => "payee",
+            Self::Stake => "stake",
+            Self::Submit => "submit",
+            Self::Track => "track",
+        }
     }
-    step()?;
-    Ok(files::write_atomic(
-        &path,
-        serde_json::json!(applied).to_string().as_bytes(),
-        Access::Shared,
-        true,
-    )?)
+}
+
+/// The value of each flag with which its step last succeeded.
+pub(super) struct Applied {
+    path: PathBuf,
+    values: BTreeMap<String, String>,
+}
+
+impl Applied {
+    pub(super) fn read(data_dir: &Path) -> Self {
+        let path = data_dir.join(FILE);
+        let text = files::read_text(&path, 16 << 10).unwrap_or_default();
+        Self { path, values: serde_json::from_str(&text).unwrap_or_default() }
+    }
+
+    pub(super) fn get(&self, flag: Flag) -> Option<&str> {
+        self.values.get(flag.name()).map(String::as_str)
+    }
+
+    /// Returns whether a flag without a value is known never to have been applied.
+    pub(super) fn is_complete(&self) -> bool {
+        self.values.contains_key(COMPLETE)
+    }
+
+    /// Records `assumed` values, and that every later step will be recorded.
+    pub(super) fn complete(mut self, assumed: Vec<(Flag, String)>) -> Result<(), Failure> {
+        self.values.extend(assumed.into_iter().map(|(flag, value)| (flag.name().into(), value)));
+        self.set(COMPLETE, "true".into())
+    }
+
+    /// Runs `step`, unless it last succeeded with this `value`. Returns whether it ran.
+    pub(super) fn if_changed(
+        self,
+        flag: Flag,
+        value: String,
+        step: impl FnOnce() -> Result<(), Failure>,
+    ) -> Result<bool, Failure> {
+        if self.get(flag) == Some(&value) {
+            return Ok(false);
+        }
+        step()?;
+        self.set(flag.name(), value).map(|()| true)
+    }
+
+    fn set(mut self, name: &str, value: String) -> Result<(), Failure> {
+        self.values.insert(name.into(), value);
+        let text = serde_json::json!(self.values).to_string();
+        Ok(files::write_atomic(&self.path, text.as_bytes(), Access::Shared, true)?)
+    }
 }
 
 #[cfg(test)]
@@ -48,7 +95,8 @@ mod tests {
                 ran.push(value);
                 if fails { Err(anyhow::anyhow!("refused").into()) } else { Ok(()) }
             };
-            assert_eq!(if_changed(dir.path(), ("stake", value.into()), step).is_err(), fails);
+            let outcome = Applied::read(dir.path()).if_changed(Flag::Stake, value.into(), step);
+            assert_eq!(outcome.is_err(), fails);
         }
         assert_eq!(ran, ["1", "1", "2"]);
     }

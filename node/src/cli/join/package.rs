@@ -118,10 +118,11 @@ fn may_ask_host(join: &Enrollment) -> bool {
 /// Asks before any of the package's programs runs, unless it is allowed already.
 pub(crate) fn obtain_consent(
     join: &Enrollment,
+    client: &Client,
     package: Option<&PackageStatus>,
 ) -> Result<(), Failure> {
     match (join.config.package_worker(), package) {
-        (Some(role), _) => consent_to_worker(join, package, role),
+        (Some(role), _) => consent_to_worker(join, client, package, role),
         (None, Some(package)) if hosts_with_package(join) => consent_to_runner(join, package),
         (None, _) => Ok(()),
     }
@@ -149,6 +150,7 @@ fn consent_to_runner(join: &Enrollment, package: &PackageStatus) -> Result<(), F
 
 fn consent_to_worker(
     join: &Enrollment,
+    client: &Client,
     package: Option<&PackageStatus>,
     role: Role,
 ) -> Result<(), Failure> {
@@ -164,13 +166,33 @@ fn consent_to_worker(
         return Ok(());
     }
 
+    if Consents::read(&join.config.data_dir)?.allows_all() {
+        return wait_for_consent(join, client);
+    }
+
     let yes = if join.args.yes { "" } else { " --yes registers without a question." };
     let message = "the subnet's code was not run: it needs your consent";
     Err(Failure::check(Code::JOIN_UNCONFIRMED, message).with_hint(format!(
-        "Add --allow-code {}, or --allow-code all to include upgrades; in a container, set \
+        "Add --allow-code {}, or --allow-code all for every confined package; in a container, set \
          GANGLION_ALLOW_CODE.{yes}",
         package.digest
     )))
+}
+
+/// Waits for consent to a package that consent to all does not cover. The node must run meanwhile, so
+/// that its operator can read the package, and a container would only be restarted.
+fn wait_for_consent(join: &Enrollment, client: &Client) -> Result<(), Failure> {
+    let flags = summary::flags(&join.global, &join.args);
+    wait(|| {
+        Ok(match current(client)?.filter(|package| !package.allowed) {
+            Some(package) => Step::Waiting(format!(
+                "Waiting for your consent, because `all` covers no unconfined package. Run `ganglion \
+                 package allow {}{flags}`, or give that digest to --allow-code.",
+                package.digest
+            )),
+            None => Step::Done(()),
+        })
+    })
 }
 
 /// Shows what would run, and returns whether the package is allowed, after asking on a terminal if
@@ -209,7 +231,7 @@ fn is_agreed(
         "{code}\nTo read it first, use `ganglion package download{flags}` while the node runs."
     );
     let answer = if may_ask {
-        terminal::ask(&context, "Run it? [y]es, [a]lso every upgrade, [N]o")
+        terminal::ask(&context, "Run it? [y]es, [a]lso every confined upgrade, [N]o")
     } else {
         output::note(&context);
         String::new()

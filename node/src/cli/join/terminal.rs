@@ -41,6 +41,15 @@ pub(crate) fn agrees(context: &str, question: &str) -> bool {
     matches!(ask(context, &format!("{question} [y/N]")).as_str(), "y" | "yes")
 }
 
+/// Asks before a step that can lose money. Without a terminal, the answer is no.
+pub(crate) fn accepts_risk(global: &Global, risk: &str, question: &str) -> bool {
+    if is_interactive(global) {
+        return agrees(risk, question);
+    }
+    output::note(risk);
+    false
+}
+
 /// Shows `summary`, and fails unless `--yes` was given or the user agrees.
 pub(crate) fn confirm(
     global: &Global,

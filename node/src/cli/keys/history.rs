@@ -50,8 +50,7 @@ Example:
     /// Re-enable signing on a node whose slashing-protection data was exported
     #[command(after_help = "\
 Use this only if the key was never started elsewhere: two machines that sign with one key
-equivocate, and the validator is slashed. With `wait_if_empty`, the node then waits until a peer
-confirms its last epoch.
+equivocate, and the validator is slashed. The node then waits until a peer confirms its last epoch.
 
 Example:
   ganglion keys history reinstate --node v1 --yes")]

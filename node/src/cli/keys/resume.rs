@@ -23,9 +23,9 @@ epoch. Use this command only if they cannot, because they need its stake for a q
 repeats those of its proposals and votes for no block (nil) that peers still have. If it contradicts
 any other earlier vote, it is slashed. No other process may run with this key.
 
-A validator that was restored, or started empty with `wait_if_empty`, waits until a peer confirms
-its last epoch. Resume it for a late launch, or if every node has lost its data. First check that no
-node or backup has a later epoch: signing that again forks the subnet.
+A validator that was restored, or started empty, waits until a peer confirms its last epoch. Resume
+it for a late launch, or if every node has lost its data. First check that no node or backup has a
+later epoch: signing that again forks the subnet.
 
 The node may be running or stopped. The permission ends with the epoch.
 

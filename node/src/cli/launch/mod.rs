@@ -6,7 +6,6 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_config::package::Consent;
 use ganglion_p2p::internal::has_ipv6;
 use ganglion_project::internal::{Host, Packed, check_data};
 use ganglion_types::internal::Rules;
@@ -66,9 +65,6 @@ pub(crate) struct LaunchArgs {
     /// Time before which no epoch begins, such as 2027-01-31T12:00:00Z [default: now]
     #[arg(long, value_name = "TIME", value_parser = units::parse_time)]
     genesis_time: Option<u64>,
-    /// Launch even if testnet.toml has rules before 4, which cannot undo a broken upgrade
-    #[arg(long)]
-    allow_old_rules: bool,
     #[command(flatten)]
     node: NodeArgs,
 }
@@ -99,12 +95,16 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
             output::note(&format!(
                 "Miners will read README.md, and this description from ganglion.toml: {about}"
             ));
-            // It is the launcher's own code.
-            join.allow_code.get_or_insert(Consent::Package(project.packed.id().digest));
             manifest
         }
         (None, earlier) => earlier.ok_or(FileError::Missing { path: file.clone() })?,
     };
+
+    let own_package = match &project {
+        Some((project, _)) => Some(project.packed.id()),
+        None => unchanged_package(&args.project, &manifest),
+    };
+    join.own_package = own_package.map(|id| id.digest);
 
     let local = local_nodes::all(global);
     join.config.node = nodes::name(global, &join.config, &local, manifest.subnet_id());
@@ -157,13 +157,10 @@ fn load(global: &Global, args: &LaunchArgs) -> Result<(Project, Tested), Failure
     let tested = project.tested.clone().ok_or_else(missing)?;
 
     let rules = tested.manifest.hyperparameters.extensions.rules;
-    if rules < Rules::V2 || (rules < Rules::V4 && !args.allow_old_rules) {
+    if rules < Rules::V4 {
         let message =
             format!("testnet.toml has rules = {}, which resist fewer attacks", rules.number());
-        return Err(conflict(
-            message,
-            "Set rules = 5 there, and test again. From rules 2 on, --allow-old-rules launches anyway.",
-        ));
+        return Err(conflict(message, "Remove that line to get the newest rules, and test again."));
     }
     let task = &tested.manifest.task;
     if models::pack_of(&task.task_type, Some(&task.scorer)).is_some()
@@ -210,13 +207,19 @@ fn resume(
         "Continuing the launch of {}. Edits to testnet.toml and launch.toml no longer apply.",
         file.display()
     ));
-    let launched = manifest.task.params.as_ref().and_then(PackageId::of);
-    if Packed::of(&args.project).ok().map(|packed| packed.id()) != launched {
-        output::note(
-            "Note: the project's files differ from those launched. `ganglion propose` upgrades them.",
-        );
-    }
     Ok(manifest)
+}
+
+/// Returns the launched package if the project in `dir` still has exactly its files.
+fn unchanged_package(dir: &Path, manifest: &Manifest) -> Option<PackageId> {
+    let launched = manifest.task.params.as_ref().and_then(PackageId::of);
+    if Packed::of(dir).ok().map(|packed| packed.id()) == launched {
+        return launched;
+    }
+    output::note(
+        "Note: the project's files differ from those launched. `ganglion propose` upgrades them.",
+    );
+    None
 }
 
 fn require_distinct(founders: &[GenesisParticipant]) -> Result<(), Failure> {

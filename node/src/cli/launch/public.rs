@@ -56,7 +56,7 @@ const DURATIONS: [&str; 5] = ["notice", "voting", "unbonding", "immunity", "abse
 const COUNTS: [&str; 4] = ["halving_epochs", "hold", "submission_work", "fetch_epochs"];
 
 /// The contents of `launch.toml`. Without the file or a field, the values are those of
-/// `subnet new --public`.
+/// `subnet new`.
 struct Values {
     /// Each founder's stake.
     stake: Rao,
@@ -143,7 +143,7 @@ fn in_file(failure: Failure) -> Failure {
 
 /// Returns the arguments of `subnet new` that a launch amounts to.
 fn new_arguments(mut flags: Vec<OsString>, name: &str) -> Result<NewArgs, Failure> {
-    flags.extend(["--public".into(), flag("name", name), flag("testnet", tested::FILE_NAME)]);
+    flags.extend([flag("name", name), flag("testnet", tested::FILE_NAME)]);
     arguments(flags).map_err(in_file)
 }
 

@@ -119,14 +119,6 @@ impl Node for LocalNode {
 
 pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
     let aliases = args.aliases.as_deref().map(read_aliases).transpose()?.unwrap_or_default();
-    if let Some(config) = args
-        .api
-        .local_config(global)
-        .filter(|config| args.api.is_given() && !config.data_dir.exists())
-    {
-        let message = format!("there is no node in {}", config.data_dir.display());
-        return Err(Failure::input(Code::USAGE, message).with_hint("Check --node and --home."));
-    }
     let client = args.api.client(global)?;
     let status: Status = client.get("/v1/status")?;
     let invalid = || Failure::environment(Code::NODE_ANSWER, "the node sent an invalid status");

@@ -92,10 +92,14 @@ pub(super) fn allow(global: &Global, args: &AllowArgs) -> Result<(), Failure> {
     let dir = args.target.data_dir(global)?;
     package::allow(&dir, args.target.consent())?;
     let Some(digest) = args.target.digest.map(|digest| digest.to_hex()) else {
-        report(global, &dir, "This node may run the subnet's package and every upgrade.")?;
+        report(
+            global,
+            &dir,
+            "This node may run the subnet's package and every upgrade, if they run confined.",
+        )?;
         output::note(
             "Note: a validator with its own worker still stops scoring at each upgrade, until you \
-             run `ganglion package allow DIGEST`. An upgrade that drops `confined` needs that too.",
+             run `ganglion package allow DIGEST`. A package that runs unconfined needs that too.",
         );
         return Ok(());
     };

@@ -116,10 +116,12 @@ fn setup_failure(error: SetupError) -> Failure {
 /// Returns the data directory of the selected node, which must be on this machine.
 fn data_dir(global: &Global, api: &ApiArgs) -> Result<PathBuf, Failure> {
     let dir = api.local_config(global).map(|config| config.data_dir).filter(|dir| dir.is_dir());
-    dir.ok_or_else(|| {
+    let dir = dir.ok_or_else(|| {
         Failure::input(Code::NO_REFEREE, "a referee needs a node on this machine")
             .with_hint("Select one with --node or --data-dir, or create one with `ganglion join`.")
-    })
+    })?;
+    ganglion_services::internal::prizes::keep_referee_key(&dir, &global.home())?;
+    Ok(dir)
 }
 
 /// A local node's referee.

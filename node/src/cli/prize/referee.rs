@@ -3,7 +3,9 @@
 use clap::Args;
 use ganglion_chain::AnchorError;
 use ganglion_chain::internal::prize::{COIN_DECIMALS, fee_cap_text, show_tokens};
-use ganglion_services::internal::prizes::{RefereeSettings, prize_file, write_prize_file};
+use ganglion_services::internal::prizes::{
+    RefereeSettings, keep_referee_key, prize_file, referee_key_copy, write_prize_file,
+};
 use serde_json::json;
 use zeroize::Zeroizing;
 
@@ -74,23 +76,21 @@ pub(super) fn run(global: &Global, args: &RefereeArgs) -> Result<(), Failure> {
         let message =
             format!("{} is missing, and the accepted prizes need that key", key.display());
         return Err(Failure::input(Code::NO_REFEREE, message).with_hint(
-            "Copy it from where you saved it. If it is lost, remove referee.json beside it and start again.",
+            "Restore the folder keys/referees of your home, or that file. If the key is lost, remove referee.json beside it and start again.",
         ));
     }
     if is_new {
         let mut secret = Zeroizing::new([0; 32]);
         getrandom::fill(&mut *secret).map_err(no_randomness)?;
         write_prize_file(&dir, RefereeSettings::KEY, &Zeroizing::new(hex::encode(*secret)))?;
+        keep_referee_key(&dir, &global.home())?;
     }
 
     let chain = settings.open(Some(&dir)).map_err(setup_failure)?;
     let coins = show_tokens(chain.head().map_err(chain_failure)?.coins, COIN_DECIMALS);
     settings.write(&dir)?;
-    if is_new {
-        output::note(&format!(
-            "Save a copy of the new key, {}: backups leave it out.",
-            key.display()
-        ));
+    if is_new && let Some(copy) = referee_key_copy(&dir, &global.home()) {
+        output::note(&format!("The new key is kept with your other keys, as {}.", copy.display()));
     }
 
     let (chain_id, account) = (settings.chain_id, chain.account());

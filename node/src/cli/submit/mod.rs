@@ -31,9 +31,8 @@ use crate::cli::common::address::{coldkey, local_key};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::clock::EpochClock;
-use crate::cli::common::key_cache;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::join::terminal;
+use crate::cli::common::{key_cache, node_choice};
 use crate::cli::keys::PasswordArgs;
 use crate::cli::submission::{archive_failure, is_recorded, status, submission_error, terms};
 use crate::cli::subnet::tracks;
@@ -56,7 +55,7 @@ const ATTEMPTS_MAX: u32 = 16;
 const UNREACHABLE_MAX: Duration = Duration::from_secs(60);
 
 /// Enter a model or a program into a competition.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(mut_arg("yes", |flag| {
     flag.help("Do not ask about a submission that fails its test, or a coldkey without an account")
 }))]
@@ -64,10 +63,10 @@ const UNREACHABLE_MAX: Duration = Duration::from_secs(60);
 Packs PATH, hands it to your running node, does a proof of work and records the submission in the
 ledger. A hotkey that is not registered is registered as a miner first, with a new coldkey for its
 rewards if you have none. The command returns once validators with over 2/3 of the stake hold the
-bytes; the node may then go offline.
+bytes; the node may then go offline. If your nodes are in several subnets, choose one with --node.
 
 If you have allowed the subnet's code and this machine has a sandbox, a test round runs first.
-If the submission fails it, a terminal asks whether to go on; a script gets a warning and goes on.
+If the submission fails it, a terminal asks whether to go on; a script fails, unless it has --yes.
 
 It is safe to interrupt and repeat the command, because the same files keep their place in the
 queue. Different files replace your earlier submission, and go to the back of the queue. That is
@@ -123,6 +122,7 @@ pub(crate) struct SubmitArgs {
 }
 
 pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
+    let args = &SubmitArgs { api: node_choice::among_subnets(global, &args.api)?, ..args.clone() };
     submit(global, args)?;
     // This comes last, so that it is not lost among the lines of progress.
     if !args.dry_run
@@ -165,6 +165,8 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
     }
     rewards::check_payee(args, &sender)?;
 
+    let (name, id) = (&sender.status.name, &sender.status.subnet);
+    output::note(&format!("The subnet is {} ({id:.12}).", ganglion_base::text::line(name)));
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index, args)?;
     let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
@@ -222,7 +224,7 @@ fn test(args: &SubmitArgs, sender: &Sender<'_>) -> Result<(), Failure> {
         client: &sender.client,
         path: &args.path,
         track: args.track.as_deref(),
-        may_ask: terminal::is_interactive(sender.global) && !args.confirm.yes && !args.dry_run,
+        is_confirmed: args.confirm.yes || args.dry_run,
     };
     preflight.run()
 }
@@ -252,7 +254,11 @@ fn recorded(sender: &Sender<'_>) -> Result<Option<SubmissionDetail>, Failure> {
     latest(&sender.client, &own_hotkey(sender)?)
 }
 
-fn latest(client: &Client, hotkey: &Hotkey) -> Result<Option<SubmissionDetail>, Failure> {
+/// Returns a hotkey's latest submission, if it has one.
+pub(crate) fn latest(
+    client: &Client,
+    hotkey: &Hotkey,
+) -> Result<Option<SubmissionDetail>, Failure> {
     let route = format!("/v1/submissions/{hotkey}");
     match unless_busy(|| client.get(&route)) {
         Err(error) if error.status() == Some(404) => Ok(None),

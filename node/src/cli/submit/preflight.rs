@@ -1,7 +1,7 @@
 //! Runs one round of a submission before anything is spent on it.
 //!
 //! A submission that cannot load still takes a trial, and cannot be replaced until the verdict. The
-//! round is only advice: it never asks for consent to run code, and never stops a script.
+//! round never asks for consent to run code, and a round that cannot run stops nothing.
 
 use std::path::Path;
 use std::time::Duration;
@@ -36,8 +36,8 @@ pub(crate) struct Preflight<'a> {
     pub(crate) path: &'a Path,
     /// The track to run, if it is not the one that the miner is on.
     pub(crate) track: Option<&'a str>,
-    /// Whether a failing submission leads to a question, rather than to a warning.
-    pub(crate) may_ask: bool,
+    /// Whether a failing submission leads to a warning, rather than to a question.
+    pub(crate) is_confirmed: bool,
 }
 
 enum Outcome {
@@ -47,7 +47,8 @@ enum Outcome {
 }
 
 impl Preflight<'_> {
-    /// Runs the round and reports it. Fails only if the user declines to submit a failing entry.
+    /// Runs the round and reports it. Fails only if the entry fails, and the user does not agree to
+    /// submit it anyway.
     pub(crate) fn run(&self) -> Result<(), Failure> {
         let name = line(&self.path.display().to_string()).into_owned();
         let entry = match self.play() {
@@ -71,11 +72,14 @@ impl Preflight<'_> {
         report +=
             "\nIt will probably fail on validators too, and cannot be replaced during its trial.";
 
-        if !self.may_ask {
+        if self.is_confirmed {
             output::note(&report);
-        } else if !terminal::agrees(&report, "Submit it anyway?") {
+        } else if !terminal::accepts_risk(self.global, &report, "Submit it anyway?") {
             let message = format!("{name} was not submitted, and nothing was signed");
-            let hint = format!("Correct it, and test it with `{}`.", self.command());
+            let hint = format!(
+                "Correct it, and test it with `{}`. To submit it anyway, add --yes.",
+                self.command()
+            );
             return Err(Failure::check(Code::SUBMISSION_FAILED, message).with_hint(hint));
         }
         Ok(())
@@ -105,7 +109,8 @@ impl Preflight<'_> {
             }
             Box::pin(play_one_round(self.global, self.api, self.path, self.track)).await
         };
-        let limit = if self.may_ask { Duration::MAX } else { UNATTENDED_TIME };
+        let is_attended = !self.is_confirmed && terminal::is_interactive(self.global);
+        let limit = if is_attended { Duration::MAX } else { UNATTENDED_TIME };
         let timed = until_interrupted(async { tokio::time::timeout(limit, round).await });
         let Ok(played) = timed.unwrap_or_else(|failure| Ok(Err(failure))) else {
             let seconds = UNATTENDED_TIME.as_secs();

@@ -160,7 +160,7 @@ pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
     ));
 }
 
-/// Names the values that `--public --rules 3` writes, if a revision to that version lacks them.
+/// Names the values of the public preset, if a revision to rules 3 or later lacks them.
 pub(super) fn suggest_safer_values(client: &Client, now: &InForce, changes: &[Change]) {
     let third = Some(Rules::V3.number().into());
     if proposed(changes, RULES) < third || in_force(now, RULES) >= third {

@@ -322,7 +322,7 @@ impl RegistryJson {
     }
 }
 
-/// The stake, and the fewest validators, that can certify an epoch or halt the subnet.
+/// The stake, and the fewest coldkeys, that can certify an epoch or halt the subnet.
 #[derive(Serialize)]
 struct CommitteeJson {
     stake_rao: RaoJson,

@@ -18,7 +18,7 @@ const SAFE_MS: u64 = 90 * DAY_MS;
 /// The stake that the emission is fitted to if the manifest has no participants yet.
 const ASSUMED_STAKE: Rao = Rao::new(4_000 * Rao::PER_UNIT);
 
-/// `--public --rules 3` sets the stake threshold to the genesis stake divided by this number.
+/// The public preset sets the stake threshold to the genesis stake divided by this number.
 pub(super) const THRESHOLD_DIVISOR: u64 = 100;
 
 /// The flags of `subnet new` that keep a subnet from being halted.
@@ -32,14 +32,13 @@ pub(super) struct LifecycleFlags {
     #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u32).range(1..))]
     halving_epochs: Option<u32>,
     /// Epochs without a heartbeat after which a validator loses its seat; 0 is never
-    #[arg(long, value_name = "EPOCHS", default_value = "100")]
-    #[arg(default_value_if("public", "true", None))]
+    #[arg(long, value_name = "EPOCHS")]
     pub(super) absence_epochs: Option<u32>,
     /// Let a new validator receive a third or more of the committee's stake
     #[arg(long)]
     no_entry_limit: bool,
-    /// Admit new validators only if over 2/3 of the committee's stake approves [default with --public
-    /// --rules 3 or higher]
+    /// Admit new validators only if over 2/3 of the committee's stake approves [default, unless
+    /// --open or --no-preset]
     #[arg(long)]
     approval: bool,
     /// Let anyone with enough stake validate, so that miners can buy control with their pay
@@ -49,7 +48,7 @@ pub(super) struct LifecycleFlags {
 
 impl LifecycleFlags {
     /// Sets the emission and both tables. With `[registry]`, the other chain decides the stake.
-    /// `is_guarded` stands for `--public --rules 3`.
+    /// `is_guarded` stands for the public preset, from rules 3 on.
     pub(super) fn apply(&self, manifest: &mut Manifest, is_guarded: bool) {
         let has_own_stake = manifest.registry.is_none();
         let fitted = has_own_stake.then(|| fitted_emission(manifest));

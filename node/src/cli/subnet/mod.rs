@@ -53,8 +53,8 @@ input and answer, and an empty [task.params]. With --answer-time and --scoring-t
 chooses the shortest epoch that leaves those times. With --competition, it chooses an epoch long
 enough for the leader and three challengers to use their whole time limit.
 
-For a real launch, `ganglion launch` is simpler. If you use this command, add --public --rules 5,
-because its other defaults are unsafe in a subnet that strangers can join.
+The manifest gets the newest rules and the public preset: the settings for a subnet that strangers
+can join. For a project, `ganglion launch` is simpler.
 
 Durations are rounded up to whole epochs. The revision delay (--notice) and --voting get at least 2
 epochs, --absence 8, --immunity 14 and, with --marking, --unbonding 192.
@@ -62,8 +62,8 @@ epochs, --absence 8, --immunity 14 and, with --marking, --unbonding 192.
 Examples:
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m
   ganglion subnet new --name demo --task demo --package demo
-  ganglion subnet new --name demo --public --testnet testnet.toml
-  ganglion subnet new --name demo --public --rules 5 --unbonding 7d
+  ganglion subnet new --name demo --testnet testnet.toml
+  ganglion subnet new --name demo --unbonding 7d
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --task sums --track add=0.7 --track mul=0.3
   ganglion subnet new --name demo --burn 0.25

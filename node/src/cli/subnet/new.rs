@@ -79,7 +79,7 @@ pub(crate) struct NewArgs {
     #[arg(long)]
     marking: bool,
     /// Let miners serve only validators with this share of the stake, such as 0.02, and their
-    /// gateways. Without it, a miner can pass its tasks to the others
+    /// gateways. With 0, a miner can pass its tasks to the others [default: 0.02]
     #[arg(long, value_name = "SHARE", value_parser = serving::parse_share)]
     least_stake: Option<u32>,
     /// Project with a ganglion.toml, whose code and description nodes fetch
@@ -211,9 +211,10 @@ pub(crate) fn build(
 ) -> Result<Manifest, Failure> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(no_randomness)?;
-    let needed = if tracks.tracks.is_empty() { Rules::V1 } else { Rules::V4 };
-    let tested = base.map(|base| base.hyperparameters.extensions.rules);
-    args.periods.default_to(needed.max(tested.unwrap_or_default()));
+    if let Some(base) = base {
+        let needed = if tracks.tracks.is_empty() { Rules::V1 } else { Rules::V4 };
+        args.periods.default_to(needed.max(base.hyperparameters.extensions.rules));
+    }
 
     let extensions = args.payout.extensions(base.map(|base| &base.hyperparameters.extensions))?;
     let task = new_task(global, args, &extensions, base)?;
@@ -244,7 +245,7 @@ pub(crate) fn build(
     manifest.extensions.tracks = tracks;
     args.lifecycle.apply(&mut manifest, args.periods.is_guarded());
 
-    let least_stake = if args.periods.public { serving::PUBLIC_LEAST_STAKE } else { 0 };
+    let least_stake = if args.periods.is_public() { serving::PUBLIC_LEAST_STAKE } else { 0 };
     manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);
     let tested_marking = manifest.hyperparameters.marking;
     if args.marking || tested_marking.is_some() {
@@ -252,13 +253,16 @@ pub(crate) fn build(
         manifest.hyperparameters.marking = tested_marking.or(manifest.hyperparameters.marking);
     }
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
+    if base.is_none() && args.periods.is_guarded() && !args.lifecycle.open {
+        args.payout.default_to_private();
+    }
     args.payout.complete(&mut manifest.hyperparameters, epoch_ms, base.is_some())?;
     if args.lifecycle.open && manifest.hyperparameters.extensions.committee.approval {
         return Err(Failure::input(
             Code::USAGE,
             "with --open, anybody could read private submissions",
         )
-        .with_hint("Omit --open, or add --public --rules 5 for a stake threshold."));
+        .with_hint("Omit --open, or keep the public preset, which has a stake threshold."));
     }
     Ok(manifest)
 }

@@ -20,6 +20,9 @@ use crate::diagnostics::Code;
 use crate::safety::cheating;
 use crate::{manifest, parameters, units};
 
+/// How long the public preset keeps a leading entry private.
+const PUBLIC_PRIVACY_MS: u64 = 86_400_000;
+
 /// `records.per_uid` of a new subnet, so that participants may publish a name or an address.
 const NEW_RECORDS_PER_UID: u16 = 4;
 /// `payout.hold` of a new subnet with external weights. Bittensor validators evaluate about once an hour,
@@ -63,13 +66,13 @@ pub(super) struct PayoutFlags {
     /// Time for one submission to load and to answer all tasks of a round [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_competition")]
     time_limit: Option<u64>,
-    /// Separate time for a submission to load; needs --rules 2 or later
+    /// Separate time for a submission to load
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_competition")]
     load_time: Option<u64>,
     /// Let submissions stay loaded between rounds
     #[arg(long, requires = "load_time")]
     keep_loaded: bool,
-    /// Make each task an episode of at most this many actions; needs --rules 2 or later
+    /// Make each task an episode of at most this many actions
     #[arg(long, value_name = "N", requires = "has_competition")]
     max_steps: Option<u32>,
     /// Time that the environment may spend on one submission's episodes in a scoring round
@@ -79,12 +82,11 @@ pub(super) struct PayoutFlags {
     /// Largest packed submission [default: 256MiB]
     #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "has_competition")]
     max_submission_bytes: Option<u64>,
-    /// Cores that a submission sees and can use, or 0 for all; needs --rules 2 or later [then by
-    /// default: 1]
+    /// Cores that a submission sees and can use, or 0 for all [default: 1]
     #[arg(long, value_name = "N", requires = "has_competition")]
     cores: Option<u16>,
-    /// Keep submissions private until one has led for this long, such as 1d; needs --rules 2 or
-    /// later, and implies --approval unless there is a stake threshold
+    /// Keep submissions private until one has led for this long, so that nobody can copy an entry
+    /// that waits; implies --approval unless there is a stake threshold [default: 1d, unless --open]
     #[arg(long, value_name = "DURATION", value_parser = parse_privacy, requires = "has_competition")]
     #[arg(conflicts_with = "private_epochs")]
     privacy: Option<u64>,
@@ -126,6 +128,13 @@ fn privacy_epochs(ms: u64, epoch_ms: u64) -> Result<u32, Failure> {
 }
 
 impl PayoutFlags {
+    /// Keeps a competition's entries private, unless a flag says for how long.
+    pub(super) fn default_to_private(&mut self) {
+        if self.competition && self.private_epochs.is_none() {
+            self.privacy.get_or_insert(PUBLIC_PRIVACY_MS);
+        }
+    }
+
     /// Sets the values that depend on the version of the rules, the committee and the epoch length.
     /// `is_tested` means that the limits come from a testnet file.
     pub(super) fn complete(
@@ -162,7 +171,7 @@ impl PayoutFlags {
         ];
         if let Some((flag, _)) = flags.into_iter().find(|&(_, is_set)| is_set && !is_known) {
             return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2 or later"))
-                .with_hint("Use --rules 5."));
+                .with_hint("Omit --rules."));
         }
         Ok(())
     }

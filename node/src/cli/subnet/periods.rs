@@ -20,26 +20,29 @@ use crate::units::{parse_ms, show_ms};
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PeriodFlags {
-    /// Use the defaults for a real launch: --least-stake 0.02 and longer periods; from --rules 3,
-    /// also --approval and a stake threshold of 1 %
-    #[arg(long)]
-    pub(super) public: bool,
-    /// Version of the ledger's rules; use 5 [default: 1, with --public 2, with --track 4]
+    /// Apply the public preset, which is the default: --approval, --least-stake 0.02, a stake
+    /// threshold of 1 %, and periods that give operators time to react
+    #[arg(long, hide_short_help = true)]
+    public: bool,
+    /// Leave out the public preset, for a subnet that no stranger can reach
+    #[arg(long, conflicts_with = "public")]
+    no_preset: bool,
+    /// Version of the ledger's rules; 1 has no public preset [default: the newest]
     #[arg(long, value_name = "VERSION", value_parser = parse_rules)]
     rules: Option<Rules>,
-    /// Revision delay: the time from a revision's approval to its effect [with --public: 2d]
+    /// Revision delay: the time from a revision's approval to its effect [default: 2d]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
     notice: Option<u64>,
-    /// Time to vote on a revision; needs --rules 2 or later [with --public: 7d]
+    /// Time to vote on a revision [default: 7d]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
     voting: Option<u64>,
-    /// Time for which withdrawn stake stays locked [with --public: 2d]
+    /// Time for which withdrawn stake stays locked [default: 2d]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
     unbonding: Option<u64>,
-    /// Time for which a newcomer is protected from replacement [with --public: 12h]
+    /// Time for which a newcomer is protected from replacement [default: 12h]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
     immunity: Option<u64>,
-    /// Time without a heartbeat after which a validator loses its seat; 0s is never [with --public: 6h]
+    /// Time without a heartbeat after which a validator loses its seat; 0s is never [default: 6h]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms, conflicts_with = "absence_epochs")]
     absence: Option<u64>,
 }
@@ -51,40 +54,48 @@ fn parse_rules(text: &str) -> Result<Rules, String> {
 }
 
 impl PeriodFlags {
-    /// Uses a testnet file's version unless `--rules` is given. Version 1 means that it names none.
+    /// Uses a testnet file's version unless `--rules` is given.
     pub(super) fn default_to(&mut self, rules: Rules) {
-        if rules > Rules::V1 {
-            self.rules.get_or_insert(rules);
-        }
+        self.rules.get_or_insert(rules);
+    }
+
+    fn rules(&self) -> Rules {
+        self.rules.unwrap_or(Rules::LATEST)
+    }
+
+    /// Whether the public preset applies.
+    pub(super) fn is_public(&self) -> bool {
+        !self.no_preset && self.rules() >= Rules::V2
     }
 
     /// Whether the subnet gets the values that make it safe to open to strangers.
     pub(super) fn is_guarded(&self) -> bool {
-        self.public && self.rules >= Some(Rules::V3)
+        self.is_public() && self.rules() >= Rules::V3
     }
 
     /// Sets `rules` and the periods. Call this after the epoch length and `[marking]` are set.
-    /// `absence_epochs` is the value of `--absence-epochs`, which overrides `--public`.
+    /// `absence_epochs` is the value of `--absence-epochs`, which overrides the preset.
     pub(super) fn apply(
         &self,
         manifest: &mut Manifest,
         absence_epochs: Option<u32>,
     ) -> Result<(), Failure> {
-        let version = self.rules.unwrap_or(if self.public { Rules::V2 } else { Rules::V1 });
+        let version = self.rules();
         if version < Rules::V2 && (self.public || self.voting.is_some()) {
             let flag = if self.public { "--public" } else { "--voting" };
             return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2 or later"))
-                .with_hint("Use --rules 5."));
+                .with_hint("Omit --rules."));
         }
 
         let mut values = Parameters::of(manifest);
         values.hyperparameters.extensions.rules = version;
+        let is_public = self.is_public();
         for (period, given, is_public) in [
-            (NOTICE, self.notice, self.public),
-            (VOTING, self.voting, self.public),
-            (UNBONDING, self.unbonding, self.public),
-            (IMMUNITY, self.immunity, self.public),
-            (ABSENCE, self.absence, self.public && absence_epochs.is_none()),
+            (NOTICE, self.notice, is_public),
+            (VOTING, self.voting, is_public),
+            (UNBONDING, self.unbonding, is_public),
+            (IMMUNITY, self.immunity, is_public),
+            (ABSENCE, self.absence, is_public && absence_epochs.is_none()),
         ] {
             if let Some(ms) = given.or(is_public.then_some(period.public_ms)) {
                 period.set(ms, &mut values, manifest)?;
@@ -165,7 +176,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     let short = (!short.is_empty()).then(|| {
         format!(
             "periods are too short for operators who check once a day: {}. For a real launch, keep \
-             the defaults of launch.toml or of `subnet new --public`; in a running subnet, revise them.",
+             the defaults of launch.toml or of `subnet new`; in a running subnet, revise them.",
             short.join(", ")
         )
     });

@@ -13,7 +13,7 @@ const BURN_COST: &str = "on subtensor, burning the miners' pay reduces the TAO o
 const FULL_BURN: &str = "without a leader all of the miners' pay is burned, and subtensor then gives \
     the subnet no TAO. To avoid that, all validators must publish with --on-full-burn incentives.";
 const NO_VOTES: &str = "under rules = 1 only the chain's coldkeys vote on revisions, and sr25519 \
-    coldkeys cannot. To let node keys vote, launch the subnet with --rules 5.";
+    coldkeys cannot. To let node keys vote, launch the subnet with the newest rules.";
 
 /// The flags that make a subnet follow another chain's registry.
 #[derive(Debug, Args)]

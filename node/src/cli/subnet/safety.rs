@@ -3,7 +3,6 @@
 
 use ganglion_base::internal::counted;
 use ganglion_types::Manifest;
-use ganglion_types::internal::Rules;
 
 use super::current::Current;
 use super::{genesis_keys, lifecycle, marking, payout, periods, registry, serving};
@@ -11,7 +10,7 @@ use crate::cli::model::Model;
 use crate::cli::output;
 use crate::manifest::Committee;
 use crate::safety::marking::{Members, can_grow};
-use crate::safety::{cheating, flaws, old_rules, takeovers, tolerance, verdict};
+use crate::safety::{cheating, flaws, takeovers, tolerance, verdict};
 
 /// Who reads the findings.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -95,11 +94,6 @@ pub(crate) fn note_changes(genesis: &Manifest, current: &Current, audience: Audi
     if let (None, Some(warning)) = (warning(genesis), warning(&current.manifest)) {
         output::note(&format!("Warning: {warning}"));
     }
-}
-
-/// Prints the verdict on a project's rules, before it has a manifest.
-pub(crate) fn note_rules(rules: Rules) {
-    output::note(&verdict(&Vec::from_iter(old_rules(rules)), rules, "with the public preset"));
 }
 
 /// Returns every warning but those of concentrated stake, which [`tolerance`] sums up.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::current::Current;
 use crate::units::{self, show_millionths};
 
-/// `serving.least_stake` under `--public`, in millionths.
+/// `serving.least_stake` in the public preset, in millionths.
 pub(super) const PUBLIC_LEAST_STAKE: u32 = 20_000;
 
 /// Reads the value of `--least-stake`.

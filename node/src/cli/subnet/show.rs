@@ -121,8 +121,8 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     let certify = committee.to_certify();
     let halt = committee.to_halt();
     let holders = |stake| match committee.fewest_holding(stake) {
-        1 => "one validator has that alone".to_owned(),
-        count => format!("at least {count} validators together"),
+        1 => "one coldkey has that alone".to_owned(),
+        count => format!("at least {count} coldkeys together"),
     };
     let _ = writeln!(text, "\nStake       {} units in the committee", committee.total());
     let _ = writeln!(text, "to certify  {certify} units ({})", holders(certify));
@@ -141,11 +141,13 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
 
 /// Returns warnings about concentrated stake.
 pub(super) fn large_holders(committee: &Committee) -> Vec<String> {
-    let warning = |(uid, stake): &(usize, Rao)| {
+    let warning = |(coldkey, stake): &(ganglion_types::Coldkey, Rao)| {
         let power = crate::safety::power(stake.get().into(), committee.total().get().into())?;
-        Some(format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake)))
+        let (coldkey, share) =
+            (crate::abbreviation::short(&coldkey.to_string()), committee.share(*stake));
+        Some(format!("the coldkey {coldkey} holds {share} of the stake and {power}."))
     };
-    committee.members.iter().filter_map(warning).collect()
+    committee.holders.iter().filter_map(warning).collect()
 }
 
 fn show_rules(text: &mut String, manifest: &Manifest) {

@@ -14,7 +14,7 @@ use crate::keys::KeyKind;
 /// Why a subnet that follows a chain under `rules = 1` may be unable to pass a revision.
 pub(super) const NEEDS_NEW_LAUNCH: &str = "Under rules = 1 only coldkeys vote, and the chain's \
     sr25519 coldkeys cannot sign. With such coldkeys the committee cannot revise this subnet: it \
-    needs a new launch with `ganglion subnet new --rules 5`.";
+    needs a new launch with `ganglion subnet new`.";
 
 #[derive(Debug, Args)]
 pub(crate) struct VoterArgs {

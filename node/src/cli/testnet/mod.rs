@@ -473,15 +473,17 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
             return Err(Failure::input(Code::TESTNET_FOREIGN, message)
                 .with_hint("Name the testnet's directory with --dir."));
         }
-        layout.purge()?;
+        layout.describe_kept(&layout.purge()?).inspect(|kept| output::note(kept));
     }
     if global.json {
         return output::print_json(&json!({"stopped": ran, "purged": args.purge}));
     }
-    output::print(match (ran, args.purge) {
-        (true, true) => "the testnet is stopped and its directory was removed\n",
-        (true, false) => "the testnet is stopped\n",
-        (false, _) => "no testnet was running; its directory was removed\n",
+    let state = if ran { "the testnet is stopped" } else { "no testnet was running" };
+    let what = if layout.dir().exists() { "files were" } else { "directory was" };
+    output::print(&match (ran, args.purge) {
+        (true, true) => format!("{state} and its {what} removed\n"),
+        (false, true) => format!("{state}; its {what} removed\n"),
+        (_, false) => format!("{state}\n"),
     })
 }
 

@@ -7,6 +7,7 @@ use ganglion_testnet::internal::{Format, ReportFile, Summary};
 
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
+use crate::files::FileError;
 
 #[derive(Debug, Args)]
 pub(super) struct ReportArgs {
@@ -41,7 +42,14 @@ impl ReportArgs {
                 return Err(Failure::input(Code::USAGE, message).with_hint(hint));
             }
             taken.push(locate(path));
-            files.push(ReportFile::open(format, path)?);
+            files.push(ReportFile::open(format, path).map_err(|error| match error {
+                FileError::Exists { .. } => {
+                    Failure::from(error).with_hint(
+                        "A report replaces only an earlier report. Give it another name.",
+                    )
+                }
+                error => error.into(),
+            })?);
         }
         Ok(files)
     }

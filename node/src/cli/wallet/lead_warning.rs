@@ -58,7 +58,7 @@ impl Sender<'_> {
     }
 }
 
-/// Prints the warnings. Fails only if the operation ends a lead, and the user declines on a terminal.
+/// Prints the warnings. Fails only if the operation ends a lead, and the user does not agree.
 pub(super) fn warn(
     global: &Global,
     client: &Client,
@@ -74,11 +74,14 @@ pub(super) fn warn(
 
     let texts = forecast.ends_leads.iter().map(|lead| ending_text(lead, &prizes_of(client, lead)));
     let text = texts.collect::<Vec<_>>().join("\n");
-    if !may_ask || !terminal::is_interactive(global) {
+    if !may_ask {
         output::note(&text);
-    } else if !terminal::agrees(&text, "End the lead?") {
-        return Err(Failure::check(Code::NOT_CONFIRMED, "cancelled; the lead was not ended")
-            .with_hint("Answer y to end it, or add --yes."));
+    } else if !terminal::accepts_risk(global, &text, "End the lead?") {
+        return Err(Failure::check(
+            Code::NOT_CONFIRMED,
+            "this was not confirmed, so the lead was not ended",
+        )
+        .with_hint("To end it, add --yes."));
     }
     Ok(())
 }

@@ -1,7 +1,5 @@
 //! Checks a coldkey that is about to receive funds: a transfer's receiver, or the owner of a new uid.
 
-use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
-
 use clap::Args;
 use ganglion_base::text::line;
 use ganglion_types::Coldkey;
@@ -11,11 +9,10 @@ use crate::api::Client;
 use crate::api::types::{Account, Metagraph};
 use crate::cli::common::address::{is_local_hotkey, local_name, require_spendable};
 use crate::cli::exit::Failure;
+use crate::cli::join::terminal;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::keys::KeyKind;
-
-const ANSWER_BYTES_MAX: u64 = 256;
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct ConfirmArgs {
@@ -59,7 +56,7 @@ impl Receiver {
         Ok(Self { coldkey, has_account: account.is_some(), is_local })
     }
 
-    /// Warns about a coldkey without an account, and asks the user if there is a terminal.
+    /// Asks before funds go to a coldkey without an account. A script may name a local one.
     pub(crate) fn confirm(
         &self,
         global: &Global,
@@ -76,24 +73,20 @@ impl Receiver {
             "Its funds are lost unless it is an ed25519 key; Bittensor wallets are sr25519 by \
              default and cannot sign here."
         };
-        output::note(&format!(
+        let warning = format!(
             "Warning: {} has never been seen: it has no account in this subnet. {risk}",
             self.coldkey
-        ));
+        );
 
-        let interactive = io::stdin().is_terminal() && io::stderr().is_terminal() && !global.json;
-        if !interactive || confirm.yes || args.force || args.dry_run || agrees() {
-            return Ok(());
+        let is_safe_script = self.is_local && !terminal::is_interactive(global);
+        if is_safe_script || confirm.yes || args.force || args.dry_run {
+            output::note(&warning);
+        } else if !terminal::accepts_risk(global, &warning, "Continue?") {
+            let message = "this was not confirmed, so nothing was signed";
+            return Err(Failure::check(Code::NOT_CONFIRMED, message));
         }
-        Err(Failure::check(Code::NOT_CONFIRMED, "cancelled; nothing was signed"))
+        Ok(())
     }
-}
-
-fn agrees() -> bool {
-    let mut answer = String::new();
-    write!(io::stderr(), "Continue? [y/N] ").is_ok()
-        && io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut answer).is_ok()
-        && matches!(answer.trim().to_lowercase().as_str(), "y" | "yes")
 }
 
 /// Returns the account of an address, if it has one.

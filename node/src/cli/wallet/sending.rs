@@ -5,7 +5,7 @@
 //!                            │ no
 //!       ──/v1/ops/check──► would it succeed? ──no──► error with a hint (--force continues)
 //!                            │ yes          └─ --dry-run: reported, and nothing is signed
-//!              ends a lead? ──yes──► warning, and a question on a terminal
+//!              ends a lead? ──yes──► warning, and a question
 //!                            ▼
 //!          key unlocked ──► seal, sign ──/v1/ops──► wait for the cut ──► outcome, new figures
 //!                                   ▲────── nonce taken ──────┘

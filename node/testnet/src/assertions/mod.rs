@@ -529,15 +529,17 @@ fn check_subject(
         return report("node", format!("there is no node {name:?}"), did_you_mean(name, names()));
     }
 
-    let models: Vec<String> =
-        nodes.iter().filter_map(|node| Some(node.model.as_ref()?.name())).collect();
-    if let Some(model) = subject.model.as_ref().filter(|model| !models.contains(model)) {
-        let hint = did_you_mean(model, models.iter().map(String::as_str));
+    let models = || nodes.iter().filter_map(|node| node.model.as_ref());
+    if let Some(model) = &subject.model
+        && !models().any(|it| it.verbatim() == *model)
+    {
+        let shown: Vec<String> = models().map(ToString::to_string).collect();
+        let hint = did_you_mean(model, shown.iter().map(String::as_str));
         return report("model", format!("no miner runs {model:?}"), hint);
     }
 
     let is_selected = |node: &&NodeSpec| {
-        let model = node.model.as_ref().map(super::spec::Model::name).unwrap_or_default();
+        let model = node.model.as_ref().map(super::spec::Model::verbatim).unwrap_or_default();
         subject.selects(&node.name, node.role, node.behaviour, &model)
     };
     let selected: Vec<&NodeSpec> = nodes.iter().filter(is_selected).collect();

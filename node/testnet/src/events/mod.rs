@@ -14,7 +14,6 @@ pub(crate) mod upgrade;
 
 use std::path::PathBuf;
 
-use ganglion_base::text::redact_command;
 use ganglion_base::units;
 use ganglion_config::internal::TrackChanges;
 use ganglion_config::manifest::params::{self, Assignment};
@@ -131,7 +130,7 @@ impl Event {
         let nodes = self.nodes.join(", ");
         match &self.action {
             Action::Command(words) => {
-                format!("{word} `{}` for {nodes}", Model::Command(redact_command(words)).name())
+                format!("{word} `{}` for {nodes}", Model::Command(words.clone()))
             }
             Action::Latency(ms) => format!("{word} of {} for {nodes}", units::show_ms(*ms)),
             Action::Bandwidth(bytes) => {

@@ -189,7 +189,7 @@ impl<'a> Nodes<'a> {
         if runs_submissions && let Some((key, line)) = runner {
             let words =
                 project.worker_command(&split_words(line).unwrap_or_default(), "the runner")?;
-            settings.insert(key, Model::Command(words).name());
+            settings.insert(key, Model::Command(words).verbatim());
         }
         if node.spec.role == Role::Validator
             && let Some(data) = crate::project::stand_in_of(&self.export.parts)
@@ -211,7 +211,7 @@ impl<'a> Nodes<'a> {
             Some(Model::Command(words)) => {
                 let words =
                     project.worker_command(words, &format!("the command of node {name}"))?;
-                Some(("worker_command", Model::Command(words).name()))
+                Some(("worker_command", Model::Command(words).verbatim()))
             }
             Some(Model::Url { url, .. }) => {
                 Some(("worker_url", project.expand(url, &format!("the url of node {name}"))?))
@@ -249,6 +249,7 @@ impl<'a> Nodes<'a> {
                     &files::read_bytes(&key, SECRET_BYTES_MAX)?,
                 )?,
             ),
+            ("testnet", "true".into()),
             ("external", external.join(",")),
             ("bootnodes", bootnodes.join(",")),
             ("api", format!("0.0.0.0:{API_PORT}")),

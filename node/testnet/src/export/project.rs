@@ -8,7 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, read_system};
 use ganglion_base::internal::{
-    Listing, SelectError, is_secret, matches_pattern, select_files, source_of,
+    Listing, Patterns, SelectError, find_secret, select_files, source_of,
 };
 
 use super::{Export, nodes, services, unsupported};
@@ -49,18 +49,24 @@ fn is_relative_file(word: &str) -> bool {
         && !word.contains([':', '{', ' '])
 }
 
-/// Returns whether `.dockerignore` patterns exclude `path`. The last matching pattern wins, and `!`
-/// negates a pattern.
-fn is_ignored(patterns: &str, path: &str) -> bool {
-    let matches = |line: &&str| {
-        let pattern = line.trim_start_matches('!').trim_start_matches("./").trim_matches('/');
-        !pattern.is_empty() && matches_pattern(&pattern.replace('?', "*"), path)
-    };
-    patterns
-        .lines()
-        .map(ganglion_base::text::trim)
-        .rfind(matches)
-        .is_some_and(|line| !line.starts_with('!'))
+/// The lines of a `.dockerignore`, each with whether it excludes what it matches.
+struct Ignored(Vec<(Patterns, bool)>);
+
+impl Ignored {
+    fn parse(text: &str) -> Self {
+        let rule = |line: &str| {
+            let pattern = line.trim_start_matches('!').trim_start_matches("./").trim_matches('/');
+            let patterns = Patterns::new([pattern.replace('?', "*")]).ok()?;
+            (!pattern.is_empty()).then_some((patterns, !line.starts_with('!')))
+        };
+        Self(text.lines().map(ganglion_base::text::trim).filter_map(rule).collect())
+    }
+
+    /// The last matching line wins.
+    fn contains(&self, path: &str) -> bool {
+        let last = self.0.iter().rfind(|(patterns, _)| patterns.matches(path));
+        last.is_some_and(|(_, excludes)| *excludes)
+    }
 }
 
 impl Project {
@@ -78,7 +84,7 @@ impl Project {
         let mut private = nodes::secret_files(spec);
         // Exclude the testnet file, whose URLs and commands may contain credentials.
         private.extend(file.canonicalize());
-        let ignored = read_system(dir.join(".dockerignore")).unwrap_or_default();
+        let ignored = Ignored::parse(&read_system(dir.join(".dockerignore")).unwrap_or_default());
         let is_wanted = |path: &str, is_dir: bool| {
             let source = source_of(dir.join(path));
             let is_public = || {
@@ -86,10 +92,10 @@ impl Project {
                     && source.is_file()
                     && !private.contains(&source)
                     && !is_testnet_file(&source)
-                    && is_secret(path, &source).is_ok_and(|is| !is)
+                    && find_secret(path, &source).is_ok_and(|found| found.is_none())
             };
             !path.split('/').any(|name| name.starts_with('.'))
-                && !is_ignored(&ignored, path)
+                && !ignored.contains(path)
                 && (is_dir || is_public())
         };
 
@@ -104,7 +110,7 @@ impl Project {
             (is_used_by_nodes || names_files).then(|| select_files(&dir, FILES_MAX, &is_wanted));
         let listing = listing.transpose().map_err(|error| match error {
             SelectError::Io(path, source) => read_error(path, source),
-            SelectError::Secret(name) | SelectError::Name(name) => {
+            SelectError::Secret(name, _) | SelectError::Name(name) => {
                 unsupported(&name, "it is a secret, or its name is not UTF-8")
             }
             SelectError::TooMany => {

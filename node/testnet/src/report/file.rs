@@ -1,5 +1,7 @@
 //! The files of `--junit` and `--html`.
 
+use std::fs::File;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use ganglion_base::files::{Access, FileError};
@@ -8,6 +10,9 @@ use ganglion_base::internal::OutputFile;
 use super::{Case, html, junit};
 use crate::summary::Summary;
 
+/// How far into a file its mark as a report can be.
+const MARK_BYTES_MAX: u64 = 64 << 10;
+
 /// The format of a report file.
 #[derive(Clone, Copy, Debug)]
 pub enum Format {
@@ -15,6 +20,15 @@ pub enum Format {
     Junit,
     /// A page with charts.
     Html,
+}
+
+/// Returns whether a report may replace the file at `path`: it is empty, or a report itself.
+fn is_replaceable(path: &Path) -> io::Result<bool> {
+    let mut start = Vec::new();
+    File::open(path)?.take(MARK_BYTES_MAX).read_to_end(&mut start)?;
+    let start = String::from_utf8_lossy(&start);
+    let is_page = start.starts_with("<!doctype html>") && start.contains(html::MARK);
+    Ok(start.is_empty() || is_page || start.starts_with(junit::START))
 }
 
 /// A report that is written when the run ends.
@@ -31,7 +45,7 @@ impl ReportFile {
     /// this process is killed.
     ///
     /// # Errors
-    /// If it cannot.
+    /// If it cannot, or is a file that no testnet wrote.
     pub fn open(format: Format, path: &Path) -> Result<Self, FileError> {
         // A regular file is opened again later: it may be in the directory that the run replaces.
         let output = OutputFile::create(path, Access::Shared, true)?;
@@ -39,6 +53,10 @@ impl ReportFile {
 
         // A new file would make the testnet's empty directory look like someone else's.
         if stream.is_none() && path.exists() {
+            let io = |source| FileError::Io { verb: "read", path: path.into(), source };
+            if !is_replaceable(path).map_err(io)? {
+                return Err(FileError::Exists { path: path.into() });
+            }
             let earlier = Self { format, path: path.into(), stream: None };
             earlier.write("testnet", Err("the run did not finish"))?;
         }
@@ -91,10 +109,24 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("report");
         for (format, verdict) in [(Format::Junit, "failures=\"1\""), (Format::Html, ">failed<")] {
-            std::fs::write(&path, "passed").unwrap();
+            let passed = summary(&Fixture::new(), Vec::new());
+            std::fs::write(&path, written(format, Ok(&passed))).unwrap();
             let _running = ReportFile::open(format, &path).unwrap();
             let left = std::fs::read_to_string(&path).unwrap();
             assert!(left.contains(verdict) && left.contains("did not finish"), "{left}");
+        }
+    }
+
+    #[test]
+    fn a_file_that_is_no_report_is_not_replaced() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("report");
+        for text in ["[testnet]\n", "<!doctype html>\n<p>Mine", "<?xml version=\"1.0\"?><a/>"] {
+            std::fs::write(&path, text).unwrap();
+            for format in [Format::Junit, Format::Html] {
+                assert!(matches!(ReportFile::open(format, &path), Err(FileError::Exists { .. })));
+            }
+            assert_eq!(std::fs::read_to_string(&path).unwrap(), text);
         }
     }
 

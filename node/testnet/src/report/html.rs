@@ -9,6 +9,9 @@ const STYLE: &str = include_str!("page.css");
 const ROWS_SHOWN: usize = 24;
 
 /// Wraps `body` in a page that begins with the verdict.
+/// The text by which a later run recognises a page that it may replace.
+pub(super) const MARK: &str = "<header><p>Ganglion testnet</p>";
+
 pub(super) fn page(title: &str, failures: &[String], body: &str) -> String {
     let title = escape(title);
     let verdict = if failures.is_empty() { "passed" } else { "failed" };
@@ -22,7 +25,7 @@ pub(super) fn page(title: &str, failures: &[String], body: &str) -> String {
 <title>{title}: {verdict}</title>
 <style>{STYLE}</style>
 <main>
-<header><p>Ganglion testnet</p><h1>{title} <span class="{verdict}">{verdict}</span></h1></header>
+{MARK}<h1>{title} <span class="{verdict}">{verdict}</span></h1></header>
 {failures}{body}</main>
 </html>
 "#

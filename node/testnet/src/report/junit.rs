@@ -2,6 +2,9 @@
 
 use super::markup::escape;
 
+/// The text by which a later run recognises a file that it may replace.
+pub(super) const START: &str = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites ";
+
 /// One check of a run: an assertion, an event, or all built-in checks.
 #[derive(Debug)]
 pub(crate) struct Case {
@@ -26,10 +29,7 @@ pub(super) fn render(title: &str, cases: &[Case], seconds: f64, output: &str) ->
     let failed = cases.iter().filter(|case| !case.failures.is_empty()).count();
     let totals =
         format!(r#"tests="{}" failures="{failed}" errors="0" time="{seconds:.3}""#, cases.len());
-    let mut xml = format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals}>\n  \
-         <testsuite name=\"{title}\" {totals}>\n"
-    );
+    let mut xml = format!("{START}{totals}>\n  <testsuite name=\"{title}\" {totals}>\n");
 
     for Case { group, name, failures } in cases {
         xml += &format!(r#"    <testcase classname="{title}: {group}" name="{}""#, escape(name));

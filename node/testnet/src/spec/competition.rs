@@ -7,7 +7,7 @@ use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_config::manifest::extensions;
 use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
-use ganglion_types::internal::{DECLARATIONS, Rules};
+use ganglion_types::internal::DECLARATIONS;
 
 use super::processes::NeuronPlan;
 use super::service::{ServiceImage, take_command};
@@ -193,7 +193,7 @@ pub(super) fn read_tables(
             overrides.push(Override { table, key: field.key, value, line });
         }
     }
-    if read.rules != Rules::default() {
+    if notes.has_field("rules") {
         let value = i64::from(read.rules.number()).into();
         overrides.push(Override { table: "", key: "rules", value, line: notes.line_of("rules") });
     }
@@ -232,7 +232,7 @@ pub(super) fn read_runner(
         }
         _ => {}
     }
-    runner.map(|words| (RUNNER_SETTING, Model::Command(words).name())).into_iter().collect()
+    runner.map(|words| (RUNNER_SETTING, Model::Command(words).verbatim())).into_iter().collect()
 }
 
 #[cfg(test)]

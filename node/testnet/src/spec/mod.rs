@@ -111,10 +111,24 @@ pub enum Model {
     },
 }
 
+/// Shows the model without credentials, because a testnet's output lands in CI logs.
+impl std::fmt::Display for Model {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&match self {
+            Self::Builtin(name) => name.clone(),
+            Self::Url { url, .. } => ganglion_base::text::redact_url(url),
+            Self::Command(words) => {
+                Self::Command(ganglion_base::text::redact_command(words)).verbatim()
+            }
+        })
+    }
+}
+
 impl Model {
-    /// Returns the display name: the built-in worker's name, the command line or the URL.
+    /// Returns the built-in worker's name, the command line or the URL, with any credentials. This
+    /// is for settings and comparisons, and never for output.
     #[must_use]
-    pub fn name(&self) -> String {
+    pub fn verbatim(&self) -> String {
         match self {
             Self::Builtin(name) | Self::Url { url: name, .. } => name.clone(),
             Self::Command(words) => {
@@ -404,7 +418,7 @@ impl Spec {
             "worker_references" => (*key, service::expand(text, &self.services)),
             competition::RUNNER_SETTING => {
                 let words = ganglion_config::settings::split_words(text).unwrap_or_default();
-                (*key, self.resolve(&Model::Command(words)).name())
+                (*key, self.resolve(&Model::Command(words)).verbatim())
             }
             "anchor_key_file" if is_beside(text) => {
                 let path = dir.join(text);

@@ -172,7 +172,7 @@ impl Anchors {
     fn how_to_prove(&self, fleet: &Fleet) -> Option<String> {
         let epoch = self.settled.last()?.payload.last();
         if !self.has_backward_proofs {
-            return Some("to prove pay from the chain alone, put rules = 5 in the file".into());
+            return Some("to prove pay from the chain alone, remove `rules` from the file".into());
         }
 
         let seen = fleet.seen();

@@ -132,7 +132,7 @@ pub(crate) async fn run(
             "replacing the stopped testnet in {}; use another --dir to keep an earlier testnet",
             layout.dir().display()
         ));
-        layout.purge()?;
+        layout.describe_kept(&layout.purge()?).inspect(|kept| screen.note(kept));
     }
     // Purging unlinked the lock file, so the lock must be taken again.
     drop(lock);

@@ -106,16 +106,15 @@ impl Preflight {
         for (node, model) in miners.filter_map(|node| Some((node, node.model.as_ref()?))) {
             let launcher = launcher.for_node(tracks, &node.name);
             if !ready.contains_key(model) {
-                let failed = |reason| UpError::Model { name: model.name(), reason };
+                let failed = |reason| UpError::Model { name: model.to_string(), reason };
                 let trial = launcher.start(worker::Role::Miner, &spec.resolve(model), None);
-                let trials = [(model.name(), trial.map_err(failed)?)];
+                let trials = [(model.to_string(), trial.map_err(failed)?)];
                 let measured = with_progress(&trials, trials[0].1.measure(pack), screen).await;
                 trials[0].1.stop().await;
                 let measured = measured.map_err(failed)?;
 
                 screen.note(&format!(
-                    "{} correctly answers {} {}, ready after {:.1} s",
-                    model.name(),
+                    "{model} correctly answers {} {}, ready after {:.1} s",
                     measured.accuracy,
                     pack.inputs(),
                     measured.ready.as_secs_f64()
@@ -202,7 +201,7 @@ async fn start_all(
 ) -> Result<Option<StartTime>, UpError> {
     let failed = |node: &NodeSpec, error| UpError::Worker {
         node: node.name.clone(),
-        command: node.model.as_ref().map(Model::name).unwrap_or_default(),
+        command: node.model.as_ref().map(Model::to_string).unwrap_or_default(),
         reason: trial::reason(error),
     };
 
@@ -214,7 +213,7 @@ async fn start_all(
             _ => worker::Role::Miner,
         };
         let trial = launcher.for_node(tracks, &node.name).start(role, &spec.resolve(model), None);
-        trials.push((model.name(), trial.map_err(|error| failed(node, error))?));
+        trials.push((model.to_string(), trial.map_err(|error| failed(node, error))?));
     }
 
     let rules = &crate::setup::base_manifest(spec)?.hyperparameters;

@@ -9,6 +9,7 @@ use landlock::{
     RulesetCreatedAttr as _, RulesetStatus, Scope, path_beneath_rules,
 };
 use rustix::process::geteuid;
+use rustix::thread::{CapabilitySet, CapabilitySets, capabilities, set_capabilities};
 
 use super::{Confinement, Enforcement};
 
@@ -17,6 +18,14 @@ const COMPLETE: ABI = ABI::V9;
 /// Name prefixes of the allowed entries of `/dev`: harmless devices and accelerators.
 const DEVICES: [&str; 10] =
     ["null", "zero", "full", "random", "urandom", "nvidia", "dri", "kfd", "dxg", "accel"];
+
+/// What a program keeps of root's capabilities: using the allowed files whoever owns them, pinning
+/// memory for a GPU, and low ports. With others, it could read any process's environment in `/proc`.
+const CAPABILITIES: CapabilitySet = CapabilitySet::CHOWN
+    .union(CapabilitySet::DAC_OVERRIDE)
+    .union(CapabilitySet::FOWNER)
+    .union(CapabilitySet::IPC_LOCK)
+    .union(CapabilitySet::NET_BIND_SERVICE);
 
 fn supports(abi: ABI) -> bool {
     let strict = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
@@ -70,8 +79,20 @@ pub(super) fn restrict(rules: &Confinement) -> Result<(), Box<dyn Error>> {
         .restrict_self()?;
     match status.ruleset {
         RulesetStatus::NotEnforced => Err("Landlock is not available".into()),
-        _ => Ok(()),
+        _ => Ok(drop_capabilities()?),
     }
+}
+
+/// Landlock has set `no_new_privs`, so `exec` does not give them back to root.
+fn drop_capabilities() -> rustix::io::Result<()> {
+    let held = capabilities(None)?;
+    if CAPABILITIES.contains(held.permitted) {
+        // A service's filter of system calls may forbid the call below.
+        return Ok(());
+    }
+    let kept = held.permitted & CAPABILITIES;
+    let inheritable = held.inheritable & kept;
+    set_capabilities(None, CapabilitySets { effective: kept, permitted: kept, inheritable })
 }
 
 /// CUDA has a set-user-id helper create its devices at their first use after a boot. A confined

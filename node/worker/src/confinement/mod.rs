@@ -33,6 +33,10 @@ pub struct Confinement {
     /// Canonical paths below which the program may list names.
     #[serde(default)]
     pub list: Vec<PathBuf>,
+    /// The variables that the program inherits, by name or by a prefix that ends in `*`. It gets no
+    /// others. Values are not listed, because a command line is public.
+    #[serde(default)]
+    pub inherited: Vec<String>,
     /// Environment variables to set; `None` removes one.
     pub env: BTreeMap<String, Option<String>>,
     /// The program's working directory.
@@ -55,6 +59,13 @@ impl Confinement {
         // program.
         let rules = serde_json::to_string(&outermost).unwrap_or_default();
         LAUNCHER.map(String::from).into_iter().chain([rules]).collect()
+    }
+
+    fn inherits(&self, name: &str) -> bool {
+        self.inherited.iter().any(|listed| match listed.strip_suffix('*') {
+            Some(prefix) => name.starts_with(prefix),
+            None => name == listed,
+        })
     }
 }
 
@@ -131,6 +142,8 @@ pub fn launch_if_asked() -> Result<(), String> {
         .map_err(|_| "cannot confine a program whose paths are not UTF-8")?;
     kernel::restrict(&rules).map_err(|error| format!("cannot confine the program: {error}"))?;
     let mut command = std::process::Command::new(&program);
+    let inherited = std::env::vars_os().filter(|(name, _)| rules.inherits(&name.to_string_lossy()));
+    command.env_clear().envs(inherited);
     for (name, value) in &rules.env {
         match value {
             Some(value) => command.env(name, value),

@@ -242,7 +242,7 @@ impl Session {
         if role != Role::Validator {
             self.data = None;
         }
-        let data = self.data.as_ref().map(|data| data.path.clone());
+        let data = self.data.as_ref().map(|data| data.links.as_ref().unwrap_or(&data.path).clone());
         let hello = TrackHello { hello, track: track.name, is_first, data };
         let result = self.exchange(Request::Hello(hello)).await?;
         let info = self.on_hello(&result)?;

@@ -128,7 +128,7 @@ impl Operator {
 
         let new = self.machines.len() - 1;
         let flags = format!("{} {}", self.test_data(), self.machines[new].addresses());
-        let role = "--validate --archive true --wait-if-empty true --allow-code all";
+        let role = "--validate --archive true --allow-code all";
         self.on(new, &format!("join {} {role} --no-run {flags}", self.invitation()?))?;
         let copy = self.machines[new].dir().to_string_lossy().into_owned();
         crate::namespaces::call("cp", &["-a", &worker.to_string_lossy(), &copy])?;

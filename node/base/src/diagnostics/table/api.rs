@@ -12,6 +12,8 @@ area! { API "API"
         "Give a node's API address with --api.";
     NODE_ANSWER "node-answer" "The node sent a response that this program cannot use."
         "Select a node of the same version with --api.";
+    NO_SUCH_NODE "no-such-node" "The command names no node of this home."
+        "Select one with --node, or give a node's address with --api.";
     NODE_NOT_STARTED "node-not-started" "The named node has not been started yet."
         "Start it with `ganglion run`, or select another node with --api.";
     BAD_REQUEST "bad-request" "The request's path, query or body is invalid."

@@ -253,7 +253,7 @@ area! { RULES "Ledger rules"
          subtensor."
         "Sign with --coldkey instead of --hotkey.";
     RULE_NO_HOTKEY_VOTES "rule-no-hotkey-votes" "Node keys cannot vote on revisions under rules = 1."
-        "Create a new subnet with `ganglion subnet new --rules 5`. If ed25519 \
+        "Create a new subnet with `ganglion subnet new`. If ed25519 \
          coldkeys have over 2/3 of the stake, they can pass `ganglion subnet revise rules=5` instead.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";

@@ -39,6 +39,14 @@ pub(super) struct Progress {
     pub(super) failure: Option<String>,
 }
 
+/// The outcome of an upgrade's test round. A text says what happened, after "Revision N".
+#[derive(Clone, Debug)]
+pub(super) enum Trial {
+    Passed,
+    Skipped(String),
+    Failed(String),
+}
+
 /// The state of the setting `test_data`.
 #[derive(Debug, Default)]
 pub(super) enum Data {
@@ -67,12 +75,12 @@ pub(super) struct PolicyInputs<'a> {
     pub(super) progress: &'a BTreeMap<Digest, Progress>,
     /// The package whose miner program ran last.
     pub(super) last_run: Option<Digest>,
-    /// Whether the most recent active package with the operator's consent declared `confined`.
-    pub(super) was_confined: bool,
     /// Hex digests of the current and the former package, if they had consent while in force.
     pub(super) consented: &'a [String],
     /// The outcomes of test rounds, by revision.
-    pub(super) trials: &'a BTreeMap<u64, Result<(), String>>,
+    pub(super) trials: &'a BTreeMap<u64, Trial>,
+    /// Whether a package that declares `confined` runs confined on this machine.
+    pub(super) can_confine: bool,
     /// The setting `confine_packages`.
     pub(super) confines_all: bool,
     pub(super) data: &'a Data,
@@ -100,21 +108,19 @@ impl PolicyInputs<'_> {
         Some(self.progress.get(digest)?.project.as_ref()?.confined)
     }
 
-    /// Returns whether a package would run unconfined although its predecessor was confined.
-    fn drops_confinement(&self, digest: &Digest) -> bool {
-        let current = self.schedule.current.and_then(|id| self.declares_confined(&id.digest));
-        (self.was_confined || current == Some(true))
-            && self.declares_confined(digest) == Some(false)
+    /// Returns whether a package would run unconfined, and this node has not run it before.
+    fn is_new_and_unconfined(&self, digest: &Digest) -> bool {
+        let is_confined = |is_declared| self.confines_all || (is_declared && self.can_confine);
+        self.declares_confined(digest).is_some_and(|is_declared| !is_confined(is_declared))
             && self.last_run != Some(*digest)
             && !self.consented.contains(&digest.to_hex())
-            && !self.confines_all
     }
 
-    /// Returns whether the operator has consented to a package. Consent to all upgrades does not
-    /// cover an upgrade that drops confinement.
+    /// Returns whether the operator has consented to a package. Consent to all does not cover a new
+    /// one that is unconfined, because its author would then decide who can read the keys.
     pub(super) fn allows(&self, digest: &Digest) -> bool {
         self.consents.names(digest)
-            || (self.consents.allows(digest) && !self.drops_confinement(digest))
+            || (self.consents.allows(digest) && !self.is_new_and_unconfined(digest))
     }
 
     /// Returns the previous package's digest. A miner keeps running that package until the current
@@ -131,14 +137,7 @@ impl PolicyInputs<'_> {
         let mut due = self.schedule.decided().chain(self.schedule.former());
         let is_due = due.any(|id| id.digest == *digest);
         let is_needed = is_due || self.fallback() == Some(*digest);
-        // An upgrade cannot be checked for dropping confinement until the current package is
-        // unpacked.
-        let is_known =
-            self.schedule.current.is_none_or(|id| self.declares_confined(&id.digest).is_some())
-                || self.declares_confined(digest) == Some(true)
-                || self.consents.names(digest)
-                || self.last_run == Some(*digest);
-        self.runs_package() && is_needed && is_known && self.allows(digest)
+        self.runs_package() && is_needed && self.allows(digest)
     }
 
     /// Returns the package's programs if it has consent and is installed. Otherwise the error
@@ -380,7 +379,7 @@ impl PolicyInputs<'_> {
         };
         let digest = id.digest.to_hex();
         let why =
-            if self.drops_confinement(&id.digest) { ", which is no longer confined" } else { "" };
+            if self.is_new_and_unconfined(&id.digest) { ", which runs unconfined" } else { "" };
         let text = format!(
             "{effect} until you consent to package {digest:.12}{why}. Read it with `ganglion package download \
              {digest:.12}{flag}`, {then} `ganglion package allow {digest}{flag}`.",
@@ -389,6 +388,7 @@ impl PolicyInputs<'_> {
         Some((level, text))
     }
 
+    /// A warning pages a validator's or a miner's operator (`GanglionCannotUpgrade`).
     pub(super) fn package_failed(&self) -> Notice {
         self.unusable_package().or_else(|| self.unfit_data()).or_else(|| self.failed_trial())
     }
@@ -404,17 +404,21 @@ impl PolicyInputs<'_> {
         self.is_validator().then(|| (level, format!("{effect}: {why}{when}.")))
     }
 
-    /// A failed trial only warns: it may be this machine's fault, and the others will switch anyway.
+    /// The node switches even after a failed trial, because the others will.
     fn failed_trial(&self) -> Notice {
         let mut approved = self.schedule.approved.iter();
-        let (number, why) = approved
-            .find_map(|(number, _)| Some((number, self.trials.get(number)?.as_ref().err()?)))?;
+        let (number, level, why) =
+            approved.find_map(|(number, _)| match self.trials.get(number)? {
+                Trial::Failed(why) => Some((number, Level::Warning, why)),
+                Trial::Skipped(why) => Some((number, Level::Info, why)),
+                Trial::Passed => None,
+            })?;
         let text = format!(
             "Revision {number} {why}. It still takes effect. `ganglion review{}` tries it and, from \
              rules 4 on, votes to cancel it.",
             self.node_flag
         );
-        Some((Level::Warning, text))
+        Some((level, text))
     }
 
     fn unusable_package(&self) -> Notice {
@@ -430,7 +434,7 @@ impl PolicyInputs<'_> {
         let (level, effect) = if self.runs_package() {
             self.effect(id)
         } else {
-            (Level::Warning, "This node cannot serve or show the package".into())
+            (Level::Info, "This node cannot serve or show the package".into())
         };
         let text = format!(
             "{effect} while package {digest:.12} is unusable: {why}. The node keeps trying; \

@@ -15,7 +15,7 @@ pub(in crate::package) fn id(number: u8) -> PackageId {
 struct Case {
     consents: Consents,
     progress: BTreeMap<Digest, Progress>,
-    trials: BTreeMap<u64, Result<(), String>>,
+    trials: BTreeMap<u64, Trial>,
 }
 
 impl Case {
@@ -23,7 +23,7 @@ impl Case {
         let dir = tempfile::tempdir().unwrap();
         given.iter().for_each(|consent| allow(dir.path(), *consent).unwrap());
         let installed = |number| {
-            let text = format!("validator = 'v{number}'\nminer = 'm{number}'");
+            let text = format!("confined = true\nvalidator = 'v{number}'\nminer = 'm{number}'");
             let project = Arc::new(Project::parse("ganglion.toml", &text).unwrap());
             let mut installed = Installed::default();
             installed.validator.clone_from(&project.validator);
@@ -39,6 +39,11 @@ impl Case {
             progress: [1, 2].map(installed).into(),
             trials: BTreeMap::new(),
         }
+    }
+
+    fn unconfine(&mut self, number: u8) {
+        let progress = self.progress.get_mut(&id(number).digest).unwrap();
+        Arc::make_mut(progress.project.as_mut().unwrap()).confined = false;
     }
 
     fn at<'a>(&'a self, epoch: u64, worker: Worker<'a>) -> PolicyInputs<'a> {
@@ -62,9 +67,9 @@ impl Case {
             consents: &self.consents,
             progress: &self.progress,
             last_run: Some(id(1).digest),
-            was_confined: false,
             consented: &[],
             trials: &self.trials,
+            can_confine: true,
             confines_all: false,
             data: &Data::None,
             rules: Hyperparameters::default(),
@@ -154,26 +159,27 @@ fn a_package_without_a_validator_needs_no_confirmation_and_raises_no_alarm_while
 }
 
 #[test]
-fn an_upgrade_that_drops_confinement_needs_consent_by_its_digest() {
+fn consent_to_all_covers_no_new_package_that_runs_unconfined() {
     for is_named in [false, true] {
         let named = if is_named { id(2) } else { id(1) };
         let mut case = Case::new(&[Consent::All, Consent::Package(named.digest)]);
-        let first = case.progress.get_mut(&id(1).digest).unwrap();
-        Arc::make_mut(first.project.as_mut().unwrap()).confined = true;
+        case.unconfine(1);
+        case.unconfine(2);
         assert_eq!(case.at(5, VALIDATOR).prepares(&id(2).digest), is_named);
         let notice = case.at(5, VALIDATOR).upgrade_needs_consent();
-        assert_eq!(notice.is_some_and(|(_, text)| text.contains("no longer confined")), !is_named);
-        // After the upgrade or a restart, only `was_confined` shows that the old package was
-        // confined.
-        let later = |worker| PolicyInputs { was_confined: true, ..case.at(10, worker) };
-        assert_eq!(runs(&later(VALIDATOR)).is_some(), is_named);
-        assert_eq!(runs(&later(MINER)).unwrap(), if is_named { "m2" } else { "m1" });
-        assert_eq!(runs(&PolicyInputs { confines_all: true, ..later(VALIDATOR) }).unwrap(), "v2");
+        assert_eq!(notice.is_some_and(|(_, text)| text.contains("runs unconfined")), !is_named);
+        assert_eq!(runs(&case.at(10, VALIDATOR)).is_some(), is_named);
+        assert_eq!(runs(&case.at(10, MINER)).unwrap(), if is_named { "m2" } else { "m1" });
+        let confining = PolicyInputs { confines_all: true, ..case.at(10, VALIDATOR) };
+        assert_eq!(runs(&confining).unwrap(), "v2");
     }
+
+    let case = Case::new(&[Consent::All]);
+    assert_eq!(runs(&PolicyInputs { can_confine: false, ..case.at(10, VALIDATOR) }), None);
 }
 
 #[test]
-fn only_a_consenting_validator_plays_a_trial_and_a_failure_only_warns() {
+fn only_a_consenting_validator_plays_a_trial_and_a_failure_pages() {
     let first = Case::new(&[Consent::Package(id(1).digest)]);
     assert_eq!(first.at(5, VALIDATOR).due_trial(), None);
 
@@ -181,7 +187,9 @@ fn only_a_consenting_validator_plays_a_trial_and_a_failure_only_warns() {
     assert_eq!(case.at(5, MINER).due_trial(), None);
     assert_eq!(case.at(5, VALIDATOR).due_trial(), Some((7, id(2))));
 
-    case.trials.insert(7, Err("KeyError".into()));
+    case.trials.insert(7, Trial::Skipped("no memory".into()));
+    assert_eq!(case.at(5, VALIDATOR).package_failed().unwrap().0, Level::Info);
+    case.trials.insert(7, Trial::Failed("KeyError".into()));
     assert_eq!(case.at(5, VALIDATOR).due_trial(), None);
     let (level, text) = case.at(5, VALIDATOR).package_failed().unwrap();
     assert!(level == Level::Warning && text.contains("KeyError"), "{text}");
@@ -192,8 +200,7 @@ fn only_a_consenting_validator_plays_a_trial_and_a_failure_only_warns() {
 #[test]
 fn an_unconfined_former_package_keeps_only_the_consent_that_it_had() {
     let mut case = Case::new(&[Consent::All]);
-    let second = case.progress.get_mut(&id(2).digest).unwrap();
-    Arc::make_mut(second.project.as_mut().unwrap()).confined = true;
+    case.unconfine(1);
 
     let newcomer = PolicyInputs { last_run: None, ..case.at(10, VALIDATOR) };
     assert!(!newcomer.prepares(&id(1).digest));
@@ -206,7 +213,8 @@ fn only_a_scorer_in_force_that_asks_for_the_test_set_gets_it() {
     let mut case = Case::new(&[Consent::All]);
     let project = Project::parse("ganglion.toml", "confined = true\npublic_data = 'p'").unwrap();
     case.progress.get_mut(&id(2).digest).unwrap().project = Some(Arc::new(project));
-    let data = TestData { path: "/set".into(), key: Some([1; 32]), withholds_texts: true };
+    let data =
+        TestData { path: "/set".into(), links: None, key: Some([1; 32]), withholds_texts: true };
     let data = Data::Ready(data);
     let with = |epoch, role| PolicyInputs { data: &data, ..case.at(epoch, Worker::Package(role)) };
     let gets_it = |epoch, role| match with(epoch, role).launch() {
@@ -233,7 +241,8 @@ fn only_a_scorer_in_force_that_asks_for_the_test_set_gets_it() {
 #[test]
 fn with_marking_an_own_scorer_gets_no_set_that_nothing_pins() {
     let case = Case::new(&[]);
-    let data = TestData { path: "/set".into(), key: Some([1; 32]), withholds_texts: true };
+    let data =
+        TestData { path: "/set".into(), links: None, key: Some([1; 32]), withholds_texts: true };
     let data = Data::Ready(data);
     let command = vec!["own".to_owned()];
     let worker = Worker::Own { command: &command, is_validator: true };

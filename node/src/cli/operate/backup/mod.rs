@@ -35,8 +35,8 @@ The file has the manifest, settings, history, known peers, package, submissions 
 saved state, and after a relaunch the parent's history. It has no keys and no slashing-protection
 data. Keep it private: settings can contain credentials.
 
-The node's data is checked as it is copied. If it is damaged, this warns and still writes the
-backup; --force then keeps the last undamaged one as FILE.undamaged. It also warns of a worker's
+The node's data is checked as it is copied. If it is damaged, this still writes the backup, but
+exits with 1; --force then keeps the last undamaged one as FILE.undamaged. It warns of a worker's
 file that never stops changing.
 
 Examples:
@@ -153,11 +153,22 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
         ),
         kept: kept.map(|path| path.display().to_string()),
     };
-    report.print(global, &args.node)
+    report.print(global)?;
+    if report.damage.is_empty() {
+        return Ok(());
+    }
+    // A script must not replace a good backup with this one.
+    Err(Failure::check(Code::DAMAGED, "the backup was written, but it is damaged").with_hint(
+        format!(
+            "Keep your earlier backups. Stop the node, run `ganglion recover {}`, start it, let it \
+         fetch what it lost, and back up again.",
+            args.node.flag()
+        ),
+    ))
 }
 
 impl Report {
-    fn print(&self, global: &Global, node: &NodeArgs) -> Result<(), Failure> {
+    fn print(&self, global: &Global) -> Result<(), Failure> {
         if !self.unsettled.is_empty() {
             let names = self.unsettled.join(", ");
             warn(&format!("these files never stopped changing, and may be inconsistent: {names}"));
@@ -169,11 +180,6 @@ impl Report {
             if let Some(kept) = &self.kept {
                 output::note(&format!("An earlier backup is kept as {kept}."));
             }
-            output::note(&format!(
-                "  help: Keep your earlier backups. Stop the node, run `ganglion recover {}`, start \
-                 it, let it fetch what it lost, and back up again.",
-                node.flag()
-            ));
         }
 
         if global.json {

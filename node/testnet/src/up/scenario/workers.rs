@@ -93,7 +93,7 @@ impl Stage {
         let role = node.map_or(Role::Miner, |node| node.role);
         let dir = self.fleet.layout.node(name);
         let model = self.fleet.programs.on_node(Model::Command(command), role, &dir);
-        self.configure(name, &WORKERS, Some((COMMAND, &model.name())))
+        self.configure(name, &WORKERS, Some((COMMAND, &model.verbatim())))
     }
 
     /// Restarts nodes with another worker.

@@ -4,6 +4,11 @@
 
 use std::borrow::Cow;
 
+use ganglion_types::Hotkey;
+
+use super::places::names_secret;
+use super::tokens;
+
 const HIDDEN: &str = "***";
 
 /// Path segments that are not redacted, because they name a route of a model server or a node.
@@ -13,10 +18,6 @@ const ROUTES: &str = "api apply-template chat completion completions detokenize 
 /// Hosts whose paths are not redacted, because libraries link to them in their messages.
 const PUBLIC_HOSTS: &str = "github.com huggingface.co hf.co pypi.org pytorch.org numpy.org \
     scikit-learn.org docs.python.org docs.nvidia.com docs.vllm.ai docs.rs www.tensorflow.org";
-
-/// An option or variable is treated as secret if its name ends in one of these words.
-const SECRET_NAMES: [&str; 7] =
-    ["apikey", "auth", "key", "passphrase", "password", "secret", "token"];
 
 /// Redacts all of `url` except its scheme, host, port and well-known routes:
 /// `https://***@host:8545/v2/***?***`.
@@ -70,8 +71,8 @@ pub fn redact_urls(text: &str) -> Cow<'_, str> {
     Cow::Owned(shown)
 }
 
-/// Redacts a command's URLs, and the values of options and variables whose names suggest a secret,
-/// as in `--api-key VALUE` and `HF_TOKEN=VALUE`.
+/// Redacts a command's URLs and tokens, and the values of options, headers and variables whose names
+/// suggest a secret, as in `--api-key VALUE` and `HF_TOKEN=VALUE`.
 #[must_use]
 pub fn redact_command(words: &[String]) -> Vec<String> {
     let mut is_value = false;
@@ -80,24 +81,36 @@ pub fn redact_command(words: &[String]) -> Vec<String> {
             return String::new();
         }
         let is_option = (word.starts_with('-') && !word.contains('=') && names_secret(word))
+            || word.strip_suffix(':').is_some_and(names_secret)
             || word.eq_ignore_ascii_case("bearer");
         match (std::mem::replace(&mut is_value, is_option), word.split_once('=')) {
-            (true, _) => HIDDEN.to_owned(),
-            (_, Some((name, _))) if names_secret(name) => format!("{}={HIDDEN}", redact_urls(name)),
+            (true, _) if !is_address(word) => HIDDEN.to_owned(),
+            (_, Some((name, value))) if names_secret(name) && !is_address(value) => {
+                format!("{}={HIDDEN}", redact_urls(name))
+            }
             // An argument with spaces may be a script for `sh -c`.
             _ if word.contains(' ') => {
                 redact_command(&word.split(' ').map(str::to_owned).collect::<Vec<_>>()).join(" ")
             }
-            _ => redact_urls(word).into_owned(),
+            _ => redact_tokens(&redact_urls(word)),
         }
     };
     words.iter().map(redact).collect()
 }
 
-fn names_secret(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    let last = name.rsplit(['-', '_']).next().unwrap_or_default();
-    !name.contains([' ', '/']) && SECRET_NAMES.contains(&last)
+/// Returns whether a word is an SS58 address. A key in hexadecimal, which is longer, may be private.
+fn is_address(word: &str) -> bool {
+    word.len() == 48 && word.parse::<Hotkey>().is_ok()
+}
+
+fn redact_tokens(text: &str) -> String {
+    let mut shown = String::new();
+    let mut from = 0;
+    for token in tokens::find(text) {
+        shown.extend([&text[from..token.start], HIDDEN]);
+        from = token.end;
+    }
+    shown + &text[from..]
 }
 
 #[cfg(test)]
@@ -130,6 +143,7 @@ mod tests {
             ("m|--password=S|--url=http://a/S?k=S", "m|--password=***|--url=http://a/***?***"),
             ("sh|-c|m --token  S", "sh|-c|m --token  ***"),
             ("m|-H|Authorization: Bearer S", "m|-H|Authorization: Bearer ***"),
+            ("m|-H|x-api-key: S", "m|-H|x-api-key: ***"),
             ("m|--key-file|f|--max-tokens=5", "m|--key-file|f|--max-tokens=5"),
         ] {
             let words: Vec<String> = command.split('|').map(str::to_owned).collect();

@@ -1,5 +1,7 @@
 //! `ganglion propose`: runs a project's code and params, and then proposes exactly those.
 
+mod merge;
+
 use std::path::PathBuf;
 
 use clap::Args;
@@ -8,8 +10,9 @@ use ganglion_config::package::{self, Consent};
 use ganglion_project::internal::{Host, Reader};
 use ganglion_types::internal::{Rules, Tracks};
 use ganglion_types::package::{PARAM, PackageId};
-use ganglion_types::{Epoch, ExtensionOp, Operation, TaskParams};
+use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, TaskParams};
 
+use self::merge::{Merge, Versions};
 use crate::cli::dev::joined::Joined;
 use crate::cli::dev::lineup::Project;
 use crate::cli::dev::own_subnet::OwnSubnet;
@@ -27,13 +30,13 @@ use crate::units::show_ms;
 /// Try an upgrade of the subnet's code and params, and propose it.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-Packs the project, and takes the task params from its testnet.toml, or else keeps those in force.
-It tries exactly these in a local run, as nodes will run them, with the subnet's limits, times and
-tracks. If that fails, nothing is signed. Your node must be running, because it serves the package
-to the others. Proposing also allows it to run that code.
+Packs the project, and takes the task params that you have changed in its testnet.toml. The others
+stay as they are in force. It tries exactly these in a local run, as nodes will run them, with the
+subnet's limits, times and tracks. If that fails, nothing is signed. Your node must be running,
+because it serves the package to the others. Proposing also allows it to run that code.
 
-The other validators then run `ganglion review`. If the tracks in testnet.toml differ from the
-subnet's, this command says so, but proposes them only with --tracks. `ganglion subnet revise`
+The other validators then run `ganglion review`. If you have changed the tracks in
+testnet.toml, this command says so, but proposes them only with --tracks. `ganglion subnet revise`
 changes everything else, such as the times.
 
 Examples:
@@ -70,13 +73,20 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let project = Project::load(&args.dir)?;
     pack::require_no_test_data(global, &project.dir, &project.packed)?;
     let node = Joined::running(global, &send.api)?;
-    require_same_subnet(&project, &node)?;
+    let launched = launched(&project, &node)?;
     let current = node.manifest.task.params.clone().ok_or_else(task_params::no_task_params)?;
-    let params = params_of(args, &project, &current)?;
+    let mut merge = Merge::begin(&node.config.data_dir);
+    let params = params_of(args, &project, (&launched, &current), &mut merge)?;
 
     // A missing key should fail now, and not after a long local run.
     let voter = Voter::new(global, &args.sign)?;
-    let (tracks, tracks_text) = tracks_of(args, &project, &voter)?;
+    let (tracks, tracks_text) = tracks_of(args, &project, (&launched, &voter), &mut merge)?;
+    if !merge.kept.is_empty() {
+        output::note(&format!(
+            "Note: these stay as they were revised, since the project has not changed them: {}.",
+            ganglion_base::text::line(&merge.kept.join(", "))
+        ));
+    }
     let has_new_code = params != current;
     let has_new_tracks = args.tracks && !tracks_text.is_empty();
     let rules = node.manifest.hyperparameters.extensions.rules;
@@ -121,6 +131,9 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
         pack::upload(&voter.sender.client, &project.packed)?;
     }
     revise::send_proposal(&voter, proposal(&voter))?;
+    if !send.dry_run {
+        merge.record()?;
+    }
     if has_new_code && !send.dry_run && node.config.package_worker().is_some() {
         package::allow(&node.config.data_dir, Consent::Package(project.packed.id().digest))?;
         output::note(
@@ -130,25 +143,30 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     Ok(())
 }
 
-fn require_same_subnet(project: &Project, node: &Joined) -> Result<(), Failure> {
-    if !OwnSubnet::of(&project.dir, project.tested.as_ref()).fits(&node.subnet, &node.manifest) {
+/// Returns the manifest with which the project was launched, if the node belongs to that subnet.
+fn launched(project: &Project, node: &Joined) -> Result<Manifest, Failure> {
+    let own = OwnSubnet::of(&project.dir, project.tested.as_ref());
+    if !own.fits(&node.subnet, &node.manifest) {
         let name = ganglion_base::text::line(&node.manifest.name);
         let message =
             format!("the node belongs to {name}, but the project's subnet.toml or task does not");
         return Err(Failure::input(Code::UPGRADE_CONFLICT, message)
             .with_hint("Select this project's node with --node."));
     }
-    Ok(())
+    Ok(own.launched.map_or_else(|| crate::manifest::load(&node.config.manifest), Ok)?)
 }
 
 fn params_of(
     args: &ProposeArgs,
     project: &Project,
-    current: &TaskParams,
+    (launched, current): (&Manifest, &TaskParams),
+    merge: &mut Merge,
 ) -> Result<TaskParams, Failure> {
     let mut params = match &project.tested {
         Some(tested) if !args.keep_params => {
-            tested.manifest.task.params.clone().unwrap_or_default()
+            let [launched, own] =
+                [launched, &tested.manifest].map(|it| it.task.params.clone().unwrap_or_default());
+            merge.params("", Versions { launched: &launched, own: &own, current })
         }
         _ => current.clone(),
     };
@@ -163,7 +181,8 @@ fn params_of(
 fn tracks_of(
     args: &ProposeArgs,
     project: &Project,
-    voter: &Voter<'_>,
+    (launched, voter): (&Manifest, &Voter<'_>),
+    merge: &mut Merge,
 ) -> Result<(Tracks, String), Failure> {
     if args.tracks && project.tested.is_none() {
         return Err(Failure::input(
@@ -173,9 +192,18 @@ fn tracks_of(
         .with_hint("Omit it, or change tracks with `ganglion subnet revise --track`."));
     }
     let decided = tracks::decided(&voter.sender.client, &voter.report)?;
-    let own = project.tested.as_ref().map(|tested| &tested.manifest.extensions.tracks.tracks);
-    let own = own.map(|own| tracks::of_project(&decided, own)).filter(|own| *own != decided);
-    let Some(own) = own else { return Ok((decided, String::new())) };
+    let Some(tested) = &project.tested else { return Ok((decided, String::new())) };
+    let [launched, own] = [launched, &tested.manifest].map(|it| &it.extensions.tracks.tracks);
+    let versions = Versions { launched, own, current: &decided };
+    let own = if args.tracks {
+        merge.tracks(versions)?
+    } else {
+        // Nothing of this is proposed, so it must not be recorded.
+        merge.clone().tracks(versions).unwrap_or_else(|_| tracks::of_project(&decided, own))
+    };
+    if own == decided {
+        return Ok((decided, String::new()));
+    }
 
     let text = tracks::describe(&decided, &own);
     if !args.tracks {

@@ -36,4 +36,4 @@ def score(answer: float, secret: int) -> ganglion_sdk.Score:
 
 
 if __name__ == "__main__":
-    ganglion_sdk.serve()
+    ganglion_sdk.serve(packed_arrays=True)  # numpy arrays travel as bytes, not as digits

@@ -11,4 +11,4 @@ def chat(request: dict[str, object]) -> Iterator[str]:
 
 
 if __name__ == "__main__":
-    ganglion_sdk.serve(name="useless")
+    ganglion_sdk.serve(packed_arrays=True, name="useless")

@@ -10,4 +10,4 @@ def answer(task: object) -> object:
 
 
 if __name__ == "__main__":
-    ganglion_sdk.serve(name="useless")
+    ganglion_sdk.serve(packed_arrays=True, name="useless")

@@ -17,4 +17,4 @@ def forecast(series: list[float]) -> float:
 
 
 if __name__ == "__main__":
-    ganglion_sdk.serve(name=f"trend-{WINDOW}")
+    ganglion_sdk.serve(packed_arrays=True, name=f"trend-{WINDOW}")

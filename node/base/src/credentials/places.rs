@@ -1,0 +1,152 @@
+//! Credentials that their place gives away: under a telling name, or in a URL.
+
+use std::sync::LazyLock;
+
+use regex::bytes::Regex;
+
+use super::{Kind, is_placeholder, pattern, tokens};
+
+/// An option or variable is treated as secret if its name ends in one of these words.
+const SECRET_NAMES: [&str; 7] =
+    ["apikey", "auth", "key", "passphrase", "password", "secret", "token"];
+/// The words before `key` that make it a credential. Keys also sort, index and name accounts.
+const SECRET_KEYS: [&str; 6] = ["access", "account", "api", "auth", "private", "secret"];
+
+/// A name and its value, as an assignment, an entry of a table, an option or a header has them.
+static NAMED_VALUE: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(
+        r#"(?x) (?<name>[\w-]*(?i:key|auth|passphrase|password|secret|token|bearer))
+        (?: \\?["']?\]?\s*(?::\s*str\s*=|[:=,]) \s* | \ + ) \\?["']? (?<value>[\w+/=.~-]{12,}) (?<call>\()?"#,
+    )
+});
+static URL: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://[^\s"'`\\\x80-\xff]+"#));
+/// The end of the text before the URL of a package index.
+static BEFORE_INDEX: LazyLock<Regex> =
+    LazyLock::new(|| pattern(r#"(?i)(?:index[-_]url|find[-_]links|(?:^|\s)-[if])[\s="']+\w+$"#));
+
+/// Returns whether the value of an option or variable with this name is hidden on screens.
+pub(super) fn names_secret(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    let last = name.rsplit(['-', '_']).next().unwrap_or_default();
+    !name.contains([' ', '/']) && SECRET_NAMES.contains(&last)
+}
+
+/// Like [`names_secret`], without the keys that are usually harmless.
+fn names_credential(name: &str) -> bool {
+    let lower = name.to_ascii_lowercase();
+    let Some(kind) = lower.strip_suffix("key") else {
+        return names_secret(name) || lower.ends_with("bearer");
+    };
+    let kind = kind.trim_end_matches(['-', '_']);
+    SECRET_KEYS.iter().any(|word| kind.ends_with(word))
+}
+
+/// Returns whether a value has as many changes between digits, small letters and capitals as a
+/// generated one, and more than an identifier.
+fn looks_random(value: &str) -> bool {
+    let symbols: Vec<u8> = value.bytes().filter(u8::is_ascii_alphanumeric).collect();
+    let is_change = |[first, next]: &&[u8; 2]| {
+        first.is_ascii_digit() != next.is_ascii_digit()
+            || (first.is_ascii_lowercase() && next.is_ascii_uppercase())
+    };
+    let least = if symbols.iter().any(u8::is_ascii_digit) { 12 } else { 20 };
+    symbols.len() >= least
+        && symbols.array_windows().filter(is_change).count() * 5 >= symbols.len()
+        && !is_placeholder(value)
+}
+
+/// Returns the byte offset and the kind of a credential in code, settings or prose.
+pub(super) fn find(text: &str) -> Option<(usize, Kind)> {
+    let named = NAMED_VALUE.captures_iter(text.as_bytes()).find_map(|found| {
+        let name = &text[found.name("name")?.range()];
+        let value = found.name("value")?.range();
+        let is_literal = found.name("call").is_none();
+        // Alone, this word is as often a token of a vocabulary, or the id of a sample.
+        let is_credential = name != "token" && names_credential(name);
+        (is_credential && is_literal && looks_random(&text[value.clone()])).then_some(value.start)
+    });
+    named.map(|at| (at, Kind::Value)).or_else(|| {
+        let url = URL.find_iter(text.as_bytes()).find(|url| {
+            let before = &text.as_bytes()[url.start().saturating_sub(64)..url.start()];
+            let url = Url::split(&text[url.range()]);
+            url.has_published_secret() || (url.has_token_in_path() && BEFORE_INDEX.is_match(before))
+        });
+        url.map(|url| (url.start(), Kind::Url))
+    })
+}
+
+/// The parts of a URL that can hold a credential. The URL may be invalid.
+struct Url<'a> {
+    user_info: Option<&'a str>,
+    path: &'a str,
+    query: &'a str,
+}
+
+impl<'a> Url<'a> {
+    fn split(url: &'a str) -> Self {
+        let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
+        let rest = rest.split('#').next().unwrap_or_default();
+        let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+        Self { user_info: authority.rsplit_once('@').map(|(user, _)| user), path, query }
+    }
+
+    /// Commits and the UUIDs of feeds are public, although they look random.
+    fn has_token_in_path(&self) -> bool {
+        let is_id = |part: &str| {
+            let is_hex = part.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
+            is_hex && [36, 40].contains(&part.len())
+        };
+        self.path.split('/').any(|part| !part.contains('.') && !is_id(part) && looks_random(part))
+    }
+
+    /// Unlike an operator's settings, a project also has examples such as `user:password@host`.
+    fn has_published_secret(&self) -> bool {
+        let in_user_info = self.user_info.is_some_and(|info| match info.split_once(':') {
+            Some((user, password)) => looks_random(user) || is_real(password),
+            None => looks_random(info),
+        });
+        let mut parameters = self.query.split('&').filter_map(|pair| pair.split_once('='));
+        in_user_info || parameters.any(|(name, value)| names_secret(name) && looks_random(value))
+    }
+}
+
+/// Returns whether a password is more than a word such as `password` or `EMPTY`.
+fn is_real(password: &str) -> bool {
+    let has_digit = password.contains(|c: char| c.is_ascii_digit());
+    !is_placeholder(password) && ((password.len() >= 8 && has_digit) || looks_random(password))
+}
+
+/// Returns whether the URL of an operator's index or proxy grants access to it.
+#[must_use]
+pub fn url_has_credential(url: &str) -> bool {
+    let url = Url::split(url);
+    url.user_info.is_some() || !url.query.is_empty() || url.has_token_in_path()
+}
+
+/// Returns whether any URL in an operator's settings grants access.
+#[must_use]
+pub fn has_url_with_credential(text: &str) -> bool {
+    URL.find_iter(text.as_bytes()).any(|url| url_has_credential(&text[url.range()]))
+}
+
+/// Returns whether a variable of the operator's environment has a credential.
+#[must_use]
+pub fn in_variable(name: &str, value: &str) -> bool {
+    // A proxy may be written without a scheme.
+    let is_proxy = name.to_ascii_uppercase().ends_with("PROXY");
+    names_secret(name)
+        || (is_proxy && value.contains('@'))
+        || has_url_with_credential(value)
+        || tokens::find(value).next().is_some()
+}
+
+/// Returns whether a command gives a credential to an option or a variable. Here the place is certain,
+/// so a password that a person chose counts too.
+#[must_use]
+pub fn in_command(words: &[String]) -> bool {
+    let options = words.array_windows().filter(|[name, _]| name.starts_with('-'));
+    let options = options.map(|[name, value]| (name.as_str(), value.as_str()));
+    let mut pairs = options.chain(words.iter().filter_map(|word| word.split_once('=')));
+    pairs.any(|(name, value)| names_credential(name) && is_real(value))
+}

@@ -1,0 +1,110 @@
+//! Finds the node that a command is meant for, since one home can have nodes of several subnets.
+
+use std::net::SocketAddr;
+
+use ganglion_base::text::line;
+use ganglion_storage::{DirectoryLock, Holder};
+
+use super::api::ApiArgs;
+use super::local_nodes::{self, LocalNode};
+use crate::api::Client;
+use crate::api::types::Status;
+use crate::cli::Global;
+use crate::cli::exit::Failure;
+use crate::cli::join::nodes::{DEFAULT_NAME, fallback_name};
+use crate::cli::join::terminal;
+use crate::config::Config;
+use crate::diagnostics::Code;
+use crate::{http, manifest};
+
+/// Lists nodes with their subnets, as in "default (wine), subnet-58b5b65f (chess)".
+fn listed(nodes: &[LocalNode]) -> String {
+    let item = |node: &LocalNode| match &node.manifest {
+        Some(manifest) => format!("{} ({})", line(&node.name), line(&manifest.name)),
+        None => line(&node.name).into(),
+    };
+    nodes.iter().map(item).collect::<Vec<_>>().join(", ")
+}
+
+fn not_chosen(message: impl Into<String>, nodes: &[LocalNode]) -> Failure {
+    Failure::input(Code::NO_SUCH_NODE, message).with_hint(match nodes {
+        [] => "Check --home, or give a node's address with --api.".into(),
+        nodes => format!("Set --node to one of: {}.", listed(nodes)),
+    })
+}
+
+pub(super) fn no_such_node(global: &Global, name: &str) -> Failure {
+    let message = format!("there is no node {name:?} in {}", global.home().nodes().display());
+    not_chosen(message, &local_nodes::all(global))
+}
+
+/// Returns the node that stands in for a missing default node, if the home has one.
+pub(super) fn only_node(global: &Global) -> Result<Option<String>, Failure> {
+    let mut nodes = local_nodes::all(global);
+    if nodes.len() > 1 {
+        return Err(no_such_node(global, DEFAULT_NAME));
+    }
+    Ok(nodes.pop().map(|node| node.name))
+}
+
+/// Returns the node for which `subnet-XXXXXXXX` stands if no node has that name: the default node if
+/// it is in that subnet, or else the only one that is. The explorer's commands rely on this, because
+/// a page cannot know what its reader's node is called.
+pub(crate) fn by_subnet(global: &Global, name: &str) -> Option<String> {
+    if !name.starts_with("subnet-") || global.home().node(name).ok()?.exists() {
+        return None;
+    }
+    let mut nodes = local_nodes::all(global);
+    nodes.retain(|node| node.subnet.is_some_and(|subnet| fallback_name(subnet) == name));
+    let is_only = nodes.len() == 1;
+    nodes.into_iter().map(|node| node.name).find(|name| is_only || name == DEFAULT_NAME)
+}
+
+/// Has the user choose a node, if the home has nodes of several subnets and the flags name none.
+pub(crate) fn among_subnets(global: &Global, api: &ApiArgs) -> Result<ApiArgs, Failure> {
+    let nodes = local_nodes::all(global);
+    let mut subnets = nodes.iter().filter_map(|node| node.subnet);
+    let first = subnets.next();
+    let is_named = api.is_given() || api.is_typed() || std::env::var_os("GANGLION_NODE").is_some();
+    if is_named || subnets.all(|subnet| Some(subnet) == first) {
+        return Ok(api.clone());
+    }
+
+    if terminal::is_interactive(global) {
+        let context = format!("Your nodes are in several subnets: {}.", listed(&nodes));
+        let answer = terminal::ask_text(&context, "Which node do you mean?");
+        if nodes.iter().any(|node| node.name == answer) {
+            return Ok(api.with_node(answer));
+        }
+    }
+    Err(not_chosen("your nodes are in several subnets, and none was chosen", &nodes))
+}
+
+/// Fails if another node than the configured one answers at its address.
+pub(super) fn require_own_answer(config: &Config, address: SocketAddr) -> Result<(), Failure> {
+    let dir = &config.data_dir;
+    let has_port = http::announced(dir).is_some_and(|own| own.port() == address.port());
+    if has_port && !matches!(DirectoryLock::holder(dir), Ok(Holder::Nobody)) {
+        return Ok(());
+    }
+
+    // The address may be a tunnel to the same node on another machine. If nothing answers, the
+    // command's own request reports that.
+    let Ok(status) = Client::new(&address.to_string())?.get::<Status>("/v1/status") else {
+        return Ok(());
+    };
+    let own = LocalNode::new(String::new(), config.clone(), manifest::load(&config.manifest).ok());
+    if own.subnet.is_some_and(|subnet| subnet.to_hex() == status.subnet)
+        && own.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey)
+    {
+        return Ok(());
+    }
+
+    let message = format!(
+        "the node in {} does not answer at {address}: another node does, of the subnet {}",
+        dir.display(),
+        line(&status.name)
+    );
+    Err(Failure::environment(Code::API_UNREACHABLE, message)
+        .with_hint("Start this node, or select the other one with --node or --api."))
+}
