@@ -241,7 +241,7 @@ step_operators() {
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
 }
 
-# Exports the projects of `ganglion new` and runs them under Compose. A kube-apiserver must accept them too.
+# Exports the projects of `ganglion create` and runs them under Compose. A kube-apiserver must accept them too.
 step_exports() {
     local PATH=$PATH
     need prometheus prometheus
@@ -603,6 +603,7 @@ step_mixed() {
 }
 
 # A competition with a prize that the newest release launched is upgraded one node at a time, and one node goes back.
+# Packages that 0.7.0 ran keep their consent and their variables.
 step_upgrade() {
     need ip iproute2
     need bwrap bubblewrap
@@ -612,6 +613,8 @@ step_upgrade() {
     need_evm_binary
     limited 1800 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_RELEASE="$released" \
         python3 tests/authoring/release.py "$evm_binary"
+    need_release 0f056c8d evm
+    limited 1800 env GANGLION_RELEASE="$released" python3 tests/lifecycle/rolling.py "$evm_binary"
 }
 
 # Runs Yuma's benchmark at its smallest size, which is enough to compare both implementations.
