@@ -153,12 +153,13 @@ step_quickstart() {
     limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
     run python3 -m unittest --quiet tests.manual.test_transcript
     limited 1800 "${user[@]}" python3 "$PWD/tests/manual/run.py" "$scratch/venv/bin/ganglion" readme quickstart
-    # The workers of `create` without its scenario, which needs more epochs: step "authoring" runs it.
-    limited 600 "${user[@]}" ganglion new --rules 4 plain
+    limited 600 "${user[@]}" ganglion create plain
+    # The scenario needs more epochs, and the step "authoring" runs it.
+    sed -i '/^# A scenario/,$d' "$scratch/empty/plain/testnet.toml"
     limited 600 "${user[@]}" ganglion testnet up plain/testnet.toml --epochs 3 ||
         testnet_failed "$scratch/empty/testnet"
     need bwrap bubblewrap
-    limited 600 "${user[@]}" ganglion new --competition contest
+    limited 600 "${user[@]}" ganglion create --competition contest
     without_deadlines contest
     limited 600 "${user[@]}" ganglion worker check --testnet contest/testnet.toml \
         --validator 'python3 contest/validator.py' --submission contest/better.py -- python3 contest/runner.py

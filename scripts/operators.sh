@@ -7,7 +7,7 @@
 #
 # A CHECK is a program that needs an engine (default: compose and unit). stranger measures the time
 # from keys to the first certified epoch, five times. tests/deploy/export_compose and tests/deploy/export_kubernetes
-# check the exports of `ganglion new`; they take several minutes, and need debootstrap.
+# check the exports of `ganglion create`; they take several minutes, and need debootstrap.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."

@@ -46,6 +46,8 @@ def testnet_file(shape: Shape) -> str:
     ]
     return toml(
         [
+            # Releases differ in their default.
+            ("", {"rules": 1}),
             ("[testnet]", {"epoch_length": f"{shape.epoch_seconds}s"}),
             ("[manifest.task]", {"batch_size": shape.tasks}),
             *(("[[node]]", group) for group in groups if group["count"]),

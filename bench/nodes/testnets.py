@@ -162,7 +162,8 @@ def idle(setup: Setup) -> None:
     runs: dict[str, list[Run]] = defaultdict(list)
     # In this order, a steady drift of the machine's speed affects both alike.
     for name in [*binaries, *reversed(binaries)]:
-        with testnet(binaries[name], genesis_in=10) as nodes:
+        # Releases differ in their default rules.
+        with testnet(binaries[name], "rules = 1", genesis_in=10) as nodes:
             runs[name].append(measure(nodes, 2, 7))
     for name, repeated in runs.items():
         print(f"{name}: ", end="")

@@ -59,6 +59,8 @@ class Home:
 
         A key of the form `TABLE.FIELD` adds a field that the command leaves out.
         """
+        if "--no-preset" in self.run("subnet new --help"):
+            options += " --no-preset"
         lines = self.run(f"subnet new --name release --out - {options}").splitlines()
         for key, value in changes.items():
             table, _, field = key.rpartition(".")

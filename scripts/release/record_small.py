@@ -112,7 +112,7 @@ def competition(home: Home) -> dict[str, Any]:
 
 def successor(home: Home) -> dict[str, Any]:
     """A subnet with external weights adopts rules 5, is relaunched, and is supplied a vector."""
-    create(home, "--external-weights --epoch-length 2s --burn-uid 0", {})
+    create(home, "--rules 1 --external-weights --epoch-length 2s --burn-uid 0", {})
     with home.start(RUN):
         home.wait_for_epoch(1)
         home.run(f"subnet revise rules=5 {SIGN}")
@@ -302,7 +302,8 @@ def repair(home: Home) -> dict[str, Any]:
     home.run("snapshot export --node v --epoch 8 --out state.snapshot")
     home.run(f"snapshot import --node archive state.snapshot --checkpoint {checkpoint}")
     damage(home, "idle", before)
-    require(home.json("backup --node idle --out damaged.backup")["damage"], "no damage is found")
+    backup = home.attempt("backup --node idle --out damaged.backup --json")
+    require(json.loads(backup.stdout)["damage"], "no damage is found")
     home.run("recover --node idle")
     shutil.copytree(nodes / "idle", nodes / "unfilled")
 

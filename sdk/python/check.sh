@@ -22,11 +22,11 @@ for step; do
   case $step in
     lint) (cd "$sdk/../.." && "$bin/ruff" check . && "$bin/ruff" format --check sdk/python node/template) ;;
     types)
-      (cd "$sdk" && "$bin/mypy" --strict --exclude template/neurons --exclude template/episodes --exclude template/create \
-        ganglion_sdk hatch_metadata.py ganglion-node/hatch_build.py ../../node/template)
-      (cd "$sdk" && "$bin/mypy" --strict ../../node/template/episodes)
-      # These files share a name, so each is a program of its own.
-      (cd "$sdk" && for file in ../../node/template/create/*/*.py; do "$bin/mypy" --strict "$file" || exit; done)
+      (cd "$sdk" && "$bin/mypy" --strict ganglion_sdk hatch_metadata.py ganglion-node/hatch_build.py)
+      # The templates share file names, so each is a program of its own. That of neurons needs Bittensor.
+      for template in task competition episodes chat; do
+        (cd "$sdk" && "$bin/mypy" --strict "../../node/template/$template")
+      done
       (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor --module _ganglion_hook)
       ;;
     test) "$bin/python" -m pytest -q "$sdk/tests" ;;

@@ -14,7 +14,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from tests.harness.api import Api
+from tests.harness.api import Api, token_for
 from tests.harness.checks import CheckError, require, until, wait_for
 from tests.harness.processes import Cli, Process, Word, run, stop
 from tests.harness.script import add_host
@@ -166,8 +166,9 @@ class Person:
                 require(setns(own.fileno(), CLONE_NEWNET) == 0, "cannot leave a namespace")
 
     def get(self, path: str) -> Any:
+        api, path = Api((self.data / "api.addr").read_text().strip(), 60), f"/v1/{path}"
         with self.network():
-            return Api((self.data / "api.addr").read_text().strip(), 60).get(f"/v1/{path}")
+            return api.get(path, token_for(path, self.data))
 
     def epoch(self) -> int:
         return int(self.get("status")["epoch"])

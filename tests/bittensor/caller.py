@@ -13,7 +13,7 @@ import bittensor as bt
 
 
 class Route(bt.Synapse):
-    """The request of the project that `ganglion new --bittensor` writes."""
+    """The request of the project that `ganglion create --bittensor` writes."""
 
     cities: list[tuple[float, float]]
     order: list[int] | None = None

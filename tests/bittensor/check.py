@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the project of `ganglion new --bittensor` on a testnet, as a new user would.
+"""Runs the project of `ganglion create --bittensor` on a testnet, as a new user would.
 
 The better miner must earn more, validators must read the miners' commitments, and the axons must
 serve a validator and refuse a wallet outside the metagraph. Everything stays on loopback.
@@ -23,6 +23,8 @@ from tests.harness.testnet import Testnet, faults
 EPOCHS = 4
 MINERS = {"better": "2-opt", "worse": "nearest"}
 VALIDATORS = ("validator-1", "validator-2")
+# The caller expects the same tour from every axon, so the template is cut before its useless miner.
+THIRD_MINER = "# Visits the cities in the order given"
 # The testnet's note that its nodes respond and its wallets exist.
 READY = "linking the wallets"
 # The run ends EPOCHS after the first weights. Holding the validators back until the caller has
@@ -56,8 +58,11 @@ def check(binary: Path, root: Path) -> None:
     home.mkdir()
     path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     user = Cli(binary, cwd=empty, env=environment(HOME=home, PATH=path))
-    user.call("new", "--bittensor", "demo")
+    user.call("create", "--bittensor", "demo")
     file = empty / "demo/testnet.toml"
+    kept, found, _ = file.read_text().partition(THIRD_MINER)
+    require(found, f"the template lacks {THIRD_MINER}")
+    file.write_text(kept)
     for line, addition in ADDITIONS.items():
         require(line in file.read_text(), f"the template lacks {line}")
         file.write_text(file.read_text().replace(line, line + addition))

@@ -1,4 +1,4 @@
-"""Runs the exports of `ganglion new` and `ganglion new --competition` under Compose 2.
+"""Runs the exports of `ganglion create` and `ganglion create --competition` under Compose 2.
 
 The better miner must be paid, and one more container must join each by deploy/join/compose.yaml.
 The miner that joins changes its hotkey, and is backed up and restored.

@@ -40,14 +40,16 @@ def replace(path: Path, old: str, new: str) -> None:
 def project(ganglion: str, work: Path, name: str) -> Path:
     """`demo` gets a miner that needs numpy, and `contest` a better entry. Both have odd names."""
     place = work / name
-    run(ganglion, "new", *["--competition"] * (name == "contest"), str(place))
+    run(ganglion, "create", *["--competition"] * (name == "contest"), str(place))
     file, odd = place / "testnet.toml", json.dumps(ODD_NAME)
     if name == "contest":
         shutil.copy(place / "better.py", place / ODD_NAME)
-        replace(file, 'name = "you"', f'name = "you"\nsubmission = {odd}\nsubmit_at = 3')
+        entry = f"submission = {odd}\nsubmit_at = 3"
+        replace(file, 'submission = "better.py"\nsubmit_at = 6', entry)
     else:
         (place / ODD_NAME).write_text("import numpy\n" + (place / "miner.py").read_text())
         (place / "requirements.txt").write_text("numpy\n")
+        replace(place / "ganglion.toml", "# requirements = ", "requirements = ")
         replace(file, '\ncommand = ["python3", "miner.py"]', f'\ncommand = ["python3", {odd}]')
     return file
 
@@ -90,7 +92,7 @@ def is_task_answered(observer: str) -> bool:
 def check_subnet(name: str, apis: dict[str, str], prometheus: str) -> None:
     """`apis` has the address of each node's API."""
     observer = apis["observer"]
-    better, worse = ("you", "baseline") if name == "contest" else ("strong", "weak")
+    better, worse = ("better", "baseline") if name == "contest" else ("strong", "weak")
     until(f"{worse} is paid", lambda: paid(observer, apis[worse]), 300)
     until(
         f"{better} is paid more",

@@ -158,7 +158,7 @@ def launch(lab: Lab) -> None:
     (lab.home / "entries.toml").write_text("\n".join(entries))
     lab.ganglion(
         "subnet new --name alerts --out subnet.toml --participants entries.toml --owner owner "
-        "--task demo --param code=v1 --emission 100 --epoch-length 3s --genesis-in 8s"
+        "--task demo --param code=v1 --emission 100 --epoch-length 3s --genesis-in 8s --rules 1"
     )
     (lab.home / "worker.py").write_text(WORKER_SOURCE)
     for name in VALIDATORS:

@@ -88,7 +88,7 @@ def upgrade(machine):
 
 def launch(machine):
     machine.sh("""
-        ganglion new demo; ganglion new --competition contest; cp contest/better.py /opt
+        ganglion create demo; ganglion create --competition contest; cp contest/better.py /opt
         echo numpy >demo/requirements.txt
         sed -i '1i requirements = "requirements.txt"' demo/ganglion.toml
         sed -i '1i import numpy' demo/miner.py demo/validator.py
@@ -98,7 +98,8 @@ def launch(machine):
         "contest": "--competition --time-limit 2s --hold 2",
     }
     for name, flags in times.items():
-        flags += f" --task {name} --package {name} --param noise=10 --batch-size 8 --rules 2"
+        flags += f" --task {name} --package {name} --param noise=10 --batch-size 8"
+        flags += " --rules 2 --no-preset"
         found(machine, name, flags, "PACKAGE_WORKER=validator ALLOW_CODE=all")
         machine.sh(
             SANDBOX.format(name) * (name == "contest") + f"systemctl enable --now ganglion@{name}"

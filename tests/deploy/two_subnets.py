@@ -83,7 +83,7 @@ def launch_subnet(lab: Lab, nodes: tuple[str, ...]) -> None:
     (lab.home / "entries.toml").write_text("\n".join(entries))
     lab.ganglion(
         f"subnet new --name testnet --out {validator}.toml --participants entries.toml "
-        "--owner owner --emission 100 --batch-size 4 --epoch-length 5s --genesis-in 5s"
+        "--owner owner --emission 100 --batch-size 4 --epoch-length 5s --genesis-in 5s --rules 1"
     )
     for index, name in enumerate(nodes):
         lab.init(name, " ".join(map(lab.bootnode, nodes[:index])), f"{validator}.toml")

@@ -183,7 +183,8 @@ def test_miners_that_serve_only_probes_lose_their_pay(tmp_path, report_figure):
         )
         assert statuses == {200}
         assert any("of users' calls" in str(row["problem"]) for row in running.results("fails"))
-        assert "of users' calls with short prompts" in running.net.nodes["busy"].text("/v1/rounds")
+        rounds = running.net.nodes["busy"].get("/v1/rounds")
+        assert "of users' calls with short prompts" in str(rounds)
 
 
 def test_a_cheaper_model_is_found_in_each_kind_of_call(tmp_path, report_figure):

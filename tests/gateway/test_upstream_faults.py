@@ -12,6 +12,8 @@ from network import wait_for
 from upstream import ANSWER, PROMPT_PREFIX, vector
 from wire import CHAT, EMBEDDINGS, GENERATIONS, MODEL, RESPONSES, user
 
+from tests.harness.api import token_for
+
 # In the model server's error messages, which are not for the caller.
 DETAIL = "private-server-detail"
 
@@ -278,7 +280,8 @@ def test_prompts_and_answers_stay_out_of_logs_and_metrics(gateway, scripted_net,
 
     texts = scripted_net.logs()
     for node in scripted_net.nodes.values():
-        texts |= {(node.name, p): node.text(p) for p in ("/metrics", "/v1/rounds", "/v1/status")}
+        for path in ("/metrics", "/v1/rounds", "/v1/status"):
+            texts[node.name, path] = node.text(path, key=token_for(path, node.directory))
     for source, text in texts.items():
         leaks = [line for line in text.splitlines() if PROMPT_PREFIX in line]
         assert not leaks, source

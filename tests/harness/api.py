@@ -7,6 +7,7 @@ import socket
 import threading
 from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
+from pathlib import Path
 from socketserver import BaseServer
 from typing import Any, TypeVar
 
@@ -20,6 +21,16 @@ HOST = "127.0.0.1"
 # Linux gives out ports up to 60999, and testnets take theirs below 32768. Neither can take one of
 # these before its server listens.
 _untried_ports = random.sample(range(61_000, 65_000), 4_000)
+# Without the node's token, these routes hide what the validator has not revealed yet.
+SCORE_ROUTES = ("/v1/rounds", "/v1/scores", "/v1/weights")
+
+
+def token_for(path: str, directory: Path) -> str:
+    """Returns the token in a data directory if `path` shows scores. Other routes get none."""
+    with suppress(FileNotFoundError):
+        if path.startswith(SCORE_ROUTES):
+            return (directory / "api.token").read_text().strip()
+    return ""
 
 
 def free_port() -> int:

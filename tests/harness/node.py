@@ -4,7 +4,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from .api import Api, Headers, Json
+from .api import Api, Headers, Json, token_for
 from .checks import require, wait_for
 from .processes import Process, Word, stop
 
@@ -48,6 +48,10 @@ class LocalNode(Api):
             except FileNotFoundError as error:
                 return 0, str(error)
         return super().request(path, body, headers)
+
+    def get(self, path: str, key: str = "") -> Any:
+        """Reads scores as the operator. `text` and `request` ask as a stranger."""
+        return super().get(path, key or token_for(path, self.directory))
 
     def finished_rounds(self) -> dict[int, Json]:
         """Returns the node's final reports of recent rounds, by epoch."""

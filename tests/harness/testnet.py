@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from . import REPOSITORY
-from .api import Api, Json
+from .api import Api, Json, token_for
 from .checks import WATCHDOG_SECONDS, CheckError, CommandError, NoResponse, T, require, wait_for
 from .node import LocalNode
 from .processes import Process, Word, environment, run, stop, tail
@@ -79,7 +79,9 @@ class Node(LocalNode):
         return str(json.loads(process.stdout.readline())["url"])
 
     def diagnostics(self) -> str:
-        _, rounds = Api(self.port, timeout=3).request("/v1/rounds?limit=3")
+        path = "/v1/rounds?limit=3"
+        headers = {"authorization": f"Bearer {token_for(path, self.directory)}"}
+        _, rounds = Api(self.port, timeout=3).request(path, headers=headers)
         return f"-- rounds of {self.name}\n{rounds[:6000]}\n{tail(self.log)}"
 
 

@@ -100,7 +100,7 @@ def launch(founder: Host, name: str, rules: str, port: int) -> str:
     (founder.home / "genesis.toml").write_text(entry + account)
     founder.run(
         f"subnet new --name {name} --task {name} --param noise=10 --participants genesis.toml "
-        f"--genesis-in 1s --package {name} {rules}"
+        f"--genesis-in 1s --package {name} --no-preset {rules}"
     )
     manifest = founder.home / f"{name}.toml"
     text = manifest.read_text()
@@ -152,7 +152,7 @@ def validate(founder: Host, validator: Host, line: str) -> None:
     validator.start("validating", f"join {line} {flags}")
     validator.until_logged("the validator asks for funds", "validating", "ganglion transfer")
     transfer = re.findall(r"ganglion (transfer \S+ --to \w+)", validator.log("validating"))[0]
-    founder.run(f"{transfer} --coldkey bank")
+    founder.run(f"{transfer} --coldkey bank --yes")
     hotkey = validator.ask("status")["hotkey"]
     validator.until("it is staked", lambda: founder.row(hotkey).get("stake_rao", 0) >= 100 * UNIT)
     validator.until("it signs", lambda: validator.ask("status").get("signing"))
@@ -165,7 +165,7 @@ def validate(founder: Host, validator: Host, line: str) -> None:
 
 
 def compete(founder: Host, miner: Host) -> None:
-    founder.run("new --competition contest")
+    founder.run("create --competition contest")
     line = launch(founder, "contest", "--competition --time-limit 2s --batch-size 16", 7801)
     (miner.home / "entry.py").write_text("def forecast(series):\n    return series[-1]\n")
     miner.start("competing", f"join {line} --submit entry.py --yes")
@@ -191,7 +191,7 @@ def main() -> None:
         (root / "bin/ganglion").symlink_to(binary)
         founder, miner, validator = (Host(root, host) for host in HOSTS)
         founder.run("keys new --role coldkey --name bank --no-password")
-        founder.run("new demo")
+        founder.run("create demo")
         line = launch(founder, "demo", "--answer-time 2s --scoring-time 1s --batch-size 8", 7800)
         mine(founder, miner, line)
         validate(founder, validator, line)

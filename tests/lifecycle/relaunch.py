@@ -26,7 +26,7 @@ def launch(operators: dict[str, Operator]) -> None:
         tables += one.entry(is_validator=name in VALIDATORS)
         tables += f'[[account]]\ncoldkey = "{one.coldkey}"\nbalance = 100\n'
     times = ["--epoch-length", EPOCH_LENGTH, "--genesis-in", "5s"]
-    manifest = v1.found(tables, "--name", "halts", "--batch-size", "8", *times)
+    manifest = v1.found(tables, "--name", "halts", "--rules", "1", "--batch-size", "8", *times)
     for one in operators.values():
         worker = ("--worker", "digits-knn") if one is operators["miner"] else ()
         one.init(manifest, v1, "--snapshot-every", "2", *worker)

@@ -82,7 +82,8 @@ def main(binary: Path, older: str | None = None) -> None:
             others.append(Operator(Path(older).resolve(), home, "older"))
             entries.append(others[-1].entry(is_validator=True, stake=400))
         flags = ["--name", "scores", "--task", "demo", "--batch-size", "4", "--genesis-in", "10s"]
-        # An older node may not know the rules that a newer one writes.
+        flags += ["--rules", "1"]
+        # An older node may not know the fields that a newer one writes.
         manifest = (others[-1] if older else validator).found("\n".join(entries), *flags)
         for one in (validator, *others):
             worker = f"{sys.executable} {home}/worker.py {one.node.name}"

@@ -27,7 +27,7 @@ def launch(operators: dict[str, Operator]) -> None:
     for name in ("new", "late"):
         tables += f'[[account]]\ncoldkey = "{operators[name].coldkey}"\nbalance = 9000\n'
     times = ["--epoch-length", "2s", "--genesis-in", "5s", "--absence-epochs", "8"]
-    manifest = v1.found(tables, "--name", "seats", "--approval", *times)
+    manifest = v1.found(tables, "--name", "seats", "--rules", "1", "--approval", *times)
     started = [operators[name] for name in (*FOUNDERS, "new")]
     for one in started:
         one.init(manifest, v1)

@@ -61,6 +61,8 @@ def write_project(path: Path, version: int, requirement: str | None = None) -> s
     """Version 1 answers with a number, and later ones with an object."""
     path.mkdir()
     settings = 'validator = "python3 validator.py"\nminer = "python3 miner.py"\ninclude = ["*"]\n'
+    # Consent to all covers only confined packages.
+    settings += "confined = true\n"
     imports, expected, answer = "", "secret", "2 * number"
     if requirement:
         imports, expected = "from answer_format import KEY", "{KEY: secret}"
@@ -114,7 +116,7 @@ def launch(root: Path, nodes: dict[str, Operator]) -> str:
         tables += nodes[name].entry(is_validator=name in VALIDATORS)
     manifest = v1.found(
         tables,
-        *("--name", "doubles", "--task", "doubles", "--package", project),
+        *("--name", "doubles", "--task", "doubles", "--package", project, "--rules", "1"),
         *("--param", "factor=2", "--batch-size", "4", "--owner", v1.coldkey),
         *("--answer-time", "2s", "--scoring-time", "1s", "--genesis-in", "10s"),
     )
@@ -172,7 +174,8 @@ def announce(root: Path, nodes: dict[str, Operator]) -> tuple[str, int]:
         lambda: all(one.get("package")["upcoming"]["state"] == "ready" for one in ready),
     )
     expect("all this is before it takes effect", epoch(v1) < switch - 1)
-    expect_equal("nothing is installed without consent", list(v4.home.rglob("venv")), [])
+    installed = list(v4.home.rglob(f"{digest}/venv"))
+    expect_equal("nothing is installed without consent", installed, [])
     return digest, switch
 
 

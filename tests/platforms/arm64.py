@@ -23,16 +23,8 @@ EPOCHS = 8
 # Where Debian's libc6-arm64-cross puts the loader and the libraries.
 SYSROOT = "/usr/aarch64-linux-gnu"
 
-
-class Rules3Spec(Spec):
-    """A testnet file with version 3 of the ledger's rules."""
-
-    def toml(self) -> str:
-        return f"rules = 4\n{super().toml()}"
-
-
 # With 40 % of the stake, the ARM64 validator must sign every certificate.
-SPEC = Rules3Spec(
+SPEC = Spec(
     {"epoch_length": "10s"},
     [
         {"name": "validator", "role": "validator", "stake": "100", "count": 3},
@@ -40,6 +32,7 @@ SPEC = Rules3Spec(
     ],
     manual=[{"name": "arm64", "role": "validator", "stake": "200"}],
     genesis_in=20,
+    rules=4,
 )
 
 

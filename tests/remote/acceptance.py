@@ -83,7 +83,8 @@ class Site:
             operators.append(one := Operator(self.binary, self.root, name))
             self.stack.callback(one.stop)
             entries += one.entry(is_validator=stake > 0, stake=stake)
-        operators[0].found(entries, "--name=remote", "--rules=4", "--genesis-in=20s", *flags)
+        rules = ("--rules=4", "--no-preset")
+        operators[0].found(entries, "--name=remote", *rules, "--genesis-in=20s", *flags)
         return operators
 
 
@@ -122,7 +123,8 @@ class Service(Api):
         return int(self.get("/v1/status")["epoch"])
 
     def rounds(self, since: int = 0) -> list[Json]:
-        reports = self.get("/v1/rounds?limit=64")["rounds"]
+        token = self.sh("cat .ganglion/nodes/default/api.token").strip()
+        reports = self.get("/v1/rounds?limit=64", token)["rounds"]
         return [one for one in reports if one["finished"] and one["epoch"] >= since]
 
 

@@ -78,7 +78,7 @@ class Machine:
         self.root.chmod(0o777)
         self.binary = shutil.copy(binary, self.root)
         new = f"subnet new --name test --task successor --batch-size {TASKS} --answer-time 2h"
-        self.manifest = run(self.binary, *new.split(), "--rules", "2", "--out", "-")
+        self.manifest = run(self.binary, *new.split(), "--rules=2", "--no-preset", "--out", "-")
         shutil.copytree(REPOSITORY / "sdk/python/ganglion_sdk", self.root / "ganglion_sdk")
         # Otherwise every worker that cannot write there compiles the SDK again.
         run("/usr/bin/python3", "-m", "compileall", "-q", self.root / "ganglion_sdk")

@@ -36,14 +36,15 @@ class CrowdSpec(Spec):
 
     def toml(self) -> str:
         runner = json.dumps(command(0))
-        return f"rules = {self.rules}\nrunner = {runner}\n{self.head}\n{super().toml()}"
+        return f"runner = {runner}\n{self.head}\n{super().toml()}"
 
 
 def submit(net: Workload, name: str, word: str, *flags: str) -> Json:
     """Submits an entry, and returns its row in the ledger."""
     file, node = net.file.with_name(f"{name}.txt"), net.nodes[name]
     file.write_text(word)
-    node.cli("submit", str(file), *flags)
+    # Some entries are meant to fail their test round.
+    node.cli("submit", str(file), "--yes", *flags)
     row: Json = node.get(f"/v1/submissions/{node.hotkey}")
     return row
 
@@ -151,7 +152,7 @@ def tighter_limits(context: Context) -> Figures:
         net.control("stop", "first")
 
         def wait_for_text(route: str, text: str) -> None:
-            wait_for(repr(text), lambda: text in judge.text(route), 120, "v")
+            wait_for(repr(text), lambda: text in str(judge.get(route)), 120, "v")
 
         revise = partial(judge.cli, "subnet", "revise", "--coldkey", "v")
         revise("competition.cores=1024")
@@ -179,7 +180,7 @@ def server_outages(context: Context) -> Figures:
         require(answered == 4, f"the report has {answered} finished episodes", "v")
         server.write_text("inf")
         reason = "the environment fails without any submission: the model server is down"
-        wait_for("two void rounds", lambda: judge.text("/v1/rounds").count(reason) > 1, 60, "v")
+        wait_for("two void rounds", lambda: str(judge.get("/v1/rounds")).count(reason) > 1, 60, "v")
         server.write_text("0")
         submit(net, "bad", "stops-server")
         until = wait_for_lead(net, submit(net, "better", BETTER), 300)

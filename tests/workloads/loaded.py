@@ -33,7 +33,7 @@ class LoadedSpec(Spec):
     rules: int = 2
 
     def toml(self) -> str:
-        return f"rules = {self.rules}\nrunner = {json.dumps(self.runner)}\n{super().toml()}"
+        return f"runner = {json.dumps(self.runner)}\n{super().toml()}"
 
 
 class Runners:

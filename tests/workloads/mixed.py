@@ -15,7 +15,7 @@ from tests.harness.release import find_release
 from tests.harness.testnet import Node
 
 from .scenario import Context, Figures, Scenario
-from .spec import RulesSpec, Spec
+from .spec import Spec
 from .testnet import Workload, running
 
 EPOCHS = 5
@@ -225,7 +225,7 @@ EXTENDED = replace(
         "serving": {"least_stake": 0.1},
     },
 )
-RULES_2 = RulesSpec(**vars(EXTENDED), rules=2)
+RULES_2 = replace(EXTENDED, rules=2)
 # Eras close within the compared epochs too.
 SHORT_ERAS = {"rewards": EXTENDED.extensions["rewards"] | {"era_epochs": 2}}
 RULES_3 = replace(RULES_2, rules=3, extensions=EXTENDED.extensions | SHORT_ERAS)
@@ -238,7 +238,7 @@ TRACKED = replace(
 )
 TRACKED_5 = replace(TRACKED, rules=5)
 # Without the leader rule and a burn, as in most subnets that mark.
-ENFORCED = RulesSpec(**vars(MARKED), rules=5)
+ENFORCED = replace(MARKED, rules=5)
 SCENARIOS = [
     scenario("mixed-plain", PLAIN),
     scenario("mixed-marking", MARKED, ", with marking and round format 2"),

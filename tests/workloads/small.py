@@ -5,7 +5,7 @@ from functools import partial
 from tests.harness.checks import require
 
 from .scenario import Context, Figures, Scenario
-from .spec import RulesSpec, node, task, times
+from .spec import Spec, node, task, times
 from .testnet import running
 
 TASKS = 16
@@ -23,7 +23,7 @@ def measure(context: Context, *, speeds: tuple[float, ...], has_marking: bool) -
         {**node("small", "validator"), "stake": "20"},
     ]
     miners = [node(f"miner{at}", "miner", answer_time=speed) for at, speed in enumerate(speeds)]
-    spec = RulesSpec(
+    spec = Spec(
         times(3, 1),
         validators + miners,
         task(TASKS),

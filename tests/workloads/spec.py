@@ -52,9 +52,12 @@ class Spec:
     genesis_in: int = 10
     # Optional tables of the manifest, such as `committee`, by name.
     extensions: dict[str, Json] = field(default_factory=dict)
+    # Always written, so that this build and an older release create the same subnet.
+    rules: int = 1
 
     def toml(self) -> str:
         tables = [
+            ("", {"rules": self.rules}),
             ("[testnet]", self.testnet),
             ("[manifest.task]", self.task),
             ("[manifest.task.params]", self.params),
@@ -65,13 +68,3 @@ class Spec:
             *(("[[node]]", {**table, "behaviour": "offline"}) for table in self.manual),
         ]
         return toml(tables)
-
-
-@dataclass(frozen=True, kw_only=True)
-class RulesSpec(Spec):
-    """A testnet file that names a version of the ledger's rules."""
-
-    rules: int
-
-    def toml(self) -> str:
-        return f"rules = {self.rules}\n{super().toml()}"

@@ -29,7 +29,7 @@ def weights(launch: Launch, task: str, scorer: Path, runner: Path, *files: Path)
 
 def test_the_templates_better_submission_wins_clearly(launch: Launch) -> None:
     files = [TEMPLATE / f"competition/{name}.py" for name in ("runner", "baseline", "better")]
-    baseline, better = weights(launch, "demo", TEMPLATE / "validator.py", *files)
+    baseline, better = weights(launch, "demo", TEMPLATE / "task/validator.py", *files)
     assert better > 1.5 * baseline > 0
 
 

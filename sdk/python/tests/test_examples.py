@@ -4,7 +4,7 @@ import runpy
 import statistics
 from pipes import DEEP_JSON, REPOSITORY
 
-TEMPLATE = REPOSITORY / "node/template"
+TEMPLATE = REPOSITORY / "node/template/task"
 
 
 def test_the_plain_example_miner_survives_bad_input(launch):

@@ -175,7 +175,7 @@ def test_worker_check_accepts_the_template(binary):
     check = [binary, "worker", "check", "--answer-time=10m", "--scoring-time=10m"]
     done = subprocess.run(
         [*check, "--validator", validator, "--", sys.executable, "miner.py"],
-        cwd=REPOSITORY / "node/template",
+        cwd=REPOSITORY / "node/template/task",
         capture_output=True,
         text=True,
         timeout=WATCHDOG_SECONDS,

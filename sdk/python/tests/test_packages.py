@@ -52,6 +52,7 @@ def run(binary, tmp_path):
         "VIRTUAL_ENV": f"{tmp_path}/e",
         "GANGLION_HOME": f"{tmp_path}/home",
         "TEST_HOTKEY": str(tmp_path / "home" / "keys/hotkeys/default.json"),
+        "GANGLION_PACKAGE_ENV": "TEST_HOTKEY",
         "PIP_NO_INDEX": "1",
     }
 
@@ -69,7 +70,7 @@ def run(binary, tmp_path):
         return done.stderr if fails or with_notes else done.stdout
 
     run("keys", "new", "--name", "default", "--no-password")
-    run("new", "p")
+    run("create", "p")
     return run
 
 
@@ -135,7 +136,7 @@ def test_neither_a_worker_nor_a_build_script_opens_the_hotkey(run, tmp_path):
 
 def test_a_runner_does_not_get_a_key_by_naming_it(run, tmp_path):
     require_landlock(run)
-    run("new", "c", "--competition")
+    run("create", "c", "--competition")
     if not run("package", "check", "c", fails=None):
         pytest.skip("the sandbox does not work here")
     key, settings = tmp_path / "home/keys/hotkeys/default.json", tmp_path / "c/ganglion.toml"
@@ -147,10 +148,10 @@ def test_a_runner_does_not_get_a_key_by_naming_it(run, tmp_path):
 
 
 def test_a_new_project_with_episodes_needs_no_libraries(run, tmp_path):
-    run("new", "c", "--competition")
+    run("create", "c", "--competition")
     if not run("package", "check", "c", fails=None):
         pytest.skip("the sandbox does not work here")
-    run("new", "game", "--episodes")
+    run("create", "game", "--episodes")
     run("package", "check", "game")
     file = tmp_path / "game/testnet.toml"
     file.write_text(re.sub(r'(time_limit|_time) = "\w+"', r'\1 = "10m"', file.read_text()))

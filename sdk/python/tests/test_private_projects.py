@@ -127,6 +127,9 @@ def published(author, is_declared):
             "sample": text_with("input", lambda: observer.text("/v1/tasks/sample")),
             "status": text_with(crash, lambda: net.control("status", "--json")),
         }
+        # A stranger sees a miner's problem in a round only once that is revealed.
+        revealed = '"problem":"[^"]*(it exited|are private)'
+        found["rounds"] = text_with(revealed, lambda: net.nodes["validator"].text("/v1/rounds"))
         for name in ["validator", "miner", "observer"]:
             found |= replies(net.nodes[name], hotkey)
         net.nodes["validator"].cli("backup", "--out", author.root / "backup")
@@ -154,7 +157,7 @@ def test_a_competition_gives_nothing_of_its_set_away(author):
 def test_the_same_competition_leaks_a_set_that_it_does_not_declare(author):
     found, _ = published(author, is_declared=False)
     # The reports have the text of the status too, unless a later timeout has replaced it.
-    leaks = {"sample", "reason", "problem", "validator /v1/rounds", "backup", "status"}
+    leaks = {"sample", "reason", "problem", "rounds", "backup", "status"}
     assert marked(found) >= leaks
 
 
@@ -238,20 +241,21 @@ def test_a_link_to_one_file_keeps_its_name_and_is_hidden_from_miners(author):
 
 
 @overlapping
-def test_dev_and_doctor_name_hidden_files_without_failing(author):
+def test_a_scorer_does_not_see_the_hidden_files_of_a_set(author):
     project = PrivateProject(author)
+    seen = "names=' '.join(os.listdir(ctx.data)), item=read(ctx.data / 'item')"
+    project.worker("validator.py", f"@g.setup\ndef load(ctx): note('scorer', {seen}){VALIDATOR}")
     dev = ["dev", project.dir, "--once", project.flag]
     plain = author.play(*dev)
-    assert "hidden files" not in plain
 
     write(project.item.parent / ".ipynb_checkpoints/item", "x")
     said = author.play(*dev)
     assert re.search(r"id \w{16}\.", plain)[0] in said
-    assert "hidden files (.ipynb_checkpoints/)" in said and "Remove them" in said
-    assert "hidden" not in project.dev(project.flag), "these warnings would fail --strict"
+    assert (author.seen("scorer", "names"), author.seen("scorer", "item")) == ({"item"}, {MARKER})
 
     with project.launched(project.flag):
-        assert ".ipynb_checkpoints/" in author.cli.attempt("doctor").stdout
+        author.wait_for_note("scorer", item=MARKER)
+        assert author.seen("scorer", "names") == {"item"}
 
 
 @pytest.mark.parametrize("is_declared", [True, False])

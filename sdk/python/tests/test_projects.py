@@ -218,7 +218,7 @@ def test_the_commands_of_events_get_their_projects_libraries(author):
         ("[[event]]", {"after": "1s", "node": "own", "command": ["python3", "../outside.py"]}),
         ("[[event]]", {"after": "1s", "upgrade": "../second"}),
     ]
-    with first.testnet():
+    with first.testnet(f"--package-path={author.root}/outside.py"):
         author.wait_for_answer(["follows", "new"])
         author.notes.clear()
         own = author.wait("its answer", lambda: [n for n in author.notes if "outside" in str(n)])

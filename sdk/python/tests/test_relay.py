@@ -50,6 +50,9 @@ class Index(BaseHTTPRequestHandler):
         else:
             self.reply(200, wheel("mine"))
 
+    def do_HEAD(self):
+        self.reply(405, b"")
+
     def reply(self, status, body, headers=()):
         self.send_response(status)
         kind = "text/html" if body.startswith(b"<") else "application/zip"
