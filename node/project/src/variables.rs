@@ -4,6 +4,7 @@
 use std::env;
 
 use ganglion_base::credentials;
+use ganglion_config::settings::all_settings;
 
 /// Variables that decide which programs, devices, models and servers a worker finds.
 const NAMES: &str = "PATH LANG LD_LIBRARY_PATH PYTHONPATH VIRTUAL_ENV CONDA_PREFIX CONDA_DEFAULT_ENV \
@@ -20,10 +21,10 @@ const SESSION_PREFIXES: [&str; 3] = ["LC_", "NVIDIA_", "PYTHON"];
 const SET_BY_NODE: [&str; 3] = ["GANGLION_WORKER_PROTOCOL", "PATH", "PYTHONPATH"];
 
 /// The bookkeeping of shells, systemd and containers, which no package needs.
-const BOOKKEEPING: &str = "_ HOME HOSTNAME INVOCATION_ID JOURNAL_STREAM LS_COLORS MAIL NOTIFY_SOCKET \
+const BOOKKEEPING: &str = "_ GANGLION_DATA_DIR GANGLION_HOME GANGLION_NODE HOME HOSTNAME INVOCATION_ID JOURNAL_STREAM LS_COLORS MAIL NOTIFY_SOCKET \
     OLDPWD PWD SHELL SHLVL TERM TMPDIR";
-const BOOKKEEPING_PREFIXES: [&str; 7] =
-    ["GANGLION_", "KUBERNETES_", "MEMORY_PRESSURE_", "SSH_", "SUDO_", "SYSTEMD_", "XDG_"];
+const BOOKKEEPING_PREFIXES: [&str; 6] =
+    ["KUBERNETES_", "MEMORY_PRESSURE_", "SSH_", "SUDO_", "SYSTEMD_", "XDG_"];
 
 fn is_among(name: &str, names: &str, prefixes: &[&str]) -> bool {
     // The variables of proxies are also written in lower case.
@@ -85,17 +86,25 @@ impl Variables<'_> {
         environment().filter(is_withheld).map(|(name, _)| name).collect()
     }
 
-    /// Returns the sorted names of those that a package might need, and does not get.
+    /// Returns the sorted names of all that a package's programs do not get.
     #[must_use]
     pub fn withheld(self) -> Vec<String> {
-        let is_withheld = |(name, value): &(String, String)| {
-            !self.passes(name, value)
-                && !is_for_installer(name)
-                && !is_among(name, BOOKKEEPING, &BOOKKEEPING_PREFIXES)
-        };
-        let mut names: Vec<String> =
-            environment().filter(is_withheld).map(|(name, _)| name).collect();
+        let withheld = environment().filter(|(name, value)| !self.passes(name, value));
+        let mut names: Vec<String> = withheld.map(|(name, _)| name).collect();
         names.sort();
+        names
+    }
+
+    /// Like [`withheld`](Self::withheld), but only those that a package might need.
+    #[must_use]
+    pub fn notable(self) -> Vec<String> {
+        let is_setting = |name: &str| all_settings().iter().any(|setting| setting.env == name);
+        let mut names = self.withheld();
+        names.retain(|name| {
+            !is_for_installer(name)
+                && !is_setting(name)
+                && !is_among(name, BOOKKEEPING, &BOOKKEEPING_PREFIXES)
+        });
         names
     }
 
@@ -103,7 +112,7 @@ impl Variables<'_> {
     /// of those.
     #[must_use]
     pub fn advice(self) -> Option<String> {
-        let mut names = self.withheld();
+        let mut names = self.notable();
         names.retain(|name| credentials::in_variable(name, &env::var(name).unwrap_or_default()));
         (!names.is_empty()).then(|| {
             format!("confined code gets {} only if `package_env` names them", names.join(", "))

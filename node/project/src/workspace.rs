@@ -268,7 +268,7 @@ fn requirements_of(project: &Project, dir: &Path) -> Option<(String, String)> {
 
     let mut named = Vec::new();
     let mut sources = Vec::new();
-    for name in project.select(dir).ok()?.files {
+    for name in project.list(dir)? {
         if needed.iter().any(|above| Path::new(&name).starts_with(above)) {
             let list = if needed.contains(&name) { &mut named } else { &mut sources };
             list.push((hash_file(&dir.join(&name)).ok()?, name));

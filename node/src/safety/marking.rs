@@ -110,7 +110,7 @@ fn stake(members: &Members) -> Option<String> {
     (!exempt.is_empty()).then(|| {
         format!(
             "cross-marking exempts {}, with at least a third of the stake. Spread the stake over \
-             more validators.",
+             more operators.",
             exempt.join(" and ")
         )
     })

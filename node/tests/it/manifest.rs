@@ -83,8 +83,8 @@ fn show_prints_schedule_stakes_and_quorum() {
     let text = ganglion.ok(&["subnet", "show", "demo.toml"]);
     for part in [
         "3.5 s  miners' output commitments close",
-        "to certify  66.666666667 units (at least 3 validators together)",
-        "to halt     33.333333334 units (at least 2 validators together)",
+        "to certify  66.666666667 units (at least 3 coldkeys together)",
+        "to halt     33.333333334 units (at least 2 coldkeys together)",
         "28.0 %",
         "bonds_penalty",
     ] {

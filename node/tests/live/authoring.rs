@@ -84,7 +84,7 @@ fn every_template_has_the_newest_rules_and_keeps_the_notes_private() {
     let home = Ganglion::new();
     for (name, flag) in [("a", ""), ("b", "--competition"), ("c", "--episodes"), ("d", "--chat")] {
         let created = run(&home, &format!("create {name} {flag}"));
-        assert!(created.code == 0 && created.err.contains("fit for strangers"), "{created:?}");
+        assert_eq!(created.code, 0, "{created:?}");
         for file in ["testnet.toml", "launch.toml", "README.md", "NOTES.md", "useless.py"] {
             let text = fs::read_to_string(home.path(&format!("{name}/{file}"))).unwrap();
             assert!(!text.contains("__NAME__"), "{name}/{file}");
@@ -339,9 +339,10 @@ fn launch_signs_nothing_that_is_broken_or_mistyped() {
     fs::remove_file(home.path("wine/launch.toml")).unwrap();
 
     edit(&home, "wine/testnet.toml", "rules = 4", "rules = 3");
-    assert_fails(&home, &launch, "--allow-old-rules");
+    assert_fails(&home, &launch, "resist fewer attacks");
+    edit(&home, "wine/testnet.toml", "rules = 3", "");
     edit(&home, "wine/multiply.sh", "fault=$1", "fault=missing");
-    assert_fails(&home, &format!("{launch} --allow-old-rules"), "No module named");
+    assert_fails(&home, &launch, "No module named");
     assert!(!home.path("wine/subnet.toml").exists() && !home.path("home/nodes/default").exists());
 }
 
@@ -388,7 +389,9 @@ fn a_command_reaches_only_the_node_that_it_names() {
     let node = Node::run(&home, "default", &api, &[]);
     node.until_epoch(1);
 
-    assert_fails(&home, "metagraph --node missing", "no-such-node");
+    for command in ["metagraph", "config show", "subnet show home/nodes/default/subnet.toml"] {
+        assert_fails(&home, &format!("{command} --node missing"), "no-such-node");
+    }
     assert_fails(&home, &format!("metagraph --node {stopped}"), "another node does");
     assert_fails(&home, "submit wine/multiply.sh", "several subnets");
 

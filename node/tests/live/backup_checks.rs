@@ -96,7 +96,7 @@ fn no_damaged_backup_replaces_the_last_undamaged_one() {
         flip(&dir.join(name));
         for _ in 0..2 {
             let output = backup();
-            assert!(output.code == 0 && output.err.contains(name), "{output:?}");
+            assert!(output.code == 1 && output.err.contains(name), "{output:?}");
             assert!(fs::read(home.path("nightly.undamaged")).unwrap() == good);
         }
         flip(&dir.join(name));
@@ -123,16 +123,17 @@ fn the_backup_of_an_emptied_node_does_not_destroy_the_history() {
 #[test]
 fn later_damage_does_not_replace_the_only_backup_of_a_lost_epoch() {
     let (home, dir, _) = node_with(5);
-    let backup = || home.ok(&["backup", "--node", "h3", "--out", "nightly", "--force"]);
-    backup();
-    fs::write(dir.join("joined.json"), "{").unwrap();
-    backup();
+    let backup = || home.run(&["backup", "--node", "h3", "--out", "nightly", "--force"]).code;
+    let before_and_after_damage = || {
+        assert_eq!(backup(), 0);
+        fs::write(dir.join("joined.json"), "{").unwrap();
+        assert_eq!(backup(), 1);
+    };
+    before_and_after_damage();
 
     fs::remove_dir_all(&dir).unwrap();
     init_node(&home, "h3", &[]);
-    backup();
-    fs::write(dir.join("joined.json"), "{").unwrap();
-    backup();
+    before_and_after_damage();
     assert_eq!(home.json(&["restore", "nightly.undamaged.epoch-5", "--node", "new"])["epoch"], 5);
 }
 

@@ -81,14 +81,14 @@ fn maintenance_commands_need_only_data_dir() {
         home.ok(&line.split(' ').chain(["--data-dir", "data/validator-1"]).collect::<Vec<_>>())
     };
     assert_eq!(run("status --live"), "live\n");
-    for (flag, warning) in [
+    for (flag, error) in [
         ("--node=typo", Some("there is no node")),
-        ("--data-dir=net", Some("is stopped")),
+        ("--data-dir=net", Some("another node does")),
         ("--data-dir=data/validator-1", None),
     ] {
         let output = home.run_with(&["status", flag], &[("GANGLION_API", &node.api)], "");
-        let is_reported = warning.map_or(output.err.is_empty(), |text| output.err.contains(text));
-        assert!(output.code == 0 && is_reported, "{output:?}");
+        let is_reported = error.map_or(output.err.is_empty(), |text| output.err.contains(text));
+        assert!((output.code == 0) == error.is_none() && is_reported, "{output:?}");
     }
     let consents = ganglion_config::package::Consents::read(&home.path("data/validator-1"));
     assert!(consents.unwrap().allows_all());

@@ -24,13 +24,17 @@ fn a_running_validator_publishes_a_posted_vector_also_after_a_restart() {
     let [own, miner] = [0, 1].map(|uid| rows[uid]["hotkey"].as_str().unwrap().to_owned());
     let shown = home.ok(&["set-weights", &format!("{own}=1"), &format!("{miner}=3")]);
     assert!(shown.contains("75.00 %"), "{shown}");
-    let stored = node.get("/v1/weights").unwrap();
+    assert_eq!(node.answer("/v1/weights").unwrap().0, 401, "the vector is not revealed yet");
+    let token = ganglion::http::ApiToken::of(&home.path("home/nodes/default")).unwrap();
+    let client = ganglion::api::Client::new(&api).unwrap().with_token(Some(token));
+    let vector = || client.get::<serde_json::Value>("/v1/weights").unwrap();
+    let stored = vector();
 
     let output = home.run(&["set-weights", &format!("{miner}=NaN")]);
     assert!(output.code != 0 && output.err.contains("NaN"), "{output:?}");
     let without_token = ureq::post(format!("http://{api}/v1/weights")).send_json(json!({}));
     assert_matches!(without_token, Err(ureq::Error::StatusCode(401)));
-    assert_eq!(node.get("/v1/weights").unwrap(), stored);
+    assert_eq!(vector(), stored);
 
     let stopped = node.epoch().unwrap();
     drop(node);

@@ -43,8 +43,8 @@ pub enum Kind {
 /// Returns the byte offset and the kind of a credential in `text`.
 #[must_use]
 pub fn find(text: &str, content: Content) -> Option<(usize, Kind)> {
-    let by_form = tokens::find(text).next().map(|token| (token.start, Kind::Token));
-    let by_form = by_form.or_else(|| Some((tokens::private_key(text)?, Kind::PrivateKey)));
+    let by_form = tokens::find(text, content).next().map(|token| (token.start, Kind::Token));
+    let by_form = by_form.or_else(|| Some((tokens::private_key(text, content)?, Kind::PrivateKey)));
     match content {
         Content::Data => by_form,
         Content::Source => by_form
@@ -59,6 +59,14 @@ fn is_placeholder(value: &str) -> bool {
     value.starts_with(['$', '%'])
         || value.contains(['{', '<', '*'])
         || ["example", "xxxx", "your"].iter().any(|word| lower.contains(word))
+}
+
+/// Returns whether a word is an SS58 or an EVM address. A longer one in hexadecimal may be a private key.
+fn is_address(word: &str) -> bool {
+    let is_hex =
+        |digits: &str| digits.len() == 40 && digits.bytes().all(|it| it.is_ascii_hexdigit());
+    word.strip_prefix("0x").is_some_and(is_hex)
+        || (word.len() == 48 && word.parse::<ganglion_types::Hotkey>().is_ok())
 }
 
 /// Compiles one of this module's patterns. They concern only ASCII, which compiles and runs faster.

@@ -4,19 +4,21 @@ use std::sync::LazyLock;
 
 use regex::bytes::Regex;
 
-use super::{Kind, is_placeholder, pattern, tokens};
+use super::{Content, Kind, is_address, is_placeholder, pattern, tokens};
 
 /// An option or variable is treated as secret if its name ends in one of these words.
-const SECRET_NAMES: [&str; 7] =
-    ["apikey", "auth", "key", "passphrase", "password", "secret", "token"];
+const SECRET_NAMES: [&str; 4] = ["auth", "key", "pass", "pwd"];
+/// Like [`SECRET_NAMES`], but also without a separator, as in `accessToken` and `PGPASSWORD`.
+const SECRET_ENDINGS: [&str; 6] = ["apikey", "passphrase", "passwd", "password", "secret", "token"];
 /// The words before `key` that make it a credential. Keys also sort, index and name accounts.
 const SECRET_KEYS: [&str; 6] = ["access", "account", "api", "auth", "private", "secret"];
 
 /// A name and its value, as an assignment, an entry of a table, an option or a header has them.
 static NAMED_VALUE: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
-        r#"(?x) (?<name>[\w-]*(?i:key|auth|passphrase|password|secret|token|bearer))
-        (?: \\?["']?\]?\s*(?::\s*str\s*=|[:=,]) \s* | \ + ) \\?["']? (?<value>[\w+/=.~-]{12,}) (?<call>\()?"#,
+        r#"(?x) (?<name>[\w-]*(?i:key|auth|pass|passphrase|passwd|password|secret|token|bearer))
+        (?<between> (?: \\?["']?\]?\s*(?::\s*str\s*=|[:=,]) \s* | \ + ) \\?["']? )
+        (?<value>[\w+/=.~-]{12,}) (?<call>\()?"#,
     )
 });
 static URL: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://[^\s"'`\\\x80-\xff]+"#));
@@ -26,19 +28,47 @@ static BEFORE_INDEX: LazyLock<Regex> =
 
 /// Returns whether the value of an option or variable with this name is hidden on screens.
 pub(super) fn names_secret(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    let last = name.rsplit(['-', '_']).next().unwrap_or_default();
-    !name.contains([' ', '/']) && SECRET_NAMES.contains(&last)
+    let lower = name.to_ascii_lowercase();
+    let last = lower.rsplit(['-', '_']).next().unwrap_or_default();
+    let has_ending = SECRET_ENDINGS.iter().any(|word| last.ends_with(word));
+    !name.contains([' ', '/'])
+        && (has_ending || SECRET_NAMES.contains(&last) || name.ends_with("Key"))
+}
+
+/// Returns whether the word before a name's `key` or `token` makes it a credential.
+fn grants_access(kind: &str) -> bool {
+    SECRET_KEYS.iter().any(|word| kind.trim_end_matches(['-', '_']).ends_with(word))
 }
 
 /// Like [`names_secret`], without the keys that are usually harmless.
 fn names_credential(name: &str) -> bool {
     let lower = name.to_ascii_lowercase();
-    let Some(kind) = lower.strip_suffix("key") else {
-        return names_secret(name) || lower.ends_with("bearer");
-    };
-    let kind = kind.trim_end_matches(['-', '_']);
-    SECRET_KEYS.iter().any(|word| kind.ends_with(word))
+    match lower.strip_suffix("key") {
+        Some(kind) => grants_access(kind),
+        None => names_secret(name) || lower.ends_with("bearer"),
+    }
+}
+
+/// Returns whether a random value after this name, and the text `between` them, is a credential.
+fn is_credential(name: &str, between: &str, value: &str) -> bool {
+    let lower = name.to_ascii_lowercase();
+    let is_variable = name == name.to_ascii_uppercase();
+    let is_hex = value.bytes().all(|byte| byte.is_ascii_hexdigit());
+
+    if between.contains('=') {
+        // `JUDGE_KEY` is a credential, unless its value is a digest or a public key.
+        let is_named_key = is_variable && name.ends_with("_KEY") && !name.contains("PUB");
+        names_credential(name) || (is_named_key && !(is_hex && value.len() == 64))
+    } else if between.contains(':') {
+        // Tasks have a `secret`, vocabularies a `token`, and samples ids such as `scene_token`.
+        let is_id = lower.strip_suffix("token").is_some_and(|kind| is_hex && !grants_access(kind));
+        names_credential(name) && !is_id && !["secret", "token"].contains(&name)
+    } else {
+        // Prose and lists of arguments also have a word after a space or a comma.
+        let is_quoted = between.starts_with(['"', '\'']) && between.ends_with(['"', '\'']);
+        let is_label = name.starts_with('-') || is_variable || lower == "bearer";
+        names_credential(name) && (is_label || (is_quoted && name.contains('_')))
+    }
 }
 
 /// Returns whether a value has as many changes between digits, small letters and capitals as a
@@ -50,20 +80,21 @@ fn looks_random(value: &str) -> bool {
             || (first.is_ascii_lowercase() && next.is_ascii_uppercase())
     };
     let least = if symbols.iter().any(u8::is_ascii_digit) { 12 } else { 20 };
+    // Identifiers and versions consist of short parts.
     symbols.len() >= least
+        && value.split(['_', '-', '.', '~']).any(|part| part.len() >= 12)
         && symbols.array_windows().filter(is_change).count() * 5 >= symbols.len()
         && !is_placeholder(value)
+        && !is_address(value)
 }
 
 /// Returns the byte offset and the kind of a credential in code, settings or prose.
 pub(super) fn find(text: &str) -> Option<(usize, Kind)> {
     let named = NAMED_VALUE.captures_iter(text.as_bytes()).find_map(|found| {
-        let name = &text[found.name("name")?.range()];
-        let value = found.name("value")?.range();
-        let is_literal = found.name("call").is_none();
-        // Alone, this word is as often a token of a vocabulary, or the id of a sample.
-        let is_credential = name != "token" && names_credential(name);
-        (is_credential && is_literal && looks_random(&text[value.clone()])).then_some(value.start)
+        let part = |name| Some(&text[found.name(name)?.range()]);
+        let is_random = found.name("call").is_none() && looks_random(part("value")?);
+        let is_found = is_random && is_credential(part("name")?, part("between")?, part("value")?);
+        found.name("value").filter(|_| is_found).map(|value| value.start())
     });
     named.map(|at| (at, Kind::Value)).or_else(|| {
         let url = URL.find_iter(text.as_bytes()).find(|url| {
@@ -114,7 +145,8 @@ impl<'a> Url<'a> {
 /// Returns whether a password is more than a word such as `password` or `EMPTY`.
 fn is_real(password: &str) -> bool {
     let has_digit = password.contains(|c: char| c.is_ascii_digit());
-    !is_placeholder(password) && ((password.len() >= 8 && has_digit) || looks_random(password))
+    let is_chosen = password.len() >= 8 && has_digit && !is_address(password);
+    (is_chosen && !is_placeholder(password)) || looks_random(password)
 }
 
 /// Returns whether the URL of an operator's index or proxy grants access to it.
@@ -138,7 +170,7 @@ pub fn in_variable(name: &str, value: &str) -> bool {
     names_secret(name)
         || (is_proxy && value.contains('@'))
         || has_url_with_credential(value)
-        || tokens::find(value).next().is_some()
+        || tokens::find(value, Content::Source).next().is_some()
 }
 
 /// Returns whether a command gives a credential to an option or a variable. Here the place is certain,

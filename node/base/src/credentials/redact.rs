@@ -3,11 +3,12 @@
 //! This does not use a URL parser, because errors also quote URLs that are invalid.
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
 
-use ganglion_types::Hotkey;
+use regex::{Captures, Regex};
 
 use super::places::names_secret;
-use super::tokens;
+use super::{Content, is_address, tokens};
 
 const HIDDEN: &str = "***";
 
@@ -76,9 +77,17 @@ pub fn redact_urls(text: &str) -> Cow<'_, str> {
 #[must_use]
 pub fn redact_command(words: &[String]) -> Vec<String> {
     let mut is_value = false;
+    let mut is_user = false;
     let redact = |word: &String| {
         if word.is_empty() {
             return String::new();
+        }
+        let word = &*redact_members(word);
+        // As in `curl --user NAME:PASSWORD`.
+        if std::mem::replace(&mut is_user, matches!(word, "-u" | "--user"))
+            && let Some((name, _)) = word.split_once(':').filter(|_| !word.contains("://"))
+        {
+            return format!("{name}:{HIDDEN}");
         }
         let is_option = (word.starts_with('-') && !word.contains('=') && names_secret(word))
             || word.strip_suffix(':').is_some_and(names_secret)
@@ -98,15 +107,21 @@ pub fn redact_command(words: &[String]) -> Vec<String> {
     words.iter().map(redact).collect()
 }
 
-/// Returns whether a word is an SS58 address. A key in hexadecimal, which is longer, may be private.
-fn is_address(word: &str) -> bool {
-    word.len() == 48 && word.parse::<Hotkey>().is_ok()
+/// Redacts the values under secret names in an argument that is JSON.
+fn redact_members(word: &str) -> Cow<'_, str> {
+    static MEMBER: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"("([A-Za-z0-9_-]+)" *: *")([^"]+)"#).expect("the tests use this pattern")
+    });
+    MEMBER.replace_all(word, |found: &Captures<'_>| {
+        let is_secret = names_secret(&found[2]) && !is_address(&found[3]);
+        format!("{}{}", &found[1], if is_secret { HIDDEN } else { &found[3] })
+    })
 }
 
 fn redact_tokens(text: &str) -> String {
     let mut shown = String::new();
     let mut from = 0;
-    for token in tokens::find(text) {
+    for token in tokens::find(text, Content::Source) {
         shown.extend([&text[from..token.start], HIDDEN]);
         from = token.end;
     }
@@ -144,6 +159,9 @@ mod tests {
             ("sh|-c|m --token  S", "sh|-c|m --token  ***"),
             ("m|-H|Authorization: Bearer S", "m|-H|Authorization: Bearer ***"),
             ("m|-H|x-api-key: S", "m|-H|x-api-key: ***"),
+            ("env|DB_PASS=S|m|--accessToken|S", "env|DB_PASS=***|m|--accessToken|***"),
+            ("m|--user|bob:S|-u|m.py", "m|--user|bob:***|-u|m.py"),
+            (r#"m|{"api_key": "S", "n": "a"}"#, r#"m|{"api_key": "***", "n": "a"}"#),
             ("m|--key-file|f|--max-tokens=5", "m|--key-file|f|--max-tokens=5"),
         ] {
             let words: Vec<String> = command.split('|').map(str::to_owned).collect();

@@ -21,7 +21,6 @@ fn tokens() -> Vec<String> {
         format!("sk-proj-{}", invented(150)),
         format!("sk-ant-api03-{}AA", invented(93)),
         format!("sk-or-v1-{}", hex(64)),
-        format!("AKIA{}", invented(16).to_uppercase()),
         format!("AIza{}", invented(35)),
         format!("ghp_{}", invented(36)),
         format!("github_pat_{}_{}", invented(22), invented(59)),
@@ -35,7 +34,8 @@ fn tokens() -> Vec<String> {
 #[test]
 fn a_token_is_found_in_any_text_and_hidden_in_any_command() {
     for token in tokens() {
-        for text in [format!("x = '{token}'"), format!(r#"{{"log": "done\n{token}"}}"#)] {
+        for before in ["x = '", r#"{"log": "done\n"#, "${KEY:-", "token-", r"C:\"] {
+            let text = format!("{before}{token}");
             assert_eq!(
                 find(&text, Content::Data).map(|(_, kind)| kind),
                 Some(Kind::Token),
@@ -55,6 +55,13 @@ fn source_also_has_values_urls_and_phrases() {
         (format!("client = Judge(api_key='{}')", hex(32)), Kind::Value),
         (format!("os.environ[\"JUDGE_TOKEN\"] = \"{value}\""), Kind::Value),
         (format!("apiKey: {value}"), Kind::Value),
+        (format!("login(token=\"{value}\")"), Kind::Value),
+        (format!("WANDB_KEY=\"{}\"", hex(40)), Kind::Value),
+        (format!("{{\"clientSecret\":\"{value}\"}}"), Kind::Value),
+        (format!("os.getenv('judge_api_key', '{value}')"), Kind::Value),
+        (format!("ENV JUDGE_TOKEN {value}"), Kind::Value),
+        (format!("?AWSAccessKeyId=AKIA{}", invented(16).to_uppercase()), Kind::Token),
+        (concat!("-----BEGIN RSA PRIVATE", "\n KEY----- is a header").into(), Kind::PrivateKey),
         (format!("validator = \"python3 v.py --api-key {value}\""), Kind::Value),
         (format!("miner = ['m', '--token', '{value}']"), Kind::Value),
         (format!("headers = {{'Authorization': 'Bearer {value}'}}"), Kind::Value),
@@ -74,6 +81,11 @@ fn ordinary_code_and_data_have_none() {
     let list = bip39::Language::English.word_list().join(" ");
     for text in [
         "api_key = os.environ['OPENAI_API_KEY']; token = tokenizer.eos_token_id_v2",
+        "secret = sha256_of_task_v2; isinstance(auth, _BedrockSigV4Auth)",
+        "The secret argon2id0sha256x hash; \"google-auth\": \"1.0.0-beta.2a3b4c5\"",
+        "example.org/auth v0.0.0-20230101000000-a1b2c3d4e5f6 h1:",
+        &format!("PRIZE_TOKEN = '0x{}'; ACCOUNT_KEY = '{ADDRESS}'", hex(40)),
+        &format!(r#"{{"secret": "{digest}", "sample_token": "{}"}}"#, hex(32)),
         "password = readPasswordFromTheKeyRing(name)",
         "python3 v.py --api-key $JUDGE_KEY --token YOUR_TOKEN_GOES_HERE_1",
         "git clone https://user:password@example.org/a; https://user:${TOKEN}@index.test",
@@ -93,6 +105,12 @@ fn ordinary_code_and_data_have_none() {
     ] {
         assert_eq!(find(text, Content::Source), None, "{text:.200}");
     }
+}
+
+#[test]
+fn a_whole_private_key_is_found_even_in_data() {
+    let text = format!(r#"{{"text": "-----BEGIN PRIVATE {}\n{}"}}"#, "KEY-----", invented(64));
+    assert_eq!(find(&text, Content::Data).map(|(_, kind)| kind), Some(Kind::PrivateKey));
 }
 
 #[test]

@@ -9,20 +9,22 @@ use leakguard::detectors::{
 };
 use regex::bytes::Regex;
 
-use super::{is_placeholder, pattern};
+use super::{Content, is_placeholder, pattern};
 
 /// The library's rules. `OpenAiKey` also covers the many providers that use the prefix `sk-`.
-const DETECTORS: [&dyn Detector; 9] = [
-    &AwsAccessKey,
+const DETECTORS: [&dyn Detector; 7] = [
     &DiscordToken,
     &GitHubToken,
     &GoogleApiKey,
-    &Jwt,
     &OpenAiKey,
     &SlackToken,
     &StripeKey,
     &TelegramToken,
 ];
+/// The rules that data sets are exempt from, because signed links and web pages have such strings.
+const OUTSIDE_DATA: [&dyn Detector; 2] = [&AwsAccessKey, &Jwt];
+/// How far into a run of Base64 characters a token can follow a hyphen, as in `token-hf_...`.
+const LABEL_BYTES_MAX: usize = 24;
 
 /// The tokens that the library lacks: Ganglion's own API keys, and those of model hubs, model
 /// providers and package indexes.
@@ -40,23 +42,29 @@ static CANDIDATE: LazyLock<Regex> = LazyLock::new(|| pattern(r"[\w.:-]{20,}"));
 /// PEM files, Bittensor's key files and Ganglion's own.
 static PRIVATE_KEY: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
-        r#"(?x) -----BEGIN[\ A-Z0-9]*PRIVATE\ ?KEY[\ A-Z]*----- | "secretPhrase"\s*:\s*" | "secretSeed"\s*:\s*"0x
+        r#"(?x) (?<pem>-----BEGIN[\sA-Z0-9]*PRIVATE\s*KEY[\ A-Z]*-----) | "secretPhrase"\s*:\s*" | "secretSeed"\s*:\s*"0x
         | "type"\s*:\s*"(?:hot|cold)key"(?s:.)*?"kdf" | "kdf"(?s:.)*?"type"\s*:\s*"(?:hot|cold)key""#,
     )
 });
+
+/// What follows the header of a key, and not a mention of that header.
+static PEM_BODY: LazyLock<Regex> = LazyLock::new(|| pattern(r"\A(?s:.){0,128}?[A-Za-z0-9+/]{40}"));
 
 static WORDS: LazyLock<Regex> = LazyLock::new(|| pattern(r"\b[a-z]{3,8}(?: [a-z]{3,8}){11,}\b"));
 const PHRASE_WORDS: [usize; 5] = [12, 15, 18, 21, 24];
 
 /// Returns the byte ranges of the tokens in `text`, in order.
-pub(super) fn find(text: &str) -> impl Iterator<Item = Range<usize>> {
-    CANDIDATE.find_iter(text.as_bytes()).filter_map(|run| {
+pub(super) fn find(text: &str, content: Content) -> impl Iterator<Item = Range<usize>> {
+    let more = if content == Content::Data { &[][..] } else { &OUTSIDE_DATA };
+    CANDIDATE.find_iter(text.as_bytes()).filter_map(move |run| {
         // In a JSON string or a string literal, a token can follow `\n`.
-        let start = run.start() + usize::from(text[..run.start()].ends_with('\\'));
+        let (before, from) = text.split_at(run.start());
+        let is_escape = before.ends_with('\\') && from.starts_with(['n', 'r', 't']);
+        let start = run.start() + usize::from(is_escape);
         let run = &text[start..run.end()];
 
         let mut matches = Vec::new();
-        DETECTORS.iter().for_each(|detector| detector.detect(run, &mut matches));
+        DETECTORS.iter().chain(more).for_each(|detector| detector.detect(run, &mut matches));
         let found = matches.iter().map(|found| found.start..found.end);
         let found = found.chain(OTHERS.find_iter(run.as_bytes()).map(|found| found.range()));
         found.map(|at| start + at.start..start + at.end).find(|at| is_token(text, start, at))
@@ -66,7 +74,10 @@ pub(super) fn find(text: &str) -> impl Iterator<Item = Range<usize>> {
 /// Rules out slugs such as `sk-learn-compatible-estimator`, peptides, and pieces of Base64.
 fn is_token(text: &str, run_start: usize, at: &Range<usize>) -> bool {
     let token = &text[at.clone()];
-    let begins_word = at.start == run_start || text[..at.start].ends_with(['.', ':']);
+    let label = &text[run_start..at.start];
+    let begins_word = label.is_empty()
+        || label.ends_with(['.', ':'])
+        || (label.ends_with('-') && label.len() <= LABEL_BYTES_MAX);
     let is_in_base64 = token.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && (text[..at.start].ends_with(['+', '/']) || text[at.end..].starts_with(['+', '/']));
 
@@ -77,8 +88,12 @@ fn is_token(text: &str, run_start: usize, at: &Range<usize>) -> bool {
     begins_word && !is_in_base64 && longest.len() >= 12 && classes >= 2 && !is_placeholder(token)
 }
 
-pub(super) fn private_key(text: &str) -> Option<usize> {
-    PRIVATE_KEY.find(text.as_bytes()).map(|found| found.start())
+pub(super) fn private_key(text: &str, content: Content) -> Option<usize> {
+    let is_mention = |header: regex::bytes::Match<'_>| {
+        content == Content::Data && !PEM_BODY.is_match(&text.as_bytes()[header.end()..])
+    };
+    let mut all = PRIVATE_KEY.captures_iter(text.as_bytes());
+    Some(all.find(|found| !found.name("pem").is_some_and(is_mention))?.get(0)?.start())
 }
 
 /// Finds a BIP-39 phrase with a valid checksum. One in sixteen runs of twelve such words has one by

@@ -73,6 +73,20 @@ impl Project {
         Ok(Selection { files: listing.files, left_out: listing.left_out })
     }
 
+    /// Lists the files that [`select`](Self::select) would, without judging them. This is for a
+    /// package that was received, which a newer rule for credentials must not affect.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn list(&self, dir: &Path) -> Option<Vec<String>> {
+        let filter = self.lenient_filter(dir)?;
+        Some(list_files(dir, usize::MAX, &|path, is_dir| filter.packs(path, is_dir)).ok()?.files)
+    }
+
+    fn lenient_filter(&self, dir: &Path) -> Option<Filter> {
+        let needed = self.requirements.iter().flat_map(|file| requirements::local_paths(dir, file));
+        self.filter(dir, needed.flatten().collect()).ok()
+    }
+
     fn filter(&self, dir: &Path, needed: Vec<String>) -> Result<Filter, PackageError> {
         let compile = |patterns: &[String]| {
             Patterns::new(patterns).map_err(|error| PackageError::Content(error.to_string()))
@@ -96,9 +110,7 @@ impl Project {
     #[doc(hidden)]
     #[must_use]
     pub fn sources(&self, dir: &Path, entries_max: usize) -> Option<Vec<String>> {
-        let needed = self.requirements.iter().flat_map(|file| requirements::local_paths(dir, file));
-        let filter = self.filter(dir, needed.flatten().collect()).ok()?;
-
+        let filter = self.lenient_filter(dir)?;
         let is_wanted = |path: &str, is_dir: bool| {
             if is_dir {
                 let dir = dir.join(path);

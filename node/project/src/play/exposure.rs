@@ -76,7 +76,7 @@ impl Exposure {
         let needed: Vec<String> = needed.flatten().collect();
         let commands = [&project.validator, &project.miner, &project.runner];
 
-        let mut files = project.select(&dir).map(|selection| selection.files).unwrap_or_default();
+        let mut files = project.list(&dir).unwrap_or_default();
         files.retain(|name| {
             let path = Path::new(name);
             let mut programs = commands.iter().filter_map(|words| words.first());

@@ -151,6 +151,7 @@ enum StartFailure {
     MissingSdk,
     MissingModule,
     ModelServer,
+    Denied,
     MissingFile,
     Timeout,
     Unknown,
@@ -172,6 +173,8 @@ impl StartFailure {
             Self::MissingModule
         } else if reason.contains("the server") || words.any(|word| word == "reference") {
             Self::ModelServer
+        } else if reason.contains("Permission denied") {
+            Self::Denied
         } else if reason.contains("No such file") {
             Self::MissingFile
         } else if reason.contains(&format!("{NO_ANSWER} hello")) {
@@ -201,6 +204,10 @@ pub fn start_hint(reason: &str) -> &'static str {
             "In a project, add it to `requirements`, and set install = true in testnet.toml. \
              Otherwise, install the missing package for the Python that the command runs, or \
              activate the virtual environment that has it."
+        }
+        StartFailure::Denied => {
+            "Check the file's permissions. A confined worker reads only its project and what \
+             --package-path names."
         }
         StartFailure::ModelServer => {
             "Check the node's url: start that server first, or let the testnet run it as a \

@@ -75,6 +75,11 @@ impl Persisted {
         Digest::from_hex(self.last_run.as_ref()?)
     }
 
+    /// Returns the hex digests of the packages that ran under an earlier release.
+    pub(super) fn kept_packages(&self) -> &[String] {
+        self.kept.as_ref().map_or(&[], |kept| &kept.packages)
+    }
+
     /// Returns the variables that a package gets beyond those of the settings.
     pub(super) fn kept_variables(&self, digest: &Digest) -> Vec<String> {
         let kept = self.kept.iter().filter(|kept| kept.packages.contains(&digest.to_hex()));
@@ -278,9 +283,9 @@ impl Packages {
         let site = Site { cache: shared_cache(&self.0.home, &id.digest), ..Site::at(&dir) };
         let mut kept = lock(&self.0.local).persisted.kept_variables(&id.digest);
         let mut host = self.0.host.clone();
-        let withheld = host.allowed.variables().withheld();
-        kept.retain(|name| withheld.contains(name));
+        let notable = host.allowed.variables().notable();
         host.allowed.pass_variables(&kept);
+        kept.retain(|name| notable.contains(name));
 
         let installed = prepare(&project, &host, &site, &mut Logged(Instant::now())).await?;
         let installed = Arc::new(installed);

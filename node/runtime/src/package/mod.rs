@@ -236,6 +236,7 @@ impl Packages {
             progress: &local.progress,
             last_run: local.persisted.last_run(),
             consented: &local.persisted.consented,
+            kept: local.persisted.kept_packages(),
             trials: &local.trials,
             can_confine: self.0.can_confine,
             confines_all: self.0.host.allowed.confines_all(),

@@ -105,10 +105,10 @@ impl ApiArgs {
         self.typed.0
     }
 
-    /// Returns a client if the user selected a node or the default node has ever been started. Used
+    /// Returns a client if the user selected a node or the default or only node has ever been started. Used
     /// by commands that also work offline.
     pub(crate) fn known_client(&self, global: &Global) -> Option<Result<Client, Failure>> {
-        let was_started = || http::announced(&global.home().node(&self.node).ok()?);
+        let was_started = || http::announced(&self.local_config(global)?.data_dir);
         (self.is_given() || was_started().is_some()).then(|| self.client(global))
     }
 

@@ -33,7 +33,7 @@ fn not_chosen(message: impl Into<String>, nodes: &[LocalNode]) -> Failure {
     })
 }
 
-pub(super) fn no_such_node(global: &Global, name: &str) -> Failure {
+pub(crate) fn no_such_node(global: &Global, name: &str) -> Failure {
     let message = format!("there is no node {name:?} in {}", global.home().nodes().display());
     not_chosen(message, &local_nodes::all(global))
 }
@@ -95,7 +95,7 @@ pub(super) fn require_own_answer(config: &Config, address: SocketAddr) -> Result
     };
     let own = LocalNode::new(String::new(), config.clone(), manifest::load(&config.manifest).ok());
     if own.subnet.is_some_and(|subnet| subnet.to_hex() == status.subnet)
-        && own.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey)
+        && own.hotkey().is_some_and(|hotkey| hotkey.to_string() == status.hotkey)
     {
         return Ok(());
     }

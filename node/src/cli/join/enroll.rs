@@ -293,21 +293,26 @@ impl Enrollment {
 
         let mut assumed = Vec::new();
         if let Some(stake) = self.args.stake
-            && account(client, &row.coldkey)?.is_some_and(|account| account.nonce > 0)
+            && let Some(account) = account(client, &row.coldkey)?
+            // Stake that has come and gone took two operations.
+            && account.nonce > u64::from(row.stake_rao == row.delegated_rao)
         {
             assumed.push((Flag::Stake, of_registration(&stake.to_string(), Some(&row)), "stake"));
         }
         if let Some(path) = &self.args.submit
             && submit::latest(client, &self.hotkey)?.is_some()
+            && let Ok(digest) = submit::digest_of(client, path)
         {
-            assumed.push((Flag::Submit, submit::digest_of(client, path)?, "submit"));
+            assumed.push((Flag::Submit, digest, "submit"));
         }
         if let Some(name) = &self.args.name
             && self.published_name(client)?.is_some()
         {
             assumed.push((Flag::Name, of_registration(name, Some(&row)), "record set name"));
         }
-        if let Some(name) = &self.args.track {
+        if let Some(name) = &self.args.track
+            && row.nonce > 0
+        {
             assumed.push((Flag::Track, of_registration(name, Some(&row)), "set-track"));
         }
 

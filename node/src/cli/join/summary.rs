@@ -111,8 +111,15 @@ pub(super) fn ledger_rows(
             listed.map(|row| format!("uid {} {} {}%", row.uid, short(&row.hotkey), percent(row))),
         );
         details.extend(seat_conditions(client));
-    } else if let Some(largest) = members.first() {
-        validators += &format!("; the largest has {}%", percent(largest));
+    } else {
+        let mut stakes = std::collections::BTreeMap::<&str, u128>::new();
+        for row in &members {
+            *stakes.entry(&row.coldkey).or_default() += u128::from(row.stake_rao.0);
+        }
+        if let Some(largest) = stakes.into_values().max() {
+            let percent = largest * 100 / u128::from(total.0.max(1));
+            validators += &format!("; the largest coldkey has {percent}%");
+        }
     }
     let mut rows = vec![
         ("schedule", schedule),

@@ -79,6 +79,12 @@ pub(crate) fn load_manifest(config: &Config) -> Result<Manifest, Failure> {
 }
 
 fn show(global: &Global, config: &Config) -> Result<(), Failure> {
+    if let Ok(name) = config.data_dir.strip_prefix(global.home().nodes())
+        && name != std::path::Path::new(crate::cli::join::nodes::DEFAULT_NAME)
+        && !config.data_dir.exists()
+    {
+        return Err(crate::cli::common::node_choice::no_such_node(global, &name.to_string_lossy()));
+    }
     let data_dir = config.data_dir.display().to_string();
     let settings: Vec<Shown> = config.shown().iter().map(redacted).collect();
     if global.json {

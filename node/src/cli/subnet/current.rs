@@ -20,10 +20,19 @@ pub(crate) struct Current {
 
 impl Current {
     /// Queries a running node of this subnet, falling back to the manifest's genesis values.
-    pub(super) fn of(global: &Global, api: &ApiArgs, manifest: &Manifest) -> Self {
-        let in_force = api.known_client(global).map(|client| Self::in_force(&client?, manifest));
+    pub(super) fn of(global: &Global, api: &ApiArgs, manifest: &Manifest) -> Result<Self, Failure> {
+        let client = match api.known_client(global) {
+            Some(Err(failure))
+                if api.is_given()
+                    && !failure.has_code(crate::diagnostics::Code::NODE_NOT_STARTED) =>
+            {
+                return Err(failure);
+            }
+            client => client,
+        };
+        let in_force = client.map(|client| Self::in_force(&client?, manifest));
         match in_force {
-            Some(Ok(Some(view))) => return view,
+            Some(Ok(Some(view))) => return Ok(view),
             Some(Ok(None)) if api.is_given() => {
                 output::note("Note: the node belongs to another subnet; showing genesis values.");
             }
@@ -32,7 +41,7 @@ impl Current {
             }
             _ => {}
         }
-        Self::at_genesis(manifest)
+        Ok(Self::at_genesis(manifest))
     }
 
     pub(super) fn at_genesis(manifest: &Manifest) -> Self {

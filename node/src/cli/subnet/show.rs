@@ -26,7 +26,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     })?;
     let manifest = crate::cli::join::manifest_in(&given)?;
     let committee = Committee::at_genesis(&manifest);
-    let current = Current::of(global, &args.api, &manifest);
+    let current = Current::of(global, &args.api, &manifest)?;
     let when = current.when();
     if global.json {
         safety::note_verdict(&current, &when, safety::Audience::Validators);

@@ -25,6 +25,8 @@ struct Contest {
     _validator: Node,
     founder: Ganglion,
     line: String,
+    /// The package is unconfined, so only consent to its digest covers it.
+    digest: String,
     home: Ganglion,
 }
 
@@ -45,7 +47,9 @@ impl Contest {
 
         let worker = words("--package-worker validator --sandbox-command env");
         let (_, api) = Node::init(&founder, "v", "default", &worker);
-        let validator = Node::run(&founder, "default", &api, &["--allow-code", "all"]);
+        let params = ganglion::manifest::parse("s.toml", &easy).unwrap().task.params.unwrap();
+        let digest = ganglion_types::package::PackageId::of(&params).unwrap().digest.to_hex();
+        let validator = Node::run(&founder, "default", &api, &["--allow-code", &digest]);
         validator.until("its API", |node| node.epoch().is_some());
         let line = founder.ok(&["subnet", "invite"]).trim().to_owned();
 
@@ -53,7 +57,7 @@ impl Contest {
         for name in ["good", "broken", "poison"] {
             home.file(name, &format!("{name}\n"), 0o644);
         }
-        Self { _validator: validator, founder, line, home }
+        Self { _validator: validator, founder, line, digest, home }
     }
 
     fn join(&self, flags: &str) -> Command {
@@ -116,10 +120,15 @@ fn submit_plays_a_round_only_with_consent_and_asks_only_on_a_terminal() {
     assert_notes(&untested, "`ganglion dev --once --submission broken`");
 
     contest.home.ok(&["package", "allow", "--all"]);
+    assert_notes(&contest.run("submit good --dry-run"), "Not tested: you have not yet allowed");
+    contest.home.ok(&["package", "allow", &contest.digest]);
     assert_notes(&contest.run("submit good --dry-run"), "Tested: good");
     assert!(!contest.run("submit broken --dry-run --skip-test").err.contains("test round"));
     let scorer_fails = contest.run("submit poison --dry-run");
     assert_notes(&scorer_fails, "Not tested: the validator's score failed");
+
+    let script = contest.run("submit broken --no-password");
+    assert!(script.code == 1 && script.err.contains("add --yes"), "{script:?}");
 
     let mut declined = contest.on_terminal("submit broken");
     declined.answer(QUESTION, "");
@@ -142,7 +151,8 @@ fn submit_plays_a_round_only_with_consent_and_asks_only_on_a_terminal() {
 #[test]
 fn join_tests_an_entry_before_it_registers() {
     let contest = Contest::start(PATIENT);
-    let (node, _) = contest.logged(contest.join("--allow-code all"), "This node observes");
+    let (node, _) = contest
+        .logged(contest.join(&format!("--allow-code {}", contest.digest)), "This node observes");
     contest.until_fetched();
     drop(node);
     contest.home.ok(&words("keys new --role coldkey --name c --no-password"));
@@ -231,7 +241,10 @@ fn a_terminal_follows_an_entry_that_is_submitted_after_a_plain_join() {
     assert!(!contest.log().contains("Your entry"), "{}", contest.log());
     drop(node);
 
-    let (_node, log) = contest.logged(contest.join("--submit broken --allow-code all"), "Joined.");
+    let (_node, log) = contest.logged(
+        contest.join(&format!("--submit broken --allow-code {}", contest.digest)),
+        "Joined.",
+    );
     assert!(log.contains("have had their trial") && !log.contains("Preparing"), "{log}");
 }
 

@@ -77,6 +77,8 @@ pub(super) struct PolicyInputs<'a> {
     pub(super) last_run: Option<Digest>,
     /// Hex digests of the current and the former package, if they had consent while in force.
     pub(super) consented: &'a [String],
+    /// Hex digests of the packages that have seen a test set's hidden files, and may depend on them.
+    pub(super) kept: &'a [String],
     /// The outcomes of test rounds, by revision.
     pub(super) trials: &'a BTreeMap<u64, Trial>,
     /// Whether a package that declares `confined` runs confined on this machine.
@@ -184,17 +186,23 @@ impl PolicyInputs<'_> {
     }
 
     /// Returns the test set for the scorer of the package `id`, which must be in force.
-    fn test_data(&self, id: Option<PackageId>) -> Result<Option<&TestData>, Launch> {
+    fn test_data(&self, id: Option<PackageId>) -> Result<Option<TestData>, Launch> {
         match (self.data_problem(id), self.data) {
             (Some(why), _) => Err(Launch::Refuse(why)),
             (_, Data::Loading) => Err(Launch::Wait("the test data is being read".into())),
-            (_, Data::Ready(data)) => Ok(Some(data)),
+            (_, Data::Ready(data)) => {
+                let is_kept = id.is_some_and(|id| self.kept.contains(&id.digest.to_hex()));
+                Ok(Some(TestData {
+                    links: data.links.clone().filter(|_| !is_kept),
+                    ..data.clone()
+                }))
+            }
             (_, Data::None | Data::Failed(_)) => Ok(None),
         }
     }
 
     /// The operator's own scorer must draw tasks as the package's does, if that has one.
-    fn own_test_data(&self, current: Option<PackageId>) -> Result<Option<&TestData>, Launch> {
+    fn own_test_data(&self, current: Option<PackageId>) -> Result<Option<TestData>, Launch> {
         let Some(id) = current else { return self.test_data(None) };
         match self.progress(id).and_then(|progress| progress.project.as_ref()) {
             None if self.has_data() => Err(Launch::Wait(BEING_FETCHED.into())),
@@ -228,7 +236,7 @@ impl PolicyInputs<'_> {
         let needs_data = role == Role::Validator && self.asks_for_data(id);
         let data = if needs_data { self.test_data(Some(id))? } else { None };
 
-        installed.program(role, self.worker_dir, data).map(Arc::new).ok_or_else(|| {
+        installed.program(role, self.worker_dir, data.as_ref()).map(Arc::new).ok_or_else(|| {
             Launch::Refuse(format!(
                 "the subnet's package has no program for a {}. Set `worker_command` instead of \
                  `package_worker`",
@@ -291,7 +299,7 @@ impl PolicyInputs<'_> {
                     _ => String::new(),
                 };
                 match if is_validator { self.own_test_data(current) } else { Ok(None) } {
-                    Ok(data) => program.data = data.cloned(),
+                    Ok(data) => program.data = data,
                     Err(instead) => return instead,
                 }
                 Launch::Run(Arc::new(program))

@@ -68,6 +68,7 @@ impl Case {
             progress: &self.progress,
             last_run: Some(id(1).digest),
             consented: &[],
+            kept: &[],
             trials: &self.trials,
             can_confine: true,
             confines_all: false,
@@ -252,4 +253,15 @@ fn with_marking_an_own_scorer_gets_no_set_that_nothing_pins() {
 
     own.rules.marking = Some(ganglion_types::Marking::for_batch(4));
     assert_matches!(own.launch(), Launch::Refuse(why) if why.contains("remove `test_data`"));
+}
+
+#[test]
+fn only_a_package_that_has_seen_a_sets_hidden_files_still_sees_them() {
+    let case = Case::new(&[Consent::All]);
+    let links = Some("/links".into());
+    let data = TestData { path: "/set".into(), links, key: Some([1; 32]), withholds_texts: true };
+    let (data, kept) = (Data::Ready(data), [id(3).digest.to_hex()]);
+    let policy = PolicyInputs { data: &data, kept: &kept, ..case.at(5, VALIDATOR) };
+    let has_links = |number| policy.test_data(Some(id(number))).ok()??.links;
+    assert_eq!([3, 4].map(|number| has_links(number).is_some()), [false, true]);
 }
