@@ -282,7 +282,7 @@ fn a_node_of_this_machine_is_found_by_its_directory() {
 
     let manifest = ganglion::manifest::render(world.view.state().manifest());
     std::fs::write(dir.join("subnet.toml"), manifest).unwrap();
-    ganglion.add_key(ganglion::keys::KeyKind::Hotkey, "default", &crate::support::world::key(0));
+    ganglion.add_key(ganglion::keys::KeyKind::Hotkey, "default", &crate::support::world::hot(0));
     assert_eq!(ganglion.json(&["status", "--node", "mine"])["epoch"], 0);
     assert_eq!(ganglion.json(&["status"])["epoch"], 0, "the only node needs no name");
 }

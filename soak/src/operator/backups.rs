@@ -36,6 +36,15 @@ fn reports_damage(ended: &Ended) -> bool {
     ended.stderr.contains("data is damaged")
 }
 
+/// Requires that `backup` failed exactly if it reported damage.
+fn written(ended: Ended) -> anyhow::Result<Ended> {
+    if !reports_damage(&ended) {
+        return ended.success();
+    }
+    anyhow::ensure!(!ended.succeeded, "`backup` reported damage, and still succeeded");
+    Ok(ended)
+}
+
 /// Copies a stream, and stalls for several epochs while the writer is blocked on the full pipe.
 fn read_slowly(mut from: io::PipeReader, mut to: File) -> io::Result<u64> {
     for _ in 0..3 {
@@ -57,9 +66,8 @@ impl Operator {
     fn write_backup(&mut self, node: usize, backup: &Backup) -> anyhow::Result<Ended> {
         let name = self.name(node);
         let nightly = format!("backups/{name}.backup");
-        let ended = self
-            .attempt(&format!("backup --node {name} --out {nightly} --force"), None)?
-            .success()?;
+        let line = format!("backup --node {name} --out {nightly} --force");
+        let ended = written(self.attempt(&line, None)?)?;
         fs::copy(self.path(&nightly), self.path(&backup.file))?;
         if !reports_damage(&ended) {
             self.sites[node].undamaged.clone_from(&backup.file);
@@ -95,7 +103,7 @@ impl Operator {
         let (reader, writer) = io::pipe()?;
         let reading = thread::spawn(|| read_slowly(reader, file));
         let line = format!("backup --node {} --out -", self.name(node));
-        let ended = self.attempt(&line, Some(writer.into()))?.success()?;
+        let ended = written(self.attempt(&line, Some(writer.into()))?)?;
         reading.join().map_err(|_| anyhow!("the backup's reader panicked"))??;
 
         self.keep_backup(node, &backup, &ended);

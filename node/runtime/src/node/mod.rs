@@ -294,8 +294,7 @@ async fn assemble(
     let (driver, mailbox) = Driver::channel();
     let (job_sender, job_receiver) = mpsc::channel(jobs::JOBS_MAX);
     let reader = SharedReader::new(store.reader().clone());
-    let waits_after_restart = ganglion_config::internal::waits_after_restart(&config);
-    let identity = Who { waits_after_restart, ..parts::identity(&hotkey, behaviour) };
+    let identity = parts::configured_identity(&config, &hotkey, behaviour);
     let restored = restore_participant(&store, recovered, state, &manifest, identity.clone())?;
     show_forks(&view, restored.forks);
     let host = parts::host(&config, store, &network, &view, record_receiver, job_sender);

@@ -224,6 +224,12 @@ pub(super) fn identity(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
     }
 }
 
+/// Like [`identity`], without the wait after a restart if the node is a testnet's.
+pub(super) fn configured_identity(config: &Config, hotkey: &KeyPair, behaviour: Behaviour) -> Who {
+    let waits_after_restart = ganglion_config::internal::waits_after_restart(config);
+    Who { waits_after_restart, ..identity(hotkey, behaviour) }
+}
+
 /// Builds the HTTP context, as yet without the API token and the state of background tasks.
 pub(super) fn context(
     config: &Config,

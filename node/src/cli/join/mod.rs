@@ -10,6 +10,7 @@ pub(crate) mod args;
 pub(crate) mod commands;
 pub(crate) mod enroll;
 mod entry;
+mod flag_steps;
 pub(crate) mod keys;
 pub(crate) mod nodes;
 mod once;
@@ -244,6 +245,18 @@ fn require_payer(global: &Global, args: &JoinArgs, coldkey: &Coldkey) -> Result<
     Ok(())
 }
 
+/// Records what the node is meant to do, and the surroundings that a later start needs.
+fn remember_intent(args: &JoinArgs, config: &Config, role: Option<Role>) -> Result<(), Failure> {
+    let dir = &config.data_dir;
+    if let Some(role) = role {
+        intended_role::write(dir, role)?;
+    }
+    ganglion_config::internal::intend_track(dir, args.track.as_deref())?;
+    ganglion_worker::internal::remember_interpreter(dir)?;
+    crate::service::directory::remember(config)?;
+    Ok(())
+}
+
 /// Creates any missing keys and the data directory. `node.toml` is written last, and marks the
 /// setup as complete.
 pub(crate) fn prepare(
@@ -313,12 +326,7 @@ pub(crate) fn prepare(
         let text = manifest::render(manifest);
         files::write_atomic(&dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     }
-    if let Some(role) = role {
-        intended_role::write(&dir, role)?;
-    }
-    ganglion_config::internal::intend_track(&dir, args.track.as_deref())?;
-    ganglion_worker::internal::remember_interpreter(&dir)?;
-    crate::service::directory::remember(&config)?;
+    remember_intent(args, &config, role)?;
 
     // After a relaunch, the parent subnet's peers and checkpoint do not apply to the successor.
     if invitation.subnet == subnet {

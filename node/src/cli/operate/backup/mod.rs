@@ -154,20 +154,23 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
         kept: kept.map(|path| path.display().to_string()),
     };
     report.print(global)?;
-    if report.damage.is_empty() {
-        return Ok(());
-    }
-    // A script must not replace a good backup with this one.
-    Err(Failure::check(Code::DAMAGED, "the backup was written, but it is damaged").with_hint(
-        format!(
-            "Keep your earlier backups. Stop the node, run `ganglion recover {}`, start it, let it \
-         fetch what it lost, and back up again.",
-            args.node.flag()
-        ),
-    ))
+    report.require_undamaged(&args.node)
 }
 
 impl Report {
+    /// Fails after damage, so that a script does not replace a good backup with this one.
+    fn require_undamaged(&self, node: &NodeArgs) -> Result<(), Failure> {
+        if self.damage.is_empty() {
+            return Ok(());
+        }
+        let failure = Failure::check(Code::DAMAGED, "the backup was written, but it is damaged");
+        Err(failure.with_hint(format!(
+            "Keep your earlier backups. Stop the node, run `ganglion recover {}`, start it, let it \
+             fetch what it lost, and back up again.",
+            node.flag()
+        )))
+    }
+
     fn print(&self, global: &Global) -> Result<(), Failure> {
         if !self.unsettled.is_empty() {
             let names = self.unsettled.join(", ");
