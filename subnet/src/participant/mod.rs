@@ -359,7 +359,13 @@ impl Participant {
 
     fn status(&self) -> proto::Status {
         let mut status = self.ctx.status(self.divergence.forked());
-        if self.signing.vouching.doubt().is_some() || self.signing.is_behind_record(&self.ctx) {
+        // A peer that catches up from a node that still waits must not vouch for it in turn.
+        let waits_alone =
+            !self.signing.may_sign(&self.ctx) && self.signing.next_check_alone(&self.ctx).is_some();
+        if self.signing.vouching.doubt().is_some()
+            || self.signing.is_behind_record(&self.ctx)
+            || waits_alone
+        {
             mark_doubtful(&mut status);
         }
         status

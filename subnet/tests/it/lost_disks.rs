@@ -87,12 +87,18 @@ fn a_sole_validator_waits_for_a_peer_after_a_restart_but_not_for_ever() {
 
 #[test]
 fn a_sole_validator_on_an_old_disk_learns_the_later_epochs_from_a_late_peer() {
-    let mut cluster = stopped(1, &[100]);
-    start_from(&mut cluster, 0, 3, None);
-    cluster.run_until(RESTART_WAIT_MS - 5_000, |_| false);
-    cluster.start(1);
-    assert!(cluster.run_to_epoch(&[0, 1], LAST + 2, 20 * EPOCH_MS));
-    cluster.assert_one_cut_per_epoch();
+    // A miner that is further behind connects at once, and must not echo the validator's word.
+    for behind in [None, Some(0), Some(1)] {
+        let mut cluster = stopped(1, &[100]);
+        start_from(&mut cluster, 0, 3, None);
+        behind.into_iter().for_each(|last| start_from(&mut cluster, 2, last, None));
+        cluster.run_until(RESTART_WAIT_MS - 5_000, |_| false);
+        assert!(cluster.host(0).sent_epochs.is_empty(), "{behind:?}");
+
+        cluster.start(1);
+        assert!(cluster.run_to_epoch(&[0, 1], LAST + 2, 20 * EPOCH_MS));
+        cluster.assert_one_cut_per_epoch();
+    }
 }
 
 #[test]
