@@ -13,6 +13,8 @@ from tests.harness.checks import progress, wait_for
 
 # How much longer than the rules promise a notification may take, on a busy machine.
 GRACE_SECONDS = 120
+# Alertmanager keeps a resolved group for up to this long, which the drill cannot shorten.
+GROUP_CLEANUP_SECONDS = 30
 
 
 def comes_true(probe: Callable[[], object], seconds: float = GRACE_SECONDS) -> bool:
@@ -81,6 +83,9 @@ class Exercise:
         remaining = list(incidents)
         while remaining:
             incident = remaining.pop(0)
+            if len(incident.paged) > 1:
+                # In a group that is left over, one page could leave between two nodes' alerts.
+                time.sleep(GROUP_CLEANUP_SECONDS)
             began = self.begin(incident.name)
             judged_from = began
             with incident.fault(self.subnet):
