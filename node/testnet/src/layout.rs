@@ -3,7 +3,7 @@
 //! ```text
 //! testnet/             a ganglion home: `ganglion --home testnet keys list` works
 //! ├── testnet.json     the nodes and their process ids
-//! ├── created          the names and addresses of the nodes, noted as each is created
+//! ├── created          the nodes and packages that the testnet has created, and may remove
 //! ├── .gitignore       keeps the keys out of version control
 //! ├── lock             locked while `testnet up` runs
 //! ├── control.sock     the control socket

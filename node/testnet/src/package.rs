@@ -56,7 +56,10 @@ impl PackageSource {
         layout: &Layout,
         manifest: &mut Manifest,
     ) -> Result<(), SetupError> {
-        let saved = Packed::of(&self.dir).and_then(|all| all.save(layout.dir()).map(|_| all.id()));
+        let saved = Packed::of(&self.dir).and_then(|all| {
+            layout.note_package(&all.id().digest)?;
+            all.save(layout.dir()).map(|_| all.id())
+        });
         let id = saved.map_err(|error| match error {
             PackageError::File(error) => SetupError::File(error),
             PackageError::Project(problems) => SetupError::Manifest(problems),

@@ -12,6 +12,7 @@ use ganglion_config::keys::{KeyFile, KeyKind};
 use ganglion_config::{manifest, package};
 use ganglion_project::internal::{LOCAL_LINKS, workspaces};
 use ganglion_services::internal::prizes::referee_key_copy;
+use ganglion_types::Digest;
 use ganglion_types::package::PackageId;
 
 use crate::layout::{GITIGNORE, GITIGNORE_TEXT, Layout};
@@ -50,10 +51,17 @@ impl Layout {
         }
     }
 
-    /// Notes that the testnet has created a node. The state file would miss it if this process were
-    /// killed during the setup.
+    /// Notes that the testnet has created a node. The state file would miss it if the setup failed.
     pub(crate) fn note_created(&self, node: &NodeRecord) -> Result<(), FileError> {
-        let line = format!("{} {} {}\n", node.name, node.hotkey, node.coldkey);
+        self.note(&format!("{} {} {}\n", node.name, node.hotkey, node.coldkey))
+    }
+
+    /// Notes that the testnet has saved a package, which no manifest names yet.
+    pub(crate) fn note_package(&self, digest: &Digest) -> Result<(), FileError> {
+        self.note(&format!("{}\n", digest.to_hex()))
+    }
+
+    fn note(&self, line: &str) -> Result<(), FileError> {
         let file = fs::OpenOptions::new().create(true).append(true).open(self.created());
         file.and_then(|mut file| file.write_all(line.as_bytes())).map_err(|source| FileError::Io {
             verb: "write",
@@ -68,9 +76,8 @@ impl Layout {
     }
 
     /// Returns the name, the hotkey and the coldkey of each node that the testnet has created.
-    fn own_nodes(&self, state: Option<&State>) -> Vec<[String; 3]> {
-        let text = files::read_text(&self.created(), CREATED_BYTES_MAX).unwrap_or_default();
-        let noted = text.lines().filter_map(|line| {
+    fn own_nodes(&self, notes: &str, state: Option<&State>) -> Vec<[String; 3]> {
+        let noted = notes.lines().filter_map(|line| {
             line.split(' ').map(String::from).collect::<Vec<_>>().try_into().ok()
         });
         let listed = state.into_iter().flat_map(|state| &state.nodes);
@@ -81,10 +88,11 @@ impl Layout {
 
     fn own_files(&self) -> Vec<PathBuf> {
         let state = State::read(self).ok().flatten();
+        let notes = files::read_text(&self.created(), CREATED_BYTES_MAX).unwrap_or_default();
         let home = self.home();
         let mut own = Vec::new();
 
-        for [name, hotkey, coldkey] in self.own_nodes(state.as_ref()) {
+        for [name, hotkey, coldkey] in self.own_nodes(&notes, state.as_ref()) {
             // The user may have replaced a key since.
             for (kind, address) in [(KeyKind::Hotkey, hotkey), (KeyKind::Coldkey, coldkey)] {
                 let is_own =
@@ -95,14 +103,22 @@ impl Layout {
             own.extend(self.files_of(&name));
         }
 
+        let mut packages: Vec<Digest> = notes.lines().filter_map(Digest::from_hex).collect();
         if let Ok(manifest) = manifest::load(&self.manifest()) {
             let id = manifest.task.params.as_ref().and_then(PackageId::of);
-            own.extend(id.map(|id| package::saved_archive(self.dir(), &id.digest)));
+            packages.extend(id.map(|id| id.digest));
             let subnet = manifest.subnet_id().to_hex();
             own.push(self.dir().join("subtensor").join(&subnet));
             own.extend(named(&self.dir().join("operations"), &subnet[..16], ""));
         }
 
+        own.extend(packages.iter().map(|digest| package::saved_archive(self.dir(), digest)));
+        // These only link to the workspaces.
+        own.extend(
+            named(&self.dir().join("packages"), "", ".cache")
+                .into_iter()
+                .filter(|it| it.is_symlink()),
+        );
         own.extend(named(&self.logs(), "service-", ".log"));
         own.extend(workspaces(self.dir()));
         own.extend(crate::prometheus::paths(self).filter(|path| path.is_file()));
@@ -218,6 +234,11 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let layout = testnet(dir.path());
         create(&layout, "a").unwrap();
+        let archive = package::saved_archive(layout.dir(), &Digest::ZERO);
+        fs::create_dir(archive.with_file_name("")).unwrap();
+        fs::write(&archive, "").unwrap();
+        std::os::unix::fs::symlink("gone", archive.with_extension("cache")).unwrap();
+        layout.note_package(&Digest::ZERO).unwrap();
         assert_eq!(layout.purge().unwrap(), [""; 0].map(PathBuf::from));
         assert!(!layout.dir().exists());
     }

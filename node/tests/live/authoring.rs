@@ -372,6 +372,10 @@ fn a_confined_project_gets_a_variable_only_if_it_is_named() {
     }
     assert!(hidden.code == 0 && hidden.out.contains("strong"), "{hidden:?}");
     assert_ne!(dev(&["--package-env", "JUDGE_KEY"]).code, 0);
+
+    edit(&home, "wine/multiply.sh", search, "echo \"KeyError: 'JUDGE_KEY'\" >&2; exit 1");
+    let missing = dev(&[]);
+    assert!(missing.err.contains("--package-env"), "{missing:?}");
 }
 
 #[test]
@@ -394,6 +398,7 @@ fn a_command_reaches_only_the_node_that_it_names() {
     }
     assert_fails(&home, &format!("metagraph --node {stopped}"), "another node does");
     assert_fails(&home, "submit wine/multiply.sh", "several subnets");
+    assert_fails(&home, "dev --once -- true", "several subnets");
 
     let id = node.get("/v1/status").unwrap()["subnet"].as_str().unwrap().to_owned();
     assert_eq!(json_of(&home, &format!("status --node subnet-{id:.8}"))["name"], "beer");
@@ -463,6 +468,24 @@ fn code_and_tracks_are_played_proposed_and_undone_together() {
     });
     json_of(&home, "review --undo 1");
     node.until("the return", |node| in_force(node).as_ref() == Some(&before));
+}
+
+#[test]
+fn proposing_code_keeps_a_param_whose_revision_is_decided() {
+    let home = project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
+    let api = format!("127.0.0.1:{}", free_port());
+    let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
+    json_of(&home, &format!("{LAUNCH} --yes {flags}"));
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until_epoch(1);
+
+    json_of(&home, "subnet revise --param factor=7");
+    edit(&home, "wine/multiply.sh", "fault=$1", "fault=$1 # new");
+    let proposed = run(&home, "propose wine --yes");
+    assert!(proposed.code == 0 && proposed.err.contains("changed them: factor"), "{proposed:?}");
+    let revisions = node.get("/v1/revisions").unwrap()["revisions"].take();
+    assert_eq!(revisions[1]["task_params"]["factor"], 7, "{revisions}");
 }
 
 #[test]

@@ -152,6 +152,7 @@ enum StartFailure {
     MissingModule,
     ModelServer,
     Denied,
+    MissingVariable,
     MissingFile,
     Timeout,
     Unknown,
@@ -171,6 +172,8 @@ impl StartFailure {
             Self::MissingSdk
         } else if reason.contains("No module named") {
             Self::MissingModule
+        } else if names_variable(reason) {
+            Self::MissingVariable
         } else if reason.contains("the server") || words.any(|word| word == "reference") {
             Self::ModelServer
         } else if reason.contains("Permission denied") {
@@ -183,6 +186,13 @@ impl StartFailure {
             Self::Unknown
         }
     }
+}
+
+/// Returns whether a worker's error is about an environment variable, as Python's and most clients' are.
+fn names_variable(reason: &str) -> bool {
+    let key = reason.split_once("KeyError: '").and_then(|(_, rest)| rest.split('\'').next());
+    let is_variable = |key: &str| key.contains('_') && !key.contains(char::is_lowercase);
+    key.is_some_and(is_variable) || reason.contains("environment variable")
 }
 
 /// Returns a hint for a worker that failed to start with the message `reason`.
@@ -204,6 +214,10 @@ pub fn start_hint(reason: &str) -> &'static str {
             "In a project, add it to `requirements`, and set install = true in testnet.toml. \
              Otherwise, install the missing package for the Python that the command runs, or \
              activate the virtual environment that has it."
+        }
+        StartFailure::MissingVariable => {
+            "Set that variable. A confined worker gets it only if --package-env, or the setting \
+             `package_env`, names it."
         }
         StartFailure::Denied => {
             "Check the file's permissions. A confined worker reads only its project and what \
@@ -235,7 +249,9 @@ pub fn with_package_hint(failure: Failure) -> Failure {
     let reason = diagnostics_of(&failure).first().map_or("", |first| &first.sentence);
     let hint = match StartFailure::of(reason) {
         _ if !is_in_code => return failure,
-        StartFailure::OldPython | StartFailure::CudaAsRoot => start_hint(reason),
+        StartFailure::OldPython | StartFailure::CudaAsRoot | StartFailure::MissingVariable => {
+            start_hint(reason)
+        }
         _ if reason.contains("Connection refused") => {
             "Start the server that it connects to, or correct that address."
         }

@@ -41,7 +41,9 @@ pub(crate) fn no_such_node(global: &Global, name: &str) -> Failure {
 /// Returns the node that stands in for a missing default node, if the home has one.
 pub(super) fn only_node(global: &Global) -> Result<Option<String>, Failure> {
     let mut nodes = local_nodes::all(global);
-    if nodes.len() > 1 {
+    // `join` gives such a name only beside a default node of another subnet, which is now lost.
+    let is_second = |node: &LocalNode| node.subnet.is_some_and(|id| fallback_name(id) == node.name);
+    if nodes.len() > 1 || nodes.iter().any(is_second) {
         return Err(no_such_node(global, DEFAULT_NAME));
     }
     Ok(nodes.pop().map(|node| node.name))

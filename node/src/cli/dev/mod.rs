@@ -161,8 +161,11 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
         .with_hint("Omit --test-data, or use it in a project with a testnet.toml."));
     }
 
-    let api =
-        if uses_node { own_subnet::select_node(global, &args.api, &dir) } else { args.api.clone() };
+    let api = if uses_node {
+        own_subnet::select_node(global, &args.api, &dir)?
+    } else {
+        args.api.clone()
+    };
     let node = if uses_node { api.local_config(global) } else { None };
     let host = Host::resolve(&args.host, global.home().path(), node.as_ref())?;
     let session = Session { global, args, api, dir, host, uses_node, leaders: Leaders::default() };

@@ -8,6 +8,8 @@ use ganglion_types::Manifest;
 
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::local_nodes::{self, LocalNode};
+use crate::cli::common::node_choice;
+use crate::cli::exit::Failure;
 use crate::cli::launch::public;
 use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::{Global, output};
@@ -40,16 +42,19 @@ impl OwnSubnet {
 }
 
 /// Returns the node to use in `dir`. Unless the user has named one, a running node of the project's
-/// subnet replaces a default node of another subnet.
-pub(super) fn select_node(global: &Global, api: &ApiArgs, dir: &Path) -> ApiArgs {
+/// subnet replaces a default node of another subnet. If `dir` names no subnet, the user must choose.
+pub(super) fn select_node(global: &Global, api: &ApiArgs, dir: &Path) -> Result<ApiArgs, Failure> {
     if api.is_given() || api.is_typed() {
-        return api.clone();
+        return Ok(api.clone());
     }
     let tested = tested::file_in(dir).and_then(|file| Tested::load(&file).ok());
     let own = OwnSubnet::of(dir, tested.as_ref());
+    if own.launched.is_none() && own.task.is_none() {
+        return node_choice::among_subnets(global, api);
+    }
     let fits = |genesis: &Manifest| own.fits(&genesis.subnet_id().to_hex(), genesis);
     let default = api.local_config(global).and_then(|it| manifest::load(&it.manifest).ok());
-    let Some(other) = default.filter(|genesis| !fits(genesis)) else { return api.clone() };
+    let Some(other) = default.filter(|genesis| !fits(genesis)) else { return Ok(api.clone()) };
 
     let is_usable = |node: &LocalNode| {
         node.manifest.as_ref().is_some_and(fits)
@@ -61,11 +66,11 @@ pub(super) fn select_node(global: &Global, api: &ApiArgs, dir: &Path) -> ApiArgs
              project's node, or add your miner to testnet.toml as a [[node]].",
             line(&other.name)
         ));
-        return api.clone();
+        return Ok(api.clone());
     };
     output::note(&format!(
         "Using the node {}, which is in this project's subnet.",
         line(&node.name)
     ));
-    api.with_node(node.name)
+    Ok(api.with_node(node.name))
 }

@@ -73,7 +73,7 @@ pub(crate) fn load_manifest(config: &Config) -> Result<Manifest, Failure> {
         }
         failure.with_hint(
             "Choose an existing node with --node, or create one with `ganglion join` or \
-             `ganglion init`.",
+             `ganglion init`. If its data was lost, see docs/recovery/lost-disk.md.",
         )
     })
 }

@@ -77,8 +77,10 @@ pub(crate) fn run(global: &Global, args: &RestoreArgs) -> Result<(), Failure> {
             .with_hint("Run this command as that user."));
     }
     files::create_private_dir(&dir)?;
-    let lock = DirectoryLock::acquire(&dir).map_err(NodeError::from)?;
+    // A running node has data, and the advice for a locked directory would be to stop it.
+    let lock = DirectoryLock::acquire(&dir);
     require_unused(&dir)?;
+    let lock = lock.map_err(NodeError::from)?;
     let staging = dir.join(STAGING);
     // An interrupted restore may have left it.
     let _ = fs::remove_dir_all(&staging);
@@ -99,7 +101,8 @@ fn require_unused(dir: &Path) -> Result<(), Failure> {
     if names.any(|entry| is_data(&entry.file_name().to_string_lossy())) {
         let message = format!("{} already has a node's data", dir.display());
         return Err(Failure::input(Code::RESTORE_REFUSED, message).with_hint(
-            "Run `ganglion recover` if it is damaged, which keeps its slashing-protection data. Otherwise move it away first.",
+            "If the backup is another node's, name that with --node. Run `ganglion recover` if this one is \
+             damaged, which keeps its slashing-protection data. Otherwise move it away first.",
         ));
     }
     Ok(())

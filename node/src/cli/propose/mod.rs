@@ -13,6 +13,7 @@ use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, TaskParams};
 
 use self::merge::{Merge, Versions};
+use crate::api::types::RevisionRow;
 use crate::cli::dev::joined::Joined;
 use crate::cli::dev::lineup::Project;
 use crate::cli::dev::own_subnet::OwnSubnet;
@@ -31,9 +32,9 @@ use crate::units::show_ms;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Packs the project, and takes the task params that you have changed in its testnet.toml. The others
-stay as they are in force. It tries exactly these in a local run, as nodes will run them, with the
-subnet's limits, times and tracks. If that fails, nothing is signed. Your node must be running,
-because it serves the package to the others. Proposing also allows it to run that code.
+stay as they were last decided. It tries exactly these in a local run, as nodes will run them, with
+the subnet's limits, times and tracks. If that fails, nothing is signed. Your node must be
+running, because it serves the package to the others. Proposing also allows it to run that code.
 
 The other validators then run `ganglion review`. If you have changed the tracks in
 testnet.toml, this command says so, but proposes them only with --tracks. `ganglion subnet revise`
@@ -74,12 +75,13 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     pack::require_no_test_data(global, &project.dir, &project.packed)?;
     let node = Joined::running(global, &send.api)?;
     let launched = launched(&project, &node)?;
-    let current = node.manifest.task.params.clone().ok_or_else(task_params::no_task_params)?;
-    let mut merge = Merge::begin(&node.config.data_dir);
-    let params = params_of(args, &project, (&launched, &current), &mut merge)?;
+    let in_force = node.manifest.task.params.clone().ok_or_else(task_params::no_task_params)?;
 
     // A missing key should fail now, and not after a long local run.
     let voter = Voter::new(global, &args.sign)?;
+    let current = decided_params(&voter)?.unwrap_or(in_force);
+    let mut merge = Merge::begin(&node.config.data_dir);
+    let params = params_of(args, &project, (&launched, &current), &mut merge)?;
     let (tracks, tracks_text) = tracks_of(args, &project, (&launched, &voter), &mut merge)?;
     if !merge.kept.is_empty() {
         output::note(&format!(
@@ -154,6 +156,19 @@ fn launched(project: &Project, node: &Joined) -> Result<Manifest, Failure> {
             .with_hint("Select this project's node with --node."));
     }
     Ok(own.launched.map_or_else(|| crate::manifest::load(&node.config.manifest), Ok)?)
+}
+
+/// Returns the params of the last revision that is decided and will precede this proposal.
+fn decided_params(voter: &Voter<'_>) -> Result<Option<TaskParams>, Failure> {
+    let rows = voter.report.pending.revisions.iter().filter(|row| precedes(voter, row));
+    let all = rows.filter_map(|row| Some(((row.effective, row.id), row.task_params.as_ref()?)));
+    all.max_by_key(|(order, _)| *order).map(|(_, json)| task_params::from_json(json)).transpose()
+}
+
+fn precedes(voter: &Voter<'_>, row: &RevisionRow) -> bool {
+    let pending = &voter.report.pending;
+    let earliest = pending.epoch.saturating_add(pending.revision_delay).saturating_add(1);
+    row.decided_at.is_some() && row.effective <= earliest
 }
 
 fn params_of(
@@ -232,7 +247,7 @@ fn require_change(
             "Propose the code without --tracks. Once it is in force, repeat this command.",
         ),
         (false, false) => (
-            "nothing to propose: this code and these params are in force",
+            "nothing to propose: this code and these params are in force or decided",
             if tracks_text.is_empty() { "Edit the project first." } else { "Add --tracks." },
         ),
         _ => return Ok(()),
@@ -254,7 +269,8 @@ fn describe(
     let code = Diff::of(old, diff::of_packed(&project.packed)?).summary(9);
     let mut text = format!("code     {code}\nparams   {}", params_change(current, proposed, 9));
 
-    for row in voter.report.pending.revisions.iter().filter(|row| row.task_params.is_some()) {
+    let rivals = voter.report.pending.revisions.iter().filter(|row| !precedes(voter, row));
+    for row in rivals.filter(|row| row.task_params.is_some()) {
         text += &format!(
             "\nNote: revision {} also replaces the code and params, so one of the two will be lost.",
             row.id

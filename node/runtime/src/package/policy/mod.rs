@@ -350,10 +350,11 @@ impl PolicyInputs<'_> {
             format!("Revision {number} upgrades the subnet's package")
         };
         let text = format!(
-            "{change} in epoch {}, in about {}. {advice} `ganglion package download {:.12}`.",
+            "{change} in epoch {}, in about {}. {advice} `ganglion package download {:.12}{}`.",
             upgrade.from_epoch,
             approximate_duration(epochs.saturating_mul(schedule.epoch_ms)),
             upgrade.package.digest.to_hex(),
+            self.node_flag,
         );
         Some((level, text))
     }
