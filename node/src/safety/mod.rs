@@ -42,7 +42,8 @@ pub(crate) fn takeovers(manifest: &Manifest) -> Vec<String> {
     let total = u128::from(committee.total().get());
 
     let warning = |(coldkey, balance): &(Coldkey, Rao)| {
-        let (before, more) = (u128::from(stakes.get(coldkey)?.get()), u128::from(balance.get()));
+        let before = u128::from(stakes.get(coldkey)?.get());
+        let more = u128::from(balance.get());
         let gained = power(before + more, total + more);
         let gained = gained.filter(|gained| Some(*gained) != power(before, total))?;
         Some(format!(

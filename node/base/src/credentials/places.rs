@@ -94,7 +94,7 @@ pub(super) fn find(text: &str) -> Option<(usize, Kind)> {
         let part = |name| Some(&text[found.name(name)?.range()]);
         let is_random = found.name("call").is_none() && looks_random(part("value")?);
         let is_found = is_random && is_credential(part("name")?, part("between")?, part("value")?);
-        found.name("value").filter(|_| is_found).map(|value| value.start())
+        is_found.then_some(found.name("value")?.start())
     });
     named.map(|at| (at, Kind::Value)).or_else(|| {
         let url = URL.find_iter(text.as_bytes()).find(|url| {

@@ -85,7 +85,8 @@ pub fn redact_command(words: &[String]) -> Vec<String> {
         let word = &*redact_members(word);
         // As in `curl --user NAME:PASSWORD`.
         if std::mem::replace(&mut is_user, matches!(word, "-u" | "--user"))
-            && let Some((name, _)) = word.split_once(':').filter(|_| !word.contains("://"))
+            && !word.contains("://")
+            && let Some((name, _)) = word.split_once(':')
         {
             return format!("{name}:{HIDDEN}");
         }

@@ -165,7 +165,8 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
     }
     rewards::check_payee(args, &sender)?;
 
-    let (name, id) = (&sender.status.name, &sender.status.subnet);
+    let name = &sender.status.name;
+    let id = &sender.status.subnet;
     output::note(&format!("The subnet is {} ({id:.12}).", ganglion_base::text::line(name)));
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index, args)?;

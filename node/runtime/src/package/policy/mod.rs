@@ -193,7 +193,7 @@ impl PolicyInputs<'_> {
             (_, Data::Ready(data)) => {
                 let is_kept = id.is_some_and(|id| self.kept.contains(&id.digest.to_hex()));
                 Ok(Some(TestData {
-                    links: data.links.clone().filter(|_| !is_kept),
+                    links: if is_kept { None } else { data.links.clone() },
                     ..data.clone()
                 }))
             }
