@@ -41,7 +41,7 @@ class Monitoring:
         self.interval = 5 if factor == 1 else 2
         self.rules = subnet.root / "rules.yml"
         self.rules.write_text(shortened(RULES.read_text(), factor))
-        # Scrapes are not shortened as much, and a group's first page must still wait for all of them.
+        # Scrapes are shortened less, and a group's first page must still wait for all of them.
         routing = ALERTMANAGER.read_text()
         wait = max(setting(routing, "group_wait"), 3 * self.interval * factor)
         self.routing = re.sub(r"group_wait: \w+", f"group_wait: {wait}s", routing, count=1)
