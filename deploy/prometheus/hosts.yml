@@ -8,8 +8,6 @@ global:
 rule_files:
   - rules/ganglion.yml
   - heartbeat.yml
-  # Further alerts about single mechanisms, such as gossip and latency. Several of them fire for one cause.
-  # - rules/ganglion-extra.yml
 
 # Prometheus notifies nobody by itself. Start an Alertmanager with deploy/alertmanager/alertmanager.yml at this address.
 alerting:
@@ -24,7 +22,7 @@ scrape_configs:
       - {target_label: listed, replacement: "true"}
     static_configs:
       # Start each node with `--metrics ADDRESS:9780`. That listener serves only metrics and health checks, under
-      # any host name, so the API can stay on loopback. For 0.2.0 and older, scrape the API's IP address and port (7880).
+      # any host name, so the API can stay on loopback.
       # List the nodes of all subnets here. Alerts and dashboards show the `instance` label, so keep it unique.
       - targets: [127.0.0.1:9780]
         labels: {instance: v1}

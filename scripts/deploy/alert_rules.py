@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes the rules files, the PrometheusRule and docs/ALERTS.md from deploy/prometheus/alerts/.
+"""Writes the rules file, the PrometheusRules and docs/ALERTS.md from deploy/prometheus/alerts/.
 
 Each alert there has a name, a `runbook` in Markdown, and one of `rules` for each severity. A rule
 has `severity`, `expr`, `summary` and perhaps `for`. `per_subnet` marks one that names no node,
@@ -105,13 +105,13 @@ def rule(alert: Alert, source: dict[str, Any], snippets: dict[str, str]) -> dict
     }
 
 
-def group(name: str, alerts: list[Alert], *, is_default: bool) -> str:
+def group(alerts: list[Alert]) -> str:
     snippets = load("snippets")
-    text = f"groups:\n  - name: {name}\n    rules:\n"
+    text = "groups:\n  - name: ganglion\n    rules:\n"
     for alert in alerts:
         for source in alert["rules"]:
             made = rule(alert, source, snippets)
-            if is_default and not source.get("per_subnet"):
+            if not source.get("per_subnet"):
                 made["labels"]["subnet"] = SUBNET_LABEL
                 if source["severity"] == "critical":
                     made["labels"]["role"] = ROLE_LABEL
@@ -143,21 +143,13 @@ def sections(title: str, alerts: list[Alert]) -> str:
     return f"\n## {title}\n" + "".join(runbooks)
 
 
-def manual(pages: list[Alert], warnings: list[Alert], extra: list[Alert]) -> str:
-    info = [alert for alert in extra if alert["rules"][0]["severity"] == "info"]
-    others = [alert for alert in extra if alert not in info]
-    optional = (
-        "Optional alerts\n\nThese and the next section's are in `ganglion-extra.yml`. Many repeat a"
-        " default alert, some page, and none is inhibited, so expect several for one cause."
-    )
+def manual(pages: list[Alert], warnings: list[Alert]) -> str:
     return "".join(
         [
             (SOURCES / "introduction.md.in").read_text(),
             f"\n<!-- {NOTE} -->\n",
             sections("Critical", pages),
             sections("Warning", warnings),
-            sections(optional, others),
-            sections("Info", info),
         ]
     )
 
@@ -168,21 +160,19 @@ def resource(name: str, groups: str) -> str:
 
 def render() -> dict[str, str]:
     """Returns the text of each generated file, by its path."""
-    pages, warnings, extra = load("pages"), load("warnings"), load("extra")
-    names = [alert["alert"] for alert in pages + warnings + extra]
+    pages, warnings = load("pages"), load("warnings")
+    names = [alert["alert"] for alert in pages + warnings]
     if repeated := {name for name in names if names.count(name) > 1}:
         sys.exit(f"these alerts stand twice: {sorted(repeated)}")
 
-    default = group("ganglion", pages + warnings, is_default=True)
-    optional = group("ganglion-extra", extra, is_default=False)
+    rules = group(pages + warnings)
     heartbeat = (SOURCES.parent / "heartbeat.yml").read_text().partition("---\n")[2]
     components = "deploy/kustomize/components"
     return {
-        "deploy/prometheus/rules/ganglion.yml": HEADER + default,
-        "deploy/prometheus/rules/ganglion-extra.yml": HEADER + optional,
-        f"{components}/monitoring/prometheusrule.yaml": resource("ganglion", default),
+        "deploy/prometheus/rules/ganglion.yml": HEADER + rules,
+        f"{components}/monitoring/prometheusrule.yaml": resource("ganglion", rules),
         f"{components}/heartbeat/prometheusrule.yaml": resource("ganglion-heartbeat", heartbeat),
-        "docs/ALERTS.md": manual(pages, warnings, extra),
+        "docs/ALERTS.md": manual(pages, warnings),
     }
 
 

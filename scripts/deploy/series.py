@@ -60,7 +60,7 @@ def selectors():
                 if not found:
                     yield rule["alert"], None
                 for selector in found:
-                    yield rule["alert"], selector.replace(',subnet!=""', "")
+                    yield rule["alert"], selector
 
 
 def finite(data):

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Checks the optional alert rules, and those on a dead worker, against failures of real nodes.
+"""Checks the alert rules against failures of real nodes.
 
 Runs a subnet and a Prometheus on loopback, with the rules' waits and windows shortened. It causes a
-dead worker, a revision, a wrong manifest, a halt and a stranded node, and checks that the right
-alerts fire on the right nodes, name the right things, and resolve. drill/run.py checks whom the
-default rules page.
+dead worker, a wrong manifest, a halt and a stranded node, and checks that the right alerts fire on
+the right nodes, name the right things, and resolve. drill/run.py checks whom the rules page.
 
 Usage: live_alerts.py PATH_OF_GANGLION    needs prometheus on PATH; takes about three minutes
 """
@@ -22,19 +21,20 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from tests.harness import REPOSITORY
 from tests.harness.api import Api, free_port
-from tests.harness.checks import CheckError, require, until
+from tests.harness.checks import require, until
 from tests.harness.node import LocalNode
 from tests.harness.processes import Cli, Process, environment, stop
 from tests.harness.script import binary_argument, workspace
 
-RULE_FILES = ("ganglion.yml", "ganglion-extra.yml")
+RULES = REPOSITORY / "deploy/prometheus/rules/ganglion.yml"
 VALIDATORS = ("v0", "v1", "v2")
 NODES = (*VALIDATORS, "observer", "stranded", "foreign")
 # Longest wait for one condition, in seconds. An idle machine needs a third of it.
 LIMIT = 120
-HALT = ("GanglionStakeBelowQuorum", "GanglionEpochStalled", "GanglionValidatorMissing")
-SYNC = ("GanglionSyncStuck", "GanglionBehind")
-WORKER = ("GanglionWorkerRestarts", "GanglionWorkerDown", "GanglionWorkerFailing")
+# Stands for the node of an alert that is about the whole subnet.
+SUBNET = "the subnet"
+HALT = ("GanglionSubnetHalted",)
+WORKER = ("GanglionWorkerDown", "GanglionWorkerFailing")
 
 # A validator's worker that exits while the file named by its argument exists.
 WORKER_SOURCE = """
@@ -54,18 +54,10 @@ for line in sys.stdin:
 """
 
 
-def shipped_rules() -> dict[str, str]:
-    """The text of the default and the optional rules, by file name."""
-    return {
-        name: (REPOSITORY / "deploy/prometheus/rules" / name).read_text() for name in RULE_FILES
-    }
-
-
 def shortened(rules: str) -> str:
     """The rules with waits of seconds. Thresholds and labels stay as they are."""
     rules = re.sub(r"\bfor: \d+[mh]", "for: 4s", rules)
-    rules = re.sub(r"\[\d+[mh]\]", "[20s]", rules)
-    return rules.replace("> 300 + ", "> 5 + ")
+    return re.sub(r"\[\d+[mh]\]", "[20s]", rules)
 
 
 class Lab:
@@ -103,16 +95,15 @@ class Lab:
     def bootnode(self, name: str) -> str:
         return f"--bootnode {self.status(name)['listen'][0]}"
 
-    def start_prometheus(self, rules: dict[str, str], ports: dict[str, int]) -> None:
-        for name, text in rules.items():
-            (self.home / name).write_text(text)
+    def start_prometheus(self, rules: str, ports: dict[str, int]) -> None:
+        (self.home / RULES.name).write_text(rules)
         targets = [
             {"targets": [f"127.0.0.1:{port}"], "labels": {"instance": name}}
             for name, port in ports.items()
         ]
         config = {
             "global": {"scrape_interval": "2s", "evaluation_interval": "2s"},
-            "rule_files": list(rules),
+            "rule_files": [RULES.name],
             "scrape_configs": [{"job_name": "ganglion", "static_configs": targets}],
         }
         (self.home / "prometheus.yml").write_text(json.dumps(config))
@@ -120,13 +111,14 @@ class Lab:
         command.append(f"--web.listen-address={self.prometheus.address}")
         self.processes["prometheus"] = Process(command, self.home / "prometheus.log", cwd=self.home)
 
-    def firing(self, alert: str) -> dict[str, str]:
-        """The summaries of a firing alert, by node."""
+    def firing(self, alert: str, **labels: str) -> dict[str, str]:
+        """The summaries of a firing alert with these labels, by node."""
         alerts = self.prometheus.get("/api/v1/alerts")["data"]["alerts"]
+        wanted = labels | {"alertname": alert}
         return {
-            one["labels"]["instance"]: one["annotations"]["summary"]
+            one["labels"].get("instance", SUBNET): one["annotations"]["summary"]
             for one in alerts
-            if one["labels"]["alertname"] == alert and one["state"] == "firing"
+            if wanted.items() <= one["labels"].items() and one["state"] == "firing"
         }
 
     def until(self, claim: str, probe: Callable[[], object]) -> None:
@@ -167,69 +159,70 @@ def launch(lab: Lab) -> None:
         bootnode = "" if name == "v0" else lab.bootnode("v0")
         lab.init(name, f"--worker-command {worker} {bootnode}")
         lab.start(name)
-    rules = {name: shortened(text) for name, text in shipped_rules().items()}
-    lab.start_prometheus(rules, lab.api)
+    lab.start_prometheus(shortened(RULES.read_text()), lab.api)
     lab.until("epoch 5 is certified", lambda: bool(lab.status("v0")["epoch"] >= 5))
     head = lab.status("v0")
     # It joins from a snapshot, so it cannot give the first epochs to anybody.
     lab.init("observer", lab.bootnode("v0"))
     lab.start("observer", "--checkpoint", f"{head['epoch']}:{head['cut']}")
     lab.expect_all_online(*VALIDATORS, "observer")
-    lab.expect(HALT + SYNC + WORKER)
+    lab.expect(HALT + WORKER)
 
 
 def dead_worker(lab: Lab) -> None:
     (lab.home / "v0.dead").touch()
-    # One by one: restarts become too rare for the shortened window.
-    for alert in WORKER:
-        lab.expect((alert,), "v0")
+    lab.expect(WORKER, "v0")
     (lab.home / "v0.dead").unlink()
     lab.expect(WORKER)
 
 
-def revision_and_wrong_manifest(lab: Lab) -> None:
-    lab.ganglion("subnet revise --param code=v2 --coldkey owner --node v0")
-    lab.expect(("GanglionRevisionPending",), *VALIDATORS, "observer")
+def wrong_manifest(lab: Lab) -> None:
+    def warned() -> set[str]:
+        return set(lab.firing("GanglionNodeWarning", code="other_subnet"))
+
     manifest = (lab.home / "subnet.toml").read_text()
     (lab.home / "other.toml").write_text(manifest.replace('name = "alerts"', 'name = "other"'))
     lab.init("foreign", lab.bootnode("v0"), "other.toml")
     lab.start("foreign")
-    lab.expect(("GanglionOtherSubnet",), "foreign")
-    lab.expect(("GanglionPeersNone", *HALT[::2]))
+    lab.until("the node with the wrong manifest is warned", lambda: "foreign" in warned())
+    lab.expect(HALT)
     lab.stop("foreign")
-    lab.expect(("GanglionOtherSubnet", "GanglionRevisionPending"))
+    lab.until("no node is warned of another subnet", lambda: not warned())
 
 
 def halt(lab: Lab) -> None:
     uid = lab.status("v2")["uid"]
     lab.stop("v2")
-    lab.expect(HALT, "v0", "v1", "observer")
+    lab.until(
+        f"the halt names uid {uid} alone",
+        lambda: re.findall(r"uid (\d+)", lab.firing(*HALT).get(SUBNET, "")) == [str(uid)],
+    )
     # A node that starts during the halt has seen no epoch close.
     lab.stop("observer")
-    lab.expect(HALT, "v0", "v1")
     lab.start("observer")
-    lab.expect(HALT, "v0", "v1", "observer")
-    for alert in HALT[::2]:
-        for summary in lab.firing(alert).values():
-            if re.findall(r"uid (\d+)", summary) != [str(uid)]:
-                raise CheckError(f"{alert} does not name uid {uid} alone: {summary}")
-    print("          ", lab.firing(HALT[0])["observer"])
+    lab.until(
+        "a restarted node reports the halt",
+        lambda: any(one["code"] == "halted" for one in lab.status("observer")["notices"]),
+    )
     lab.start("v2")
     lab.expect_all_online(*VALIDATORS, "observer")
     lab.expect(HALT)
 
 
 def stranded(lab: Lab) -> None:
+    def is_unready() -> bool:
+        return "stranded" in lab.firing("GanglionNotReady")
+
     lab.stop(*VALIDATORS)
     lab.init("stranded", lab.bootnode("observer"))
     lab.start("stranded")
-    lab.expect(SYNC, "stranded")
-    # Only the node that is in step may judge the subnet.
-    lab.expect(HALT[:2], "observer")
+    lab.until("the stranded node is reported as not ready", is_unready)
+    lab.expect(HALT, SUBNET)
     for name in VALIDATORS:
         lab.start(name)
     lab.expect_all_online("observer", "stranded")
-    lab.expect(HALT + SYNC)
+    lab.until("the stranded node is ready", lambda: not is_unready())
+    lab.expect(HALT)
 
 
 def main(usage: str | None, nodes: tuple[str, ...], *scenarios: Callable[[Lab], None]) -> None:
@@ -243,4 +236,4 @@ def main(usage: str | None, nodes: tuple[str, ...], *scenarios: Callable[[Lab], 
 
 
 if __name__ == "__main__":
-    main(__doc__, NODES, launch, dead_worker, revision_and_wrong_manifest, halt, stranded)
+    main(__doc__, NODES, launch, dead_worker, wrong_manifest, halt, stranded)

@@ -245,43 +245,19 @@ def start_and_halt(timing: Timing) -> None:
 
 
 def alerts(timing: Timing) -> None:
-    steps = timing.steps
-    healthy: Node = {
-        **ledger(timing),
-        'role{role="validator"}': 1,
-        "agreement_rounds_total": steps(1, 0.01),
-        "rounds_void_total": 0,
-        "payout_uncounted_epochs_total": 0,
-    }
-    faulty: Node = {
-        **healthy,
-        "own_paid_rao_total": 0,
-        "agreement_rounds_total": steps(2, 0.01),
-        "rounds_void_total": steps(1, 0.3),
-    }
-    for name in ("epoch_certify", "execute", "store_sync"):
-        healthy |= timing.histogram(f"{name}_seconds", 0.1, 0.2)
-        faulty |= timing.histogram(f"{name}_seconds", 4, 5)
-    unpaid = ledger(timing) | {"emission_rao_total": 0}
-    contest = ledger(timing) | {"payout_uncounted_epochs_total": steps(1)}
+    healthy: Node = {**ledger(timing), 'role{role="validator"}': 1}
+    unpaid: Node = {**healthy, "own_paid_rao_total": 0}
     start = max(1800, 4 * timing.epoch)
     end = start + max(600, 2 * timing.epoch)
-    series = inputs(healthy, timing, end, "healthy") + inputs(faulty, timing, end, "faulty")
-    series += inputs(unpaid, timing, end, "unpaid")
-    # GanglionContestStalled needs all nodes of a subnet to agree.
-    for one in inputs(contest, timing, end, "contest"):
-        series.append(one | {"series": one["series"].replace('subnet="s"', 'subnet="contest"')})
-    names = ("RoundsHigh", "CertifySlow", "StoreSlow", "ExecuteSlow", "RoundsVoid", "NotEarning")
-    wanted = dict.fromkeys(names, 'instance="faulty"')
-    wanted |= {"NothingPaid": 'instance="unpaid"', "ContestStalled": 'subnet="contest"'}
-    cases = []
-    for name, label in wanted.items():
-        firing = f'ALERTS{{alertname="Ganglion{name}",alertstate="firing",'
-        elsewhere = f"count_over_time({firing}{label.replace('=', '!=')}}}[{end}s])"
-        cases.append(stays(f"{name} fires", f"{firing}{label}}}", 1, 0, start, end))
-        cases.append(gives(f"{name} fires nowhere else", elsewhere, end, {}))
-    claim = f"alerts hold with epochs of {timing.epoch} s"
-    check(claim, timing, series, cases, "ganglion.yml", "ganglion-extra.yml")
+    series = inputs(healthy, timing, end, "healthy") + inputs(unpaid, timing, end, "unpaid")
+
+    firing = 'ALERTS{alertname="GanglionNotEarning",alertstate="firing",instance="%s"}'
+    ever = f"count_over_time({firing % 'healthy'}[{end}s])"
+    cases = [
+        stays("an unpaid node is warned", firing % "unpaid", 1, 0, start, end),
+        gives("a paid node never is", ever, end, {}),
+    ]
+    check(f"alerts hold with epochs of {timing.epoch} s", timing, series, cases, "ganglion.yml")
 
 
 def pages(timing: Timing) -> None:

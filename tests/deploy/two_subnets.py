@@ -23,13 +23,12 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from tests.deploy.live_alerts import Lab, main, shipped_rules
+from tests.deploy.live_alerts import RULES, Lab, main
 from tests.harness import REPOSITORY
 from tests.harness.checks import require
 
 DASHBOARDS = REPOSITORY / "deploy/grafana/dashboards"
 OVERVIEW = DASHBOARDS / "overview.json"
-# With fewer than four nodes in a subnet, GanglionPeersLow would be pending.
 ROLES = ("validator", "miner", "observer-1", "observer-2")
 OLD, YOUNG = (tuple(f"{age}-{role}" for role in ROLES) for age in ("old", "young"))
 # The value of the subnet selector's entry "unknown".
@@ -96,7 +95,7 @@ def launch(lab: Lab) -> None:
     for nodes in (OLD, YOUNG):
         launch_subnet(lab, nodes)
         wait_for_epoch(lab, nodes, 5)
-    lab.start_prometheus(shipped_rules(), lab.metrics)
+    lab.start_prometheus(RULES.read_text(), lab.metrics)
     # Ratios per epoch mean little until several epochs are scraped.
     wait_for_epoch(lab, YOUNG, lab.status(YOUNG[0])["epoch"] + 8)
 
@@ -277,7 +276,7 @@ def node_down(lab: Lab) -> None:
 
 
 if __name__ == "__main__":
-    # On a busy disk, GanglionStoreSlow would rightly be pending. GanglionDiskLow needs 1 GiB free.
-    if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2 << 30:
+    # A busy disk would rightly raise the notice `lagging`, and under 2 GiB free `disk_low`.
+    if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 3 << 30:
         tempfile.tempdir = "/dev/shm"
     main(__doc__, OLD + YOUNG, launch, no_alerts, selectors, dashboards, overview, links, node_down)

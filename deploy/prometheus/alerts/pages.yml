@@ -274,12 +274,10 @@
 
 - alert: GanglionMemoryNearLimit
   rules:
-    # Older releases report only the node's own memory.
     - severity: critical
       for: 5m
       expr: |-
-        (1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_memory_budget_bytes{job="ganglion"} > 0.9
-        or ganglion_process_resident_memory_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9)
+        1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_memory_budget_bytes{job="ganglion"} > 0.9
         unless $node $is_spare
       summary: '{{ $value | humanizePercentage }} of the memory for {{ $labels.instance }} and its worker is in use'
   runbook: |
@@ -325,8 +323,10 @@
     failed here. It takes effect anyway. From then on, a validator does not score, and a miner keeps its previous program, whose
     answers may no longer fit. `ganglion status` gives the cause, and `ganglion package show` has the details.
 
-    If the fault is this machine's, such as a full disk or missing test data, correct it. `ganglion review --try NUMBER` repeats
-    the test. If it fails for the other validators too, vote to cancel the upgrade with `ganglion review --undo NUMBER`.
+    If the fault is this machine's, such as a full disk or missing test data, correct it. The new package may also lack an
+    environment variable, such as an API key. If you trust it with that, [name the variable in
+    `package_env`](guides/create-a-subnet.md#use-an-api-key), and restart the node. `ganglion review --try NUMBER` repeats the
+    test. If it fails for the other validators too, vote to cancel the upgrade with `ganglion review --undo NUMBER`.
 
 - alert: GanglionWorkNotCounted
   rules:

@@ -42,12 +42,15 @@
 - alert: GanglionNodeWarning
   rules:
     # The excluded notices have their own alerts, or ask nothing of this operator.
+    # So does `not_scoring`, unless it is about a single track, which neither the subnet's ratio nor the weights show.
     - severity: warning
       for: 10m
       expr: |-
         max without (level) (ganglion_notice_level{job="ganglion",level=~"warning|problem",
           code!~"clock_wrong|disk_blocked|halted|not_scoring|revision_pending|stake_concentrated",
-          code!~"uid_lost|upgrade_needs_consent|vote_wanted|wrong_hotkey"})
+          code!~"uid_lost|upgrade_needs_consent|vote_wanted|wrong_hotkey"}
+        or (ganglion_notice_level{job="ganglion",level="warning",code="not_scoring"}
+          unless $node (ganglion_stake_not_scoring_ratio{job="ganglion"} >= 0.5 or $lacks_weights)))
       summary: '{{ $labels.instance }} reports the notice {{ $labels.code }}'
   runbook: |
     The node reports a [notice](operating/notices.md), whose code is in the label `code`. `ganglion status` prints it with its
@@ -116,6 +119,16 @@
     `df -h` what is left. Remove other programs' files, grow the volume, or set `archive = false` so that [old epochs are
     pruned](operating/disk.md).
 
+- alert: GanglionStoreDamaged
+  rules:
+    - severity: warning
+      expr: ganglion_store_set_aside{job="ganglion"} > 0
+      summary: '{{ $labels.instance }} has quarantined {{ $value }} damaged parts of its data'
+  runbook: |
+    The node quarantined damaged data. It continues with rebuilt tables, but the disk may fail again. Check the disk with
+    `smartctl -a`, then stop the node and run `ganglion db verify`. If that fails, [repair the node](recovery/damaged-data.md)
+    with `ganglion recover`. Deleting `*.corrupt-*` from the data directory clears the alert.
+
 - alert: GanglionClockSkew
   rules:
     - severity: warning
@@ -137,6 +150,31 @@
     Over 100 epochs await anchoring, which does not affect the subnet. `ganglion anchor status` shows whether the chain is
     unreachable, fees exceed `anchor_fee_cap` or the account is empty. If it says that anchoring is parked, which means stopped
     until you act, fix the cause and run `ganglion anchor retry`.
+
+- alert: GanglionRegistryUnread
+  rules:
+    - severity: warning
+      for: 30m
+      expr: |-
+        increase(ganglion_registry_reads_total{job="ganglion",result="failed"}[1h]) > 0
+        unless $node increase(ganglion_registry_reads_total{job="ganglion",result="read"}[1h]) > 0
+      summary: '{{ $labels.instance }} cannot read the registry chain'
+  runbook: |
+    The node cannot read the chain from which the subnet takes its participants. The last imported list stays in force, so stake
+    and permits may become stale. `ganglion registry status` shows whether the `registry_rpc` node is down, serves another chain
+    or has an outdated runtime.
+
+- alert: GanglionRegistryDiffers
+  rules:
+    # A day is long enough for the warning to last until working hours.
+    - severity: warning
+      expr: increase(ganglion_registry_differs_total{job="ganglion"}[1d]) > 0
+      summary: "{{ $labels.instance }} read a registry that differs from the subnet's snapshot of the same block"
+  runbook: |
+    The participants that this node read from subtensor differ from those that the subnet imported at the same block. Either its
+    RPC node is wrong or validators with over 1/3 of stake reported false data. Query another RPC node with `ganglion registry
+    show --height`, using the block from `ganglion registry status`. If it matches the subnet, change `registry_rpc`. Otherwise
+    send both digests to the other operators.
 
 - alert: GanglionNotEarning
   rules:
@@ -174,6 +212,43 @@
     agreement means that its scores do not match the others', so compare the scorer's version, model and settings with theirs. Low
     coverage means that too few of its scores could be compared, so run `ganglion rounds`, and look for `not_marked`,
     `scorer_slow` and missing rounds. The measures are moving averages, so the factor recovers only gradually after a fix.
+
+- alert: GanglionMarkingSuspended
+  rules:
+    - severity: warning
+      for: 5m
+      per_subnet: true
+      expr: max by (job, subnet) ($in_subnet(ganglion_marking_suspended{job="ganglion"})) == 1
+      summary: 'In subnet {{ printf "%.12s" $labels.subnet }}, cross-marking is suspended, so no factor is applied'
+  runbook: |
+    Validators with half of the active stake or more fail cross-marking completely. The ledger takes that to mean that the check
+    does not work in this subnet, and penalises nobody, so copying weights pays again. `ganglion epoch show` shows which measure
+    fails. Either the validators run different scorers, the task cannot be scored repeatably, or `least_agreement` is too high.
+    Align the scorers, or revise the parameters with `ganglion subnet revise`.
+
+- alert: GanglionProbesSkipped
+  rules:
+    - severity: warning
+      for: 15m
+      expr: |-
+        (sum without (result) (increase(ganglion_probes_total{job="ganglion",result="skipped"}[1h])) >= 3)
+        > 0.5 * sum without (result) (increase(ganglion_probes_total{job="ganglion"}[1h]))
+      summary: '{{ $labels.instance }} skips most of its {{ $labels.source }} probes'
+  runbook: |
+    Most of the validator's test calls (probes) give no result, so miners can cheat users unnoticed. Check the reference model.
+    For source `audit`, also check that `audit_gateways` are reachable and share the validator's `audit_token_file`.
+
+- alert: GanglionGatewayBusy
+  rules:
+    - severity: warning
+      for: 10m
+      expr: |-
+        (sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="busy"}[10m])) >= 5)
+        > 0.1 * sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed|busy"}[10m]))
+      summary: 'The gateway {{ $labels.instance }} has no capacity for more than 10% of calls'
+  runbook: |
+    Over 10% of calls find no free capacity. Limit the heaviest users (`ganglion api-key list`), raise `gateway_queue_time` for
+    short bursts, or add miners.
 
 - alert: GanglionGatewayFailing
   rules:

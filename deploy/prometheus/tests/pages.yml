@@ -397,16 +397,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'ganglion_memory_budget_bytes{job="ganglion",instance="m"}', values: 1000x10}
-      - {series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="old"}', values: 1000x10}
       - {series: 'ganglion_memory_budget_bytes{job="ganglion",instance="roomy"}', values: 1000x10}
       - {series: 'ganglion_memory_budget_bytes{job="ganglion",instance="standby"}', values: 1000x10}
-      - {series: 'ganglion_process_resident_memory_bytes{job="ganglion",instance="m"}', values: 70x10}
-      - {series: 'ganglion_process_resident_memory_bytes{job="ganglion",instance="roomy"}', values: 70x10}
-      - {series: 'ganglion_process_memory_limit_bytes{job="ganglion",instance="roomy"}', values: 64000x10}
       - {series: 'ganglion_memory_available_bytes{job="ganglion",instance="m"}', values: 30x10}
       - {series: 'ganglion_memory_available_bytes{job="ganglion",instance="standby"}', values: 30x10}
       - {series: 'ganglion_memory_available_bytes{job="ganglion",instance="roomy"}', values: 150x10}
-      - {series: 'ganglion_process_resident_memory_bytes{job="ganglion",instance="old"}', values: 950x10}
       - {series: 'ganglion_role_intended{job="ganglion",instance="standby",role="standby"}', values: 1x10}
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="GanglionMemoryNearLimit", severity="critical", alertstate="firing"})
@@ -414,9 +409,7 @@ tests:
         exp_samples: []
       - expr: count by (instance) (ALERTS{alertname="GanglionMemoryNearLimit", severity="critical", alertstate="firing"})
         eval_time: 5m
-        exp_samples:
-          - {labels: '{instance="m"}', value: 1}
-          - {labels: '{instance="old"}', value: 1}
+        exp_samples: [{labels: '{instance="m"}', value: 1}]
   - name: Missing consent warns at once, and pages in the last hour
     interval: 1m
     input_series:

@@ -32,6 +32,23 @@ tests:
       - expr: count by (instance, code) (ALERTS{alertname="GanglionNodeWarning", severity="warning", alertstate="firing"})
         eval_time: 10m
         exp_samples: [{labels: '{instance="v",code="disk_low"}', value: 1}]
+  - name: A track that is not scored warns, while a whole subnet or validator that does not score has its own alert
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_notice_level{job="ganglion",instance="track",code="not_scoring",level="warning"}', values: 1x20}
+      - {series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="track"}', values: 0x20}
+      - {series: 'ganglion_notice_level{job="ganglion",instance="bystander",code="not_scoring",level="info"}', values: 1x20}
+      - {series: 'ganglion_notice_level{job="ganglion",instance="subnet",code="not_scoring",level="warning"}', values: 1x20}
+      - {series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="subnet"}', values: 0.5x20}
+      - {series: 'ganglion_notice_level{job="ganglion",instance="own",code="not_scoring",level="warning"}', values: 1x20}
+      - {series: 'ganglion_epoch_length_seconds{job="ganglion",instance="own"}', values: 10x20}
+      - {series: 'ganglion_scoring_limit_epochs{job="ganglion",instance="own"}', values: 6x20}
+      - {series: 'ganglion_epoch_certified_timestamp_seconds{job="ganglion",instance="own"}', values: 0+60x20}
+      - {series: 'ganglion_own_weights_certified_timestamp_seconds{job="ganglion",instance="own"}', values: 0x20}
+    promql_expr_test:
+      - expr: count by (instance, code) (ALERTS{alertname="GanglionNodeWarning", severity="warning", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{instance="track",code="not_scoring"}', value: 1}]
   - name: A subnet that does not score is reported once
     interval: 1m
     input_series:
@@ -346,3 +363,172 @@ tests:
       - expr: ALERTS{alertname="GanglionAnchorLag", alertstate="firing"}
         eval_time: 85m
         exp_samples: []
+  - name: GanglionStoreDamaged fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_store_set_aside{job="ganglion",instance="v1"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionStoreDamaged", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionStoreDamaged", alertstate="firing", job="ganglion", instance="v1",
+              severity="warning", subnet="unknown"}
+            value: 1
+  - name: GanglionStoreDamaged does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_store_set_aside{job="ganglion",instance="v1"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionStoreDamaged", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionRegistryDiffers fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_registry_differs_total{job="ganglion",instance="v1"}'
+        values: '0x10 1x50'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionRegistryDiffers", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionRegistryDiffers", alertstate="firing", job="ganglion",
+              instance="v1", severity="warning", subnet="unknown"}
+            value: 1
+  - name: GanglionRegistryDiffers does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_registry_differs_total{job="ganglion",instance="v1"}'
+        values: '3x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionRegistryDiffers", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionRegistryUnread fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_registry_reads_total{job="ganglion",instance="v1",result="failed"}'
+        values: '0+1x120'
+      - series: 'ganglion_registry_reads_total{job="ganglion",instance="v1",result="read"}'
+        values: '5x120'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionRegistryUnread", alertstate="firing"}
+        eval_time: 100m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionRegistryUnread", alertstate="firing", job="ganglion",
+              instance="v1", result="failed", severity="warning", subnet="unknown"}
+            value: 1
+  - name: GanglionRegistryUnread does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_registry_reads_total{job="ganglion",instance="v1",result="failed"}'
+        values: '0+1x120'
+      - series: 'ganglion_registry_reads_total{job="ganglion",instance="v1",result="read"}'
+        values: '5+1x120'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionRegistryUnread", alertstate="firing"}
+        eval_time: 100m
+        exp_samples: []
+  - name: GanglionGatewayBusy fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="ok"}'
+        values: '0+8x60'
+      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="busy"}'
+        values: '0+2x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionGatewayBusy", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionGatewayBusy", alertstate="firing", job="ganglion", instance="v1",
+              severity="warning", subnet="unknown"}
+            value: 1
+  - name: GanglionGatewayBusy does not fire for a small share or for key limits
+    interval: 1m
+    input_series:
+      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="ok"}'
+        values: '0+50x60'
+      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="busy"}'
+        values: '0+2x60'
+      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="rate_limited"}'
+        values: '0+50x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionGatewayBusy", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionGatewayBusy does not fire for two refusals on an idle gateway
+    interval: 1m
+    input_series:
+      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="ok"}'
+        values: '0x60'
+      - series: 'ganglion_gateway_requests_total{job="ganglion",instance="v1",route="chat",result="busy"}'
+        values: '0x18 0+1x2 2x38'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionGatewayBusy", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionProbesSkipped fires for audit probes while own probes pass
+    interval: 1m
+    input_series:
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="own",result="passed"}'
+        values: '0+9x60'
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="own",result="skipped"}'
+        values: '0x60'
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="audit",result="passed"}'
+        values: '0x60'
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="audit",result="skipped"}'
+        values: '0+3x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionProbesSkipped", alertstate="firing"}
+        eval_time: 30m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionProbesSkipped", alertstate="firing", job="ganglion", instance="v1",
+              source="audit", severity="warning", subnet="unknown"}
+            value: 1
+  - name: GanglionProbesSkipped does not fire while most probes give a result
+    interval: 1m
+    input_series:
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="audit",result="passed"}'
+        values: '0+1x60'
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="audit",result="rejected"}'
+        values: '0+2x60'
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="audit",result="skipped"}'
+        values: '0+2x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionProbesSkipped", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: GanglionProbesSkipped does not fire for one skipped probe
+    interval: 1m
+    input_series:
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="audit",result="passed"}'
+        values: '0x60'
+      - series: 'ganglion_probes_total{job="ganglion",instance="v1",source="audit",result="skipped"}'
+        values: '0x5 1x54'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionProbesSkipped", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+  - name: Suspended cross-marking is reported once for its subnet, also across a relaunch
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="a1",subnet="a"}', values: 1x20}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="b1",subnet="b"}', values: 1x20}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="b2",subnet="a"}', values: 1x4}
+      - {series: 'ganglion_subnet_info{job="ganglion",instance="b2",subnet="b"}', values: _x5 1x15}
+      - {series: 'ganglion_marking_suspended{job="ganglion",instance="a1"}', values: 0x9 1x2 0x7}
+      - {series: 'ganglion_marking_suspended{job="ganglion",instance="b1"}', values: 0x9 1x10}
+      - {series: 'ganglion_marking_suspended{job="ganglion",instance="b2"}', values: 0x9 1x10}
+    promql_expr_test:
+      - expr: count by (subnet, instance) (ALERTS{alertname="GanglionMarkingSuspended", severity="warning", alertstate="firing"})
+        eval_time: 14m
+        exp_samples: []
+      - expr: count by (subnet, instance) (ALERTS{alertname="GanglionMarkingSuspended", severity="warning", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{subnet="b"}', value: 1}]

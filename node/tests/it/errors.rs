@@ -56,9 +56,9 @@ fn explain_prints_one_code_or_all() {
 }
 
 #[test]
-fn explain_prints_the_runbooks_of_default_and_optional_alerts() {
+fn explain_prints_the_runbooks_of_pages_and_warnings() {
     let home = Ganglion::new();
-    for name in ["GanglionDown", "GanglionMeshThin"] {
+    for name in ["GanglionDown", "GanglionGatewayFailing"] {
         let text = home.ok(&["explain", &name.to_lowercase()]);
         let json = home.json(&["explain", name]);
         let runbook = json["alerts"][0]["runbook"].as_str().unwrap();

@@ -349,8 +349,7 @@ spec:
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionworkerfailing{{ end }}
         - alert: GanglionMemoryNearLimit
           expr: |-
-            (1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_memory_budget_bytes{job="ganglion"} > 0.9
-            or ganglion_process_resident_memory_bytes{job="ganglion"} / ganglion_process_memory_limit_bytes{job="ganglion"} > 0.9)
+            1 - ganglion_memory_available_bytes{job="ganglion"} / ganglion_memory_budget_bytes{job="ganglion"} > 0.9
             unless on (job, namespace, subnet, instance) (last_over_time(ganglion_role_intended{job="ganglion",role=~"standby|retired"}[7d]) == 1)
           for: 5m
           labels:
@@ -421,7 +420,7 @@ spec:
             runbook: |-
               The validators have approved an upgrade that this node cannot prepare, or whose test round failed here. It takes effect anyway. From then on, a validator does not score, and a miner keeps its previous program, whose answers may no longer fit. `ganglion status` gives the cause, and `ganglion package show` has the details.
 
-              If the fault is this machine's, such as a full disk or missing test data, correct it. `ganglion review --try NUMBER` repeats the test. If it fails for the other validators too, vote to cancel the upgrade with `ganglion review --undo NUMBER`.
+              If the fault is this machine's, such as a full disk or missing test data, correct it. The new package may also lack an environment variable, such as an API key. If you trust it with that, name the variable in `package_env`, and restart the node. `ganglion review --try NUMBER` repeats the test. If it fails for the other validators too, vote to cancel the upgrade with `ganglion review --undo NUMBER`.
             explain: "ganglion explain GanglionCannotUpgrade"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglioncannotupgrade{{ end }}
@@ -524,7 +523,9 @@ spec:
           expr: |-
             max without (level) (ganglion_notice_level{job="ganglion",level=~"warning|problem",
               code!~"clock_wrong|disk_blocked|halted|not_scoring|revision_pending|stake_concentrated",
-              code!~"uid_lost|upgrade_needs_consent|vote_wanted|wrong_hotkey"})
+              code!~"uid_lost|upgrade_needs_consent|vote_wanted|wrong_hotkey"}
+            or (ganglion_notice_level{job="ganglion",level="warning",code="not_scoring"}
+              unless on (job, namespace, subnet, instance) (ganglion_stake_not_scoring_ratio{job="ganglion"} >= 0.5 or (ganglion_epoch_certified_timestamp_seconds{job="ganglion"} - ganglion_own_weights_certified_timestamp_seconds{job="ganglion"} > (ganglion_scoring_limit_epochs{job="ganglion"} + 2) * ganglion_epoch_length_seconds{job="ganglion"}))))
           for: 10m
           labels:
             severity: warning
@@ -621,6 +622,20 @@ spec:
             explain: "ganglion explain GanglionDiskSoonFull"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliondisksoonfull{{ end }}
+        - alert: GanglionStoreDamaged
+          expr: |-
+            ganglion_store_set_aside{job="ganglion"} > 0
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} has quarantined {{ $value }} damaged parts of its data"
+            runbook: |-
+              The node quarantined damaged data. It continues with rebuilt tables, but the disk may fail again. Check the disk with `smartctl -a`, then stop the node and run `ganglion db verify`. If that fails, repair the node with `ganglion recover`. Deleting `*.corrupt-*` from the data directory clears the alert.
+            explain: "ganglion explain GanglionStoreDamaged"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionstoredamaged{{ end }}
         - alert: GanglionClockSkew
           expr: |-
             abs(ganglion_clock_offset_seconds{job="ganglion"}) > 2
@@ -651,6 +666,36 @@ spec:
             explain: "ganglion explain GanglionAnchorLag"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionanchorlag{{ end }}
+        - alert: GanglionRegistryUnread
+          expr: |-
+            increase(ganglion_registry_reads_total{job="ganglion",result="failed"}[1h]) > 0
+            unless on (job, namespace, subnet, instance) increase(ganglion_registry_reads_total{job="ganglion",result="read"}[1h]) > 0
+          for: 30m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} cannot read the registry chain"
+            runbook: |-
+              The node cannot read the chain from which the subnet takes its participants. The last imported list stays in force, so stake and permits may become stale. `ganglion registry status` shows whether the `registry_rpc` node is down, serves another chain or has an outdated runtime.
+            explain: "ganglion explain GanglionRegistryUnread"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionregistryunread{{ end }}
+        - alert: GanglionRegistryDiffers
+          expr: |-
+            increase(ganglion_registry_differs_total{job="ganglion"}[1d]) > 0
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} read a registry that differs from the subnet's snapshot of the same block"
+            runbook: |-
+              The participants that this node read from subtensor differ from those that the subnet imported at the same block. Either its RPC node is wrong or validators with over 1/3 of stake reported false data. Query another RPC node with `ganglion registry show --height`, using the block from `ganglion registry status`. If it matches the subnet, change `registry_rpc`. Otherwise send both digests to the other operators.
+            explain: "ganglion explain GanglionRegistryDiffers"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionregistrydiffers{{ end }}
         - alert: GanglionNotEarning
           expr: |-
             (ganglion_role{job="ganglion",role!="observer"} == 1)
@@ -694,6 +739,56 @@ spec:
             explain: "ganglion explain GanglionMarkingFactorLow"
             runbook_url: |-
               {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmarkingfactorlow{{ end }}
+        - alert: GanglionMarkingSuspended
+          expr: |-
+            max by (job, subnet) ((
+              (ganglion_marking_suspended{job="ganglion"}) * on (namespace, instance) group_left (subnet)
+              topk by (namespace, instance) (1, ganglion_subnet_info{job="ganglion",exported_subnet=""})
+              or on (namespace, instance) (ganglion_marking_suspended{job="ganglion"})
+            )) == 1
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: |-
+              In subnet {{ printf "%.12s" $labels.subnet }}, cross-marking is suspended, so no factor is applied
+            runbook: |-
+              Validators with half of the active stake or more fail cross-marking completely. The ledger takes that to mean that the check does not work in this subnet, and penalises nobody, so copying weights pays again. `ganglion epoch show` shows which measure fails. Either the validators run different scorers, the task cannot be scored repeatably, or `least_agreement` is too high. Align the scorers, or revise the parameters with `ganglion subnet revise`.
+            explain: "ganglion explain GanglionMarkingSuspended"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionmarkingsuspended{{ end }}
+        - alert: GanglionProbesSkipped
+          expr: |-
+            (sum without (result) (increase(ganglion_probes_total{job="ganglion",result="skipped"}[1h])) >= 3)
+            > 0.5 * sum without (result) (increase(ganglion_probes_total{job="ganglion"}[1h]))
+          for: 15m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "{{ $labels.instance }} skips most of its {{ $labels.source }} probes"
+            runbook: |-
+              Most of the validator's test calls (probes) give no result, so miners can cheat users unnoticed. Check the reference model. For source `audit`, also check that `audit_gateways` are reachable and share the validator's `audit_token_file`.
+            explain: "ganglion explain GanglionProbesSkipped"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#ganglionprobesskipped{{ end }}
+        - alert: GanglionGatewayBusy
+          expr: |-
+            (sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="busy"}[10m])) >= 5)
+            > 0.1 * sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result=~"ok|failed|busy"}[10m]))
+          for: 10m
+          labels:
+            severity: warning
+            subnet: |-
+              {{ if $labels.subnet }}{{ $labels.subnet }}{{ else }}{{ with query (printf "ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q} or on () last_over_time(ganglion_subnet_info{job='ganglion',namespace=%[1]q,instance=%[2]q}[7d])" $labels.namespace $labels.instance) }}{{ sortByLabel "subnet" . | first | label "subnet" }}{{ else }}unknown{{ end }}{{ end }}
+          annotations:
+            summary: "The gateway {{ $labels.instance }} has no capacity for more than 10% of calls"
+            runbook: |-
+              Over 10% of calls find no free capacity. Limit the heaviest users (`ganglion api-key list`), raise `gateway_queue_time` for short bursts, or add miners.
+            explain: "ganglion explain GanglionGatewayBusy"
+            runbook_url: |-
+              {{ if match "^https?://" $externalLabels.runbook_base_url }}{{ $externalLabels.runbook_base_url }}#gangliongatewaybusy{{ end }}
         - alert: GanglionGatewayFailing
           expr: |-
             (sum without (route, result) (increase(ganglion_gateway_requests_total{job="ganglion",route!="models",result="failed"}[10m])) >= 5)

@@ -15,7 +15,6 @@ pub(super) struct Alert {
 }
 
 impl Alert {
-    /// Returns the alerts of both rules files.
     pub(super) fn all() -> impl Iterator<Item = Self> {
         PAGE.split("\n### ").skip(1).filter_map(|section| {
             let (name, rest) = section.split_once('\n')?;
@@ -67,10 +66,7 @@ mod tests {
 
     use super::*;
 
-    const RULES: &str = concat!(
-        include_str!("../../../../deploy/prometheus/rules/ganglion.yml"),
-        include_str!("../../../../deploy/prometheus/rules/ganglion-extra.yml"),
-    );
+    const RULES: &str = include_str!("../../../../deploy/prometheus/rules/ganglion.yml");
 
     #[test]
     fn every_rule_carries_the_runbook_that_is_printed() {

@@ -15,6 +15,7 @@ use crate::support::run::Ganglion;
 /// The deliberate breaks since that release, each as the start of the difference that a test
 /// reports. Each needs an upgrade step in the changelog.
 const BREAKS: &[&str] = &[
+    "ganglion explain: .alerts[",
     "ganglion launch lacks --allow-old-rules",
     r#"ganglion config show --node v: .settings.wait_if_empty.value was "false" and is "true""#,
 ];
