@@ -1,7 +1,7 @@
 //! Generated subnets that are smaller, sparser or more regular than the timing vectors.
 
 use ganglion_consensus::yuma::{self, SparseRow};
-use ganglion_types::splitmix;
+use ganglion_types::{ConsensusMode, splitmix};
 
 use crate::state::State;
 
@@ -83,7 +83,9 @@ impl Shape {
             rao_emission: 1_000_000_000,
         };
         for _ in 0..WARM_UP {
-            state.advance(&yuma::run(&state.input()).expect("valid input"));
+            state.advance(
+                &yuma::run(&state.input(), ConsensusMode::Current, &[]).expect("valid input"),
+            );
         }
         state
     }

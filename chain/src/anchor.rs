@@ -119,7 +119,6 @@ pub trait Anchor: fmt::Debug + Send + Sync {
 
     /// Returns the canonical block at `height`, or the newest if the chain is shorter, or `None` if
     /// the backend cannot tell. Only Ganglion's own crates use this.
-    #[doc(hidden)]
     fn block_up_to(&self, _height: u64) -> Answer<'_, Option<Block>> {
         Box::pin(async { Ok(None) })
     }
@@ -288,7 +287,6 @@ pub struct Found {
 
 /// How much of a chain [`Anchor::search`] may read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Effort {
     /// A few requests, for when this node is about to publish an anchor.
     Quick,

@@ -15,9 +15,6 @@ use ganglion_types::{Epoch, Hotkey, SubnetId};
 use crate::embedded::{ENTRY_BYTES, Entry, Rewrite};
 use crate::{Medium, limits};
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Copy;
-
 /// A local copy of the newest consecutive entries of one witness's log.
 #[derive(Debug)]
 pub struct LogCopy<M> {

@@ -58,6 +58,12 @@ pub enum AnchorError {
     /// A permanent refusal, such as an unregistered hotkey, an unknown call or a missing contract.
     #[error("the chain request was refused: {0}")]
     Refused(Reason),
+    /// The registry's subnet does not run Yuma Consensus.
+    #[error("the chain request was refused: {0}")]
+    ConsensusMode(Reason),
+    /// The chain's node is syncing or has finalized no block, so the current registry is unknown.
+    #[error("the chain request was refused: {0}")]
+    NodeBehind(Reason),
     /// The endpoint serves a different chain from the configured one.
     #[error("the chain's node is on {found}, but the settings specify {expected}")]
     WrongChain {
@@ -91,7 +97,12 @@ impl AnchorError {
     pub const fn is_permanent(&self) -> bool {
         matches!(
             self,
-            Self::Conflict(_) | Self::Refused(_) | Self::WrongChain { .. } | Self::Mismatch(_)
+            Self::Conflict(_)
+                | Self::Refused(_)
+                | Self::ConsensusMode(_)
+                | Self::NodeBehind(_)
+                | Self::WrongChain { .. }
+                | Self::Mismatch(_)
         )
     }
 
@@ -107,7 +118,7 @@ impl AnchorError {
             Self::Funds { .. } => "funds",
             Self::FeeCap { .. } => "fee_cap",
             Self::Conflict(_) => "conflict",
-            Self::Refused(_) => "refused",
+            Self::Refused(_) | Self::ConsensusMode(_) | Self::NodeBehind(_) => "refused",
             Self::WrongChain { .. } => "wrong_chain",
             Self::Mismatch(_) => "mismatch",
         }

@@ -5,8 +5,6 @@ pub use crate::outbox::follow::{set_publishers, set_read_only};
 pub use crate::outbox::record::parked_reason;
 pub use crate::outbox::reset::{Block, Continuity, ResetWatch, rewind, settled_blocks};
 pub use crate::proxy::{environment_proxy, proxy_address};
-#[cfg(feature = "substrate")]
-pub use crate::substrate::metagraph::{RegistryError, read_registry};
 
 /// Prizes in an escrow.
 pub mod prize {

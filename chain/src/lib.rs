@@ -18,7 +18,6 @@
 //! ```
 
 mod anchor;
-mod compat;
 pub mod copies;
 pub mod embedded;
 mod error;

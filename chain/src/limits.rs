@@ -1,8 +1,5 @@
 //! The limits of this crate. `docs/spec/limits.md` lists them with their reasons.
 
-#[allow(deprecated, reason = "released names")]
-pub use crate::compat::{OWED, STRANGERS};
-
 /// Maximum number of epochs in one anchor: about half a day at 10 s each. Their cut ids take 128
 /// KiB, so any node can recompute the range root, and a Merkle path has 12 hashes.
 pub const RANGE_EPOCHS: u64 = 4_096;

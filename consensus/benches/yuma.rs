@@ -13,6 +13,7 @@ use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
 use ganglion_consensus::yuma::{self, EpochInput, EpochOutput, Hyperparameters, SparseRow};
+use ganglion_types::ConsensusMode;
 
 /// The cases to measure: number of uids, of validators, and of timed runs of the reference.
 const SIZES: [(u16, u16, usize); 3] = [(256, 64, 5), (1_024, 128, 3), (4_096, 256, 1)];
@@ -137,7 +138,9 @@ fn main() -> io::Result<()> {
         let subnet = Subnet::new(*n, *validators, &mut Random(u64::from(*n)));
         for (bonds, yuma3) in [("Yuma2", false), ("Yuma3, liquid alpha", true)] {
             let input = subnet.input(yuma3);
-            let (fast, result) = time(RUNS, || yuma::run(black_box(&input)).expect("valid input"));
+            let (fast, result) = time(RUNS, || {
+                yuma::run(black_box(&input), ConsensusMode::Current, &[]).expect("valid input")
+            });
             let (plain, expected) =
                 time(*reference_runs, || reference::run(black_box(&input)).expect("valid input"));
             assert!(result == expected, "n = {n}, {bonds}: the two versions differ");

@@ -15,7 +15,6 @@
 pub mod agreement;
 pub mod certificate;
 pub mod chain;
-mod compat;
 #[doc(hidden)]
 pub mod internal;
 pub mod ledger;

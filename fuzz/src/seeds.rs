@@ -251,7 +251,7 @@ fn chain(seeds: &mut Seeds) {
         ..ganglion_storage::Watermark::default()
     };
     let subnet = ganglion_types::SubnetId::new([0x51; 32]);
-    let local = [(ganglion::history::LOCAL[0], b"averages".to_vec())].into();
+    let local = [(ganglion_subnet::participant::LOCAL_SCORES, b"averages".to_vec())].into();
     let file = ganglion::history::HistoryFile::new(subnet, &key, &given, &local);
     put(seeds, "signing_history", serde_json::to_vec(&file).unwrap_or_default());
 }

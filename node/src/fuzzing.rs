@@ -12,7 +12,6 @@ use crate::http::Context;
 use crate::keys::{KeyError, KeyFile, PasswordSource};
 pub use crate::models::fuzzing::{digits, learner};
 pub use crate::worker::fuzzing::{payload, worker_line};
-#[doc(hidden)]
 pub use ganglion_runtime::internal::{reported_cards, reported_metrics};
 
 /// Parses the text of a key file.
@@ -43,9 +42,8 @@ pub fn no_metrics() -> PrometheusHandle {
 }
 
 /// Reads `bytes` as each text about prizes, and as an answer with pictures and sounds.
-#[doc(hidden)]
 pub fn prizes_and_media(bytes: &[u8]) {
-    use ganglion_api::internal::{PayeesReport, PrizeList, PrizePayReport, PrizesReport};
+    use ganglion_api::internal::{PayeesReport, PrizePayReport, PrizesReport};
     use ganglion_chain::internal::prize::{Account, Note, parse_tokens};
 
     let text = String::from_utf8_lossy(bytes);
@@ -54,7 +52,6 @@ pub fn prizes_and_media(bytes: &[u8]) {
     let _ = ganglion_services::internal::prizes::RefereeRecord::parse(bytes);
     let _ = serde_json::from_slice::<PayeesReport>(bytes);
     let _ = serde_json::from_slice::<PrizesReport>(bytes);
-    let _ = serde_json::from_slice::<PrizeList>(bytes);
     let _ = serde_json::from_slice::<PrizePayReport>(bytes);
     if let Ok(mut answer) = serde_json::from_slice(bytes) {
         let _ = ganglion_base::internal::describe_media(&mut answer, None);

@@ -12,8 +12,6 @@ use std::collections::BTreeMap;
 
 use ganglion_persist::internal::MOVED_VALUES;
 use ganglion_storage::{RoundCut, Watermark};
-use ganglion_subnet::hidden::LOCAL_SEALED;
-use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_types::sign::{self, tagged_hash};
 use ganglion_types::{Digest, Hotkey, Signature, SubnetId};
 use serde::{Deserialize, Serialize};
@@ -28,9 +26,6 @@ pub const SCHEMA: &str = "ganglion/signing-history/1";
 pub const FILE_BYTES_MAX: u64 = 4 << 20;
 /// Size limit of the agreement log in a history file, where it takes twice as much.
 pub(crate) const LOG_BYTES_MAX: u64 = 62 << 20;
-/// Names of the node's private values that cannot be recovered from certificates: score averages
-/// and unrevealed weight vectors.
-pub const LOCAL: [&str; 2] = [LOCAL_SCORES, LOCAL_SEALED];
 /// Size limit of each name and string besides the private values. Error messages quote them.
 const TEXT_BYTES_MAX: usize = 1 << 10;
 const TAG: &str = "ganglion signing history";
@@ -53,7 +48,7 @@ pub struct HistoryFile {
     signature: String,
 }
 
-/// A node's private values by name: those in [`LOCAL`], and the open epoch's agreement log.
+/// A node's private values by name: those that no certificate has, such as score averages, and the open epoch's agreement log.
 pub type Local = BTreeMap<&'static str, Vec<u8>>;
 
 /// A cut, and the round in which it was locked or found valid.
@@ -287,7 +282,7 @@ mod tests {
     }
 
     fn local() -> Local {
-        [(LOCAL_SEALED, b"a row".to_vec())].into()
+        [(ganglion_subnet::commit_reveal::LOCAL_SEALED, b"a row".to_vec())].into()
     }
 
     fn text() -> (String, Hotkey) {

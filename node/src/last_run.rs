@@ -12,7 +12,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use rustix::fs::{Mode, OFlags};
 
-use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, all_settings};
+use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, SETTINGS, Shown, Source};
 use crate::files::{self, Access};
 use crate::home::Home;
 use crate::manifest;
@@ -41,7 +41,7 @@ pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
             Source::File { .. } | Source::Default => false,
         };
         if let Some(setting) =
-            all_settings().iter().find(|setting| counts && setting.field.key == shown.key)
+            SETTINGS.iter().find(|setting| counts && setting.field.key == shown.key)
         {
             variables.insert(setting.env.into(), portable(shown, config)?.join(","));
         }

@@ -39,7 +39,6 @@
 mod abbreviation;
 mod backup;
 pub mod cli;
-mod compat;
 pub mod diagnostics;
 pub mod doctor;
 mod download;
@@ -68,6 +67,3 @@ pub use ganglion_services::{
 };
 pub use ganglion_testnet as testnet;
 pub use ganglion_worker as worker;
-
-#[allow(deprecated, reason = "released names")]
-pub use self::compat::{fault, library, observer};

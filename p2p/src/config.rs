@@ -92,6 +92,11 @@ pub struct Config {
     /// Whether this node relays connections for other nodes. Default: while it is publicly
     /// reachable.
     pub relay: Relay,
+    /// Whether this node also dials private addresses outside of its own networks. Default: false.
+    pub dials_private: bool,
+    /// Whether this node signs a peer record. Default: true. A short-lived client does not, so peers
+    /// neither remember nor dial it.
+    pub is_listed: bool,
 }
 
 impl Config {
@@ -110,6 +115,8 @@ impl Config {
             discover: true,
             nat: Nat::Auto,
             relay: Relay::Auto,
+            dials_private: false,
+            is_listed: true,
         }
     }
 }
@@ -190,8 +197,6 @@ pub(crate) struct ValidatedConfig {
     /// Whether any configured address is on loopback. Only then are peers' loopback addresses
     /// dialed.
     pub(crate) loopback: bool,
-    /// Whether private addresses of other networks are dialed.
-    pub(crate) dials_private: bool,
     /// The first faults of a node whose network a testnet controls.
     pub(crate) faults: Option<NetworkFaults>,
 }
@@ -213,15 +218,7 @@ impl ValidatedConfig {
 
         let dialed = bootnodes.iter().map(|(_, address)| address);
         let loopback = listen.iter().chain(&external).chain(dialed).any(is_loopback);
-        Ok(Self {
-            config,
-            listen,
-            external,
-            bootnodes,
-            loopback,
-            dials_private: false,
-            faults: None,
-        })
+        Ok(Self { config, listen, external, bootnodes, loopback, faults: None })
     }
 }
 

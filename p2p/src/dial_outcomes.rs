@@ -30,7 +30,6 @@ const LINGER: Duration = Duration::from_millis(300);
 
 /// A peer that answered, but is not the expected node of this subnet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Mismatch {
     /// The peer id that was dialed, or that connected.
     pub peer_id: String,
@@ -42,7 +41,6 @@ pub struct Mismatch {
 
 /// How a peer differs. It contains parsed values only, never a peer's text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum MismatchKind {
     /// The peer belongs to this other subnet.
     Subnet(SubnetId),

@@ -47,7 +47,7 @@ impl DialPolicy {
     pub(crate) fn new(validated: &ValidatedConfig) -> Self {
         let policy = Self(Arc::new(Mutex::new(State {
             bootnodes: validated.bootnodes.iter().map(|(_, address)| address.clone()).collect(),
-            allows_private: validated.dials_private,
+            allows_private: validated.config.dials_private,
             has_seen_internet: false,
             allows_loopback: validated.loopback,
             relayed: HashSet::new(),
@@ -154,7 +154,7 @@ mod tests {
                 .collect(),
             ..Config::new(SigningKey::from_bytes(&[3; 32]), SubnetId::new([1; 32]))
         };
-        DialPolicy::new(&ValidatedConfig { dials_private, ..ValidatedConfig::new(config).unwrap() })
+        DialPolicy::new(&ValidatedConfig::new(Config { dials_private, ..config }).unwrap())
     }
 
     fn dials_foreign(policy: &DialPolicy) -> bool {

@@ -9,5 +9,5 @@ pub use crate::handle::{
     shared_peers, unconnectable,
 };
 pub use crate::scope::{is_public, local_address_for};
-pub use crate::service::{start_dialing_private, start_unlisted, start_with_faults};
+pub use crate::service::start_with_faults;
 pub use crate::ticks::idle_pause;

@@ -131,26 +131,7 @@ struct Inputs {
 /// # Errors
 /// Fails if the configuration is invalid or a listen address cannot be bound.
 pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    launch(ValidatedConfig::new(config)?, true).await
-}
-
-/// Like [`start`], for a node that also dials private addresses outside of its own networks.
-///
-/// # Errors
-/// See [`start`].
-pub async fn start_dialing_private(
-    config: Config,
-) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    launch(ValidatedConfig { dials_private: true, ..ValidatedConfig::new(config)? }, true).await
-}
-
-/// Like [`start`], for a short-lived client. The node signs no peer record, so peers neither
-/// remember nor dial it.
-///
-/// # Errors
-/// See [`start`].
-pub async fn start_unlisted(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    launch(ValidatedConfig::new(config)?, false).await
+    launch(ValidatedConfig::new(config)?).await
 }
 
 /// Like [`start`], for a testnet's node whose network has faults or may get some. It uses no QUIC.
@@ -159,12 +140,10 @@ pub async fn start_unlisted(config: Config) -> Result<(Handle, mpsc::Receiver<Ev
 /// See [`start`].
 pub async fn start_with_faults(
     config: Config,
-    dials_private: bool,
     faults: NetworkFaults,
 ) -> Result<(Handle, mpsc::Receiver<Event>, FaultControl), StartError> {
-    let validated =
-        ValidatedConfig { dials_private, faults: Some(faults), ..ValidatedConfig::new(config)? };
-    let (handle, events) = launch(validated, true).await?;
+    let validated = ValidatedConfig { faults: Some(faults), ..ValidatedConfig::new(config)? };
+    let (handle, events) = launch(validated).await?;
     let control = FaultControl(handle.shared.commands.clone());
     Ok((handle, events, control))
 }
@@ -174,16 +153,17 @@ type Launched = Result<(Handle, mpsc::Receiver<Event>), StartError>;
 /// An `async fn` is compiled in the crate that awaits it. The box keeps libp2p's generic code in
 /// this one, which is optimised further.
 #[inline(never)]
-fn launch(validated: ValidatedConfig, is_listed: bool) -> BoxFuture<'static, Launched> {
-    Box::pin(listen_and_spawn(validated, is_listed))
+fn launch(validated: ValidatedConfig) -> BoxFuture<'static, Launched> {
+    Box::pin(listen_and_spawn(validated))
 }
 
-async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> Launched {
+async fn listen_and_spawn(mut validated: ValidatedConfig) -> Launched {
     config::skip_unavailable_ipv6(&mut validated.listen);
     for address in &validated.listen {
         config::probe_port(address)?;
     }
 
+    let is_listed = validated.config.is_listed;
     let now = Instant::now();
     let (sender, events) = mpsc::channel(EVENTS_MAX);
     let (snapshot, snapshots) = watch::channel(Snapshot::default());

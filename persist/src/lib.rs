@@ -21,7 +21,6 @@
 pub mod answer;
 pub mod archive;
 mod backfill;
-mod compat;
 mod doubt;
 mod eras;
 pub mod history;
@@ -38,9 +37,6 @@ pub mod snapshots;
 pub mod store_writer;
 pub mod stored;
 pub mod verify;
-
-#[allow(deprecated, reason = "released name")]
-pub use compat::{Keeper, keeper};
 
 pub use answer::stored_answer;
 pub use restart::{KnownFork, RestartError};

@@ -235,7 +235,7 @@ impl Chooser<'_> {
             for epoch in epochs.clone().rev() {
                 let Some(certificate) = undamaged(self.certificate(epoch + 1))? else { continue };
                 let is_linked = has_quorum_of(&certificate, &previous.committee);
-                inject!(RuleBug::MilestonesTooSparse, is_linked = true);
+                inject!(Bug::MilestonesTooSparse, is_linked = true);
                 if is_linked && let Some(milestone) = undamaged(self.at(epoch))? {
                     return Ok(Some(milestone));
                 }

@@ -289,7 +289,7 @@ pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, Restar
     };
 
     let log = entries.map(|entries| entries.into_iter().map(|entry| entry.bytes).collect());
-    let sealed = store.reader().local(ganglion_subnet::hidden::LOCAL_SEALED)?;
+    let sealed = store.reader().local(ganglion_subnet::commit_reveal::LOCAL_SEALED)?;
     inject!(Bug::SealedLost, sealed = None);
     let seq_reserved = found.item_seq_reserved;
     inject!(Bug::NumbersFromZero, seq_reserved = 0);

@@ -23,9 +23,6 @@ use ganglion_types::{
 use crate::retention::{self, Compaction};
 use crate::{eras, history, snapshots, stored};
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Keeper;
-
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion_persist::keeper";
 
@@ -66,7 +63,6 @@ pub struct StoreWriter {
 
 /// Lets the writes of a decision wait for [`finish_writes`], except the certificate log and the
 /// results. They also happen before anything that needs them.
-#[doc(hidden)]
 pub const fn defer_writes(writer: &mut StoreWriter, may_wait: bool) {
     writer.may_defer = may_wait;
 }
@@ -75,7 +71,6 @@ pub const fn defer_writes(writer: &mut StoreWriter, may_wait: bool) {
 ///
 /// # Errors
 /// Returns any error from the store.
-#[doc(hidden)]
 pub fn finish_writes(writer: &mut StoreWriter) -> Result<(), StoreError> {
     if std::mem::take(&mut writer.owes_flush) {
         flush_tables(&mut writer.store)?;
@@ -348,7 +343,7 @@ pub fn epoch_commit(commit: &Commit) -> EpochCommit {
 fn changes(commits: &[&Commit]) -> Vec<StateChange> {
     let mut last = BTreeMap::new();
     for (table, key, value) in commits.iter().flat_map(|commit| &commit.rows) {
-        inject!(RuleBug::GroupKeepsFirstValue, {
+        inject!(Bug::GroupKeepsFirstValue, {
             if last.contains_key(&(*table, key)) {
                 continue;
             }

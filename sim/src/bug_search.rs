@@ -3,18 +3,15 @@
 use std::process::ExitCode;
 use std::time::Instant;
 
-use ganglion_sim::injected::{AnyBug, Hunt, Seeds, hunt, json, known_seeds, show};
+use ganglion_sim::injected::{Bug, Hunt, Seeds, hunt, json, known_seeds, named, show};
 
 use crate::Arguments;
 
 pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
-    let bugs: Result<Vec<AnyBug>, &str> = match name {
+    let bugs: Result<Vec<Bug>, &str> = match name {
         "list" => return list(),
-        "all" => Ok(AnyBug::all().collect()),
-        names => names
-            .split(',')
-            .map(|name| AnyBug::all().find(|bug| bug.name() == name).ok_or(name))
-            .collect(),
+        "all" => Ok(Bug::ALL.to_vec()),
+        names => names.split(',').map(|name| named(name).ok_or(name)).collect(),
     };
     let bugs = match bugs {
         Ok(bugs) => bugs,
@@ -26,7 +23,7 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
     if arguments.trace
         && let [bug] = bugs.as_slice()
     {
-        bug.choose();
+        choose(Some(bug));
         return crate::trace(arguments);
     }
     // Silence the panic hook, since panics are reported as violations.
@@ -54,7 +51,7 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
     }
 }
 
-fn progress(hunt: &Hunt<AnyBug>, began: Instant) {
+fn progress(hunt: &Hunt, began: Instant) {
     let name = hunt.bug.name();
     let seconds = began.elapsed().as_secs();
     match &hunt.found {
@@ -66,9 +63,9 @@ fn progress(hunt: &Hunt<AnyBug>, began: Instant) {
 }
 
 fn list() -> ExitCode {
-    for bug in AnyBug::all() {
+    for &bug in Bug::ALL {
         println!("{:<24} {}", bug.name(), bug.what());
-        println!("{:<24} {}; {}", "", bug.origin().place, bug.origin().source);
+        println!("{:<24} {}; {}", "", origin(bug).place, origin(bug).source);
     }
     ExitCode::SUCCESS
 }

@@ -11,7 +11,7 @@ use clap::ValueEnum as _;
 use ganglion_sim::plan::{Mode, RulesChoice, TRACK_SEEDS};
 use ganglion_sim::report::{Contests, Summary};
 use ganglion_sim::returning::JUMPS;
-use ganglion_sim::{remember, run_once_counting, run_plan_twice_counting};
+use ganglion_sim::{remember, run_once, run_twice};
 use serde::Serialize;
 
 use crate::Arguments;
@@ -168,9 +168,9 @@ impl Run<'_> {
             let mut contests = Contests::default();
             let is_repeated = seed.is_multiple_of(self.arguments.repeat_every.get());
             let (plan, outcome, same) = if is_repeated {
-                run_plan_twice_counting(plan, &mut contests)
+                run_twice(plan, &mut contests)
             } else {
-                (plan.clone(), run_once_counting(plan, &mut contests), true)
+                (plan.clone(), run_once(plan, &mut contests), true)
             };
             let mut violations: Vec<String> =
                 outcome.violations.iter().map(ToString::to_string).collect();

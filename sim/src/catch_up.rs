@@ -10,7 +10,7 @@ use ganglion_persist::internal::{
 use ganglion_persist::snapshots::join::Surroundings as _;
 use ganglion_storage::Reader;
 use ganglion_subnet::internal::awaits_guidance;
-use ganglion_subnet::{Input, InputExtension, Report};
+use ganglion_subnet::{Input, Report};
 use ganglion_types::Epoch;
 
 use crate::async_env::{AsyncEnv, Task};
@@ -198,7 +198,7 @@ impl Simulation {
         match action {
             Action::Guide(guidance) => {
                 self.users.events.count("syncs that were guided", 1);
-                self.feed(at, Input::Extension(InputExtension::Guide(guidance)));
+                self.feed(at, Input::Guide(guidance));
             }
             Action::Jump(jump) => self.jump(at, &jump),
             Action::ReportFailure(error, _) => self.attempt_failed(at, &error),

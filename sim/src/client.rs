@@ -7,8 +7,8 @@ use ganglion_subnet::{Channel, Input, Ticket};
 use ganglion_types::internal::Rules;
 use ganglion_types::op::{PowChallenge, consent_hash};
 use ganglion_types::{
-    Body, Canonical as _, Change, Epoch, ExtensionOp, Hotkey, Item, Operation, ParamValue, Rao,
-    RegistryOp, Role, Signature, TaskParams, limits, sign,
+    Body, Canonical as _, Change, Epoch, Hotkey, Item, Operation, ParamValue, Rao, RegistryOp,
+    Role, Signature, TaskParams, limits, sign,
 };
 
 use crate::byzantine::ALL;
@@ -192,7 +192,7 @@ impl Simulation {
 
         let mut voters = self.voters(state);
         voters.retain(|_| self.random.permille(750));
-        let vote = |at| (at, Operation::Extension(ExtensionOp::Revoke { revision }));
+        let vote = |at| (at, Operation::Revoke { revision });
         Some(voters.into_iter().map(vote).collect())
     }
 
@@ -223,7 +223,7 @@ impl Simulation {
             && self.random.permille(300)
         {
             // Every voter tries to withdraw it, but only the proposer should succeed.
-            let withdraw = |at| (at, Operation::Extension(ExtensionOp::Withdraw { revision }));
+            let withdraw = |at| (at, Operation::Withdraw { revision });
             return self.voters(state).into_iter().map(withdraw).collect();
         }
         if let Some(approvals) = self.approvals(state) {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use ganglion_subnet::internal::scoring::RoundResult;
 use ganglion_subnet::{Input, Job, Response};
 use ganglion_types::internal::Rules;
 use ganglion_types::{Hyperparameters, Manifest, Payload, Phases, Rao, TaskSpec, memo};
@@ -93,8 +94,8 @@ impl Subnet {
             }
             Job::Score { job, responses, .. } => {
                 let full_score = |response: &Response| (response.hotkey, vec![Some(1_000_000)]);
-                let scores = responses.iter().map(full_score).collect();
-                self.network.feed(at, 50, Input::Scored { job, scores });
+                let scores: Vec<_> = responses.iter().map(full_score).collect();
+                self.network.feed(at, 50, RoundResult::from_scores(&scores).into_input(job));
             }
             _ => {}
         }

@@ -7,8 +7,8 @@ use ganglion_subnet::{Channel, Response};
 use ganglion_types::internal::Rules;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
-    Body, Canonical as _, Change, Digest, Epoch, ExtensionOp, Hotkey, Item, Operation, Parameter,
-    Payload, Role, TaskBatch, Uid, sign,
+    Body, Canonical as _, Change, Digest, Epoch, Hotkey, Item, Operation, Parameter, Payload, Role,
+    TaskBatch, Uid, sign,
 };
 
 use crate::byzantine::ALL;
@@ -119,7 +119,7 @@ impl Simulation {
             let name = NAMES[self.random.index(NAMES.len())].to_owned();
             let length = [0, 1, 20, 512][self.random.index(4)];
             let value = vec![self.random.next() as u8; length];
-            (signer, Operation::Extension(ExtensionOp::SetRecord { name, value }))
+            (signer, Operation::SetRecord { name, value })
         };
         (0..1 + state.epoch().get() % 4).map(change).collect()
     }
@@ -153,7 +153,7 @@ impl Simulation {
         // included.
         let difficulty = 2 * state.submission_difficulty().unwrap_or(1);
         let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap_or(0);
-        vec![(hot, Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce }))]
+        vec![(hot, Operation::Submit { commitment, size, pow_nonce })]
     }
 
     fn draw_membership(&mut self, state: &State) -> Operations {

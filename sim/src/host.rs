@@ -8,7 +8,6 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_persist::{Compaction, StoreWriter, snapshots, stored_answer};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_subnet::internal::Event;
 use ganglion_subnet::round_event::{RoundEvent, VoidReason};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
@@ -332,15 +331,6 @@ impl Host for SimHost {
         self.line(|| format!("submitted: {result:?}"));
     }
 
-    fn report_event(&mut self, _: Now, event: Event) {
-        match event {
-            Event::Signing { active, state } => {
-                self.notes.push(Note::Signing(active, state.reason()));
-            }
-            Event::Lagged | Event::AnswersDropped(_) => self.line(|| format!("{event:?}")),
-        }
-    }
-
     fn report(&mut self, _: Now, report: Report) {
         self.sync.note(&report);
         match report {
@@ -349,6 +339,10 @@ impl Host for SimHost {
                 let is_decided = certified.latency_ms.is_some();
                 self.notes.push(Note::Round(Step::Closed { is_decided }));
             }
+            Report::Signing { active, state } => {
+                self.notes.push(Note::Signing(active, state.reason()));
+            }
+            Report::Lagged | Report::AnswersDropped(_) => self.line(|| format!("{report:?}")),
             Report::Odd(odd) => self.line(|| format!("odd: {odd}")),
             Report::Round { epoch, round, proposer } => {
                 self.line(|| format!("epoch {epoch} round {round} by {proposer}"));
@@ -382,7 +376,6 @@ impl Host for SimHost {
             | Report::TimedOut(_)
             | Report::Disagreed(_)
             | Report::Following(_)
-            | Report::Voting { .. }
             | Report::Executed
             | Report::Work(_) => {}
         }

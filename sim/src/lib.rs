@@ -17,7 +17,6 @@ mod catch_up;
 pub mod checkers;
 mod client;
 mod clock;
-mod compat;
 mod coverage;
 mod delivery;
 mod describe;
@@ -33,7 +32,6 @@ mod host;
 #[cfg(feature = "planted-bugs")]
 pub mod injected;
 mod joining;
-#[doc(hidden)]
 pub mod lag;
 pub mod leader;
 mod markers;
@@ -48,7 +46,6 @@ mod random;
 pub mod report;
 pub mod returning;
 mod routing;
-#[doc(hidden)]
 pub mod scoring;
 pub mod seats;
 pub mod simulation;
@@ -57,13 +54,8 @@ pub mod strangers;
 mod tally;
 mod trace;
 mod tracks;
-#[doc(hidden)]
 pub mod twins;
 mod workers;
-
-#[cfg(feature = "planted-bugs")]
-pub use compat::planted;
-pub use compat::{run_plan_twice, run_twice, world};
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -290,8 +282,8 @@ pub fn remember() {
 /// Runs a plan twice, and adds the first run's event counts to `contests`. Returns the plan, the
 /// first outcome, and whether both traces are equal.
 #[must_use]
-pub fn run_plan_twice_counting(plan: Plan, contests: &mut Contests) -> (Plan, Outcome, bool) {
-    let first = run_once_counting(plan.clone(), contests);
+pub fn run_twice(plan: Plan, contests: &mut Contests) -> (Plan, Outcome, bool) {
+    let first = run_once(plan.clone(), contests);
     let second = run(plan.clone(), false);
     let same = first.hash == second.hash;
     (plan, first, same)
@@ -299,7 +291,7 @@ pub fn run_plan_twice_counting(plan: Plan, contests: &mut Contests) -> (Plan, Ou
 
 /// Runs a plan once, and adds its event counts to `contests`.
 #[must_use]
-pub fn run_once_counting(plan: Plan, contests: &mut Contests) -> Outcome {
+pub fn run_once(plan: Plan, contests: &mut Contests) -> Outcome {
     ganglion_types::memo::forget();
     run_counting(plan, false, contests)
 }

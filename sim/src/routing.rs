@@ -2,7 +2,7 @@
 //! take, and delivers only the topics that a node subscribes to.
 
 use ganglion_subnet::internal::{Routes, is_lean, lacks_votes};
-use ganglion_subnet::{Channel, Input, InputExtension};
+use ganglion_subnet::{Channel, Input};
 use ganglion_types::{AgreementMessage, Canonical as _, limits};
 
 use crate::node::Node;
@@ -55,7 +55,7 @@ impl Simulation {
         for to in 0..self.nodes.len() {
             if self.serves_lean(to) && self.is_running(to) {
                 let routes = Routes { is_carrier: self.is_carrier(to), ..routes.clone() };
-                let input = Box::new(Input::Extension(InputExtension::Routes(routes)));
+                let input = Box::new(Input::Routes(routes));
                 let incarnation = self.nodes[to].incarnation;
                 self.push(ANNOUNCE_MS, Event::Input { to, incarnation, input });
             }

@@ -45,9 +45,6 @@ use crate::random::Random;
 use crate::report::Counts;
 use crate::trace::Trace;
 
-#[allow(deprecated, reason = "keeps the released path")]
-pub use crate::compat::World;
-
 /// The genesis time of simulated subnets, in Unix milliseconds.
 pub(crate) const GENESIS: u64 = 1_800_000_000_000;
 /// The limit on events and timers in one run, about 100 times what the busiest runs need.

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 
 use ganglion_consensus::internal::{TrackState, last_upgrade, tracks};
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::{Input, InputExtension, Job, Response};
+use ganglion_subnet::{Input, Job, Response};
 use ganglion_types::internal::{Rules, TRACKS_MAX, Track, TrackId, Tracks};
-use ganglion_types::{Epoch, ExtensionOp, Hotkey, Operation, ParamValue, Payload};
+use ganglion_types::{Epoch, Hotkey, Operation, ParamValue, Payload};
 
 use crate::checkers::Key;
 use crate::checkers::tracks::RoundStep;
@@ -43,7 +43,7 @@ impl Simulation {
                 Some(track) if self.random.permille(950) => track.name.clone(),
                 _ => "unknown".into(),
             };
-            operations.push((signer, Operation::Extension(ExtensionOp::SetTrack { track })));
+            operations.push((signer, Operation::SetTrack { track }));
         }
         operations
     }
@@ -81,11 +81,11 @@ impl Simulation {
                     "version".into(),
                     ParamValue::Integer(self.random.next().cast_signed()),
                 );
-                ExtensionOp::ReviseTask { effective, params, tracks }
+                Operation::ReviseTask { effective, params, tracks }
             }
-            _ => ExtensionOp::ReviseTracks { effective, tracks },
+            _ => Operation::ReviseTracks { effective, tracks },
         };
-        vec![(proposer, Operation::Extension(operation))]
+        vec![(proposer, operation)]
     }
 
     pub(crate) fn state_of(&self, at: usize) -> Option<&State> {
@@ -111,8 +111,8 @@ impl Simulation {
                 let mut tracks: Vec<TrackId> = tracks(state).active().map(|(id, _)| id).collect();
                 tracks.retain(|track| self.outage(state, at, *track) == Some(Cause::NoTasks));
                 if !tracks.is_empty() {
-                    let skipped = InputExtension::TracksSkipped { tracks };
-                    self.finish_job(at, 10, Input::Extension(skipped));
+                    let skipped = Input::TracksSkipped(tracks);
+                    self.finish_job(at, 10, skipped);
                 }
                 false
             }

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use ganglion::api::condition::StatusReport;
 use ganglion::api::types::{EpochDetail, Status, TaskAnswers};
 use ganglion::testnet::process;
 use ganglion::testnet::spec::{Flags, Role, Spec};
@@ -199,9 +198,9 @@ fn check_rounds(cluster: &Cluster, epochs: u64, report: &mut Report) -> anyhow::
 fn check_miners(cluster: &Cluster, report: &mut Report) -> anyhow::Result<()> {
     let miners = cluster.all(Role::Miner);
     for at in 0..cluster.nodes.len() {
-        let now: StatusReport = cluster.client(at)?.get("/v1/status")?;
+        let now: Status = cluster.client(at)?.get("/v1/status")?;
         let name = &cluster.nodes[at].record.name;
-        report.require(now.status.missed == 0, || format!("{name} missed an epoch"));
+        report.require(now.missed == 0, || format!("{name} missed an epoch"));
         let is_known = now.presence.as_ref().is_some_and(|all| all.missing.is_empty());
         report.require(is_known, || format!("{name} has the presence {:?}", now.presence));
     }

@@ -108,7 +108,6 @@ impl FaultyDisk {
     }
 
     /// The number of syncs so far.
-    #[doc(hidden)]
     #[must_use]
     pub fn syncs(&self) -> u64 {
         self.state().syncs

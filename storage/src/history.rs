@@ -40,12 +40,11 @@ impl Store {
     /// # Errors
     /// Returns any I/O or database error.
     pub fn prune_history(&mut self, before: u64) -> Result<usize, StoreError> {
-        self.write(|store| store.remove_results(before)).map(|(epochs, rows)| epochs + rows)
+        self.write(|store| store.remove_results(before))
     }
 
-    /// Returns the numbers of epochs and rows removed.
-    pub(crate) fn remove_results(&mut self, before: u64) -> Result<(usize, usize), StoreError> {
-        let Some(oldest) = self.reader.results.first_epoch() else { return Ok((0, 0)) };
+    fn remove_results(&mut self, before: u64) -> Result<usize, StoreError> {
+        let Some(oldest) = self.reader.results.first_epoch() else { return Ok(0) };
         // Retention must advance through a gap too, because the log's pruning follows it.
         let from = Some(self.reader.results_from()?).filter(|from| *from > 0).unwrap_or(oldest);
         let end = before.min(self.applied.map_or(0, |applied| applied + 1));
@@ -68,7 +67,7 @@ impl Store {
             self.reader.tables.flush()?;
         }
         files.into_iter().try_for_each(|first| self.results.remove(first))?;
-        Ok((epochs, rows))
+        Ok(epochs + rows)
     }
 
     /// Removes from the tables a bounded batch of the oldest cuts, certificates and committees that

@@ -1,5 +1,6 @@
 //! Inspects a data directory without changing or locking it, even while a node is running.
 
+use std::collections::BTreeSet;
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -32,25 +33,11 @@ pub struct Group {
     pub bytes: u64,
 }
 
-/// Every name that a [`Group`] may have.
-pub const PARTS: [&str; 16] = [
-    "certificate log",
-    "tables",
-    "snapshots",
-    "agreement log",
-    "watermark",
-    "local",
-    "anchors",
-    "worker",
-    "log",
-    "forks",
-    "settings",
-    "lock",
-    "ballast",
-    "set aside",
-    "unfinished",
-    "strays",
-];
+/// Returns every name that a [`Group`] may have.
+#[must_use]
+pub fn group_names() -> BTreeSet<&'static str> {
+    Part::kinds().chain([SET_ASIDE, UNFINISHED, STRAYS]).collect()
+}
 
 /// The disk usage of a data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,6 +74,7 @@ pub struct Contents {
 
 pub(crate) const SET_ASIDE: &str = "set aside";
 pub(crate) const UNFINISHED: &str = "unfinished";
+const STRAYS: &str = "strays";
 
 /// The part to which a file name in the data directory belongs; `None` for an unknown file.
 pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
@@ -229,7 +217,7 @@ fn files(dir: &Path) -> io::Result<Files> {
             None => strays.push(path.clone()),
             Some(_) => {}
         }
-        let name = kind.unwrap_or("strays");
+        let name = kind.unwrap_or(STRAYS);
         match groups.iter_mut().find(|group| group.name == name) {
             Some(group) => {
                 group.files = group.files.saturating_add(files);
@@ -307,7 +295,7 @@ mod tests {
         assert_eq!(seen.set_aside, [dir.path().join("state.corrupt-1")]);
         let sizes = sizes(dir.path()).unwrap();
         assert_eq!((&sizes.groups, sizes.set_aside), (&seen.groups, 1));
-        assert!(sizes.groups.iter().all(|group| PARTS.contains(&group.name)), "{sizes:?}");
+        assert!(sizes.groups.iter().all(|group| group_names().contains(group.name)), "{sizes:?}");
         assert_matches!(seen.standing, Some(SigningStatus::Whole { .. }));
         let log = seen.groups.iter().find(|group| group.name == "certificate log").unwrap();
         assert_eq!((log.files, log.bytes), (1, fs::metadata(before_log(&before)).unwrap().len()));

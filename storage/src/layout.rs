@@ -135,6 +135,11 @@ impl Part {
         PARTS.iter().find(|part| part.names.split(' ').any(has_path))
     }
 
+    /// Lists the groups of all parts, with repetitions.
+    pub(crate) fn kinds() -> impl Iterator<Item = &'static str> {
+        PARTS.iter().map(|part| part.kind).filter(|kind| !kind.is_empty())
+    }
+
     /// Lists the paths that only a verified successor inherits.
     pub fn entrusted() -> impl Iterator<Item = &'static str> {
         let parts = PARTS.iter().filter(|part| part.relaunch == Relaunch::IfVerified);

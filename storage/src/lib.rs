@@ -47,7 +47,6 @@ mod carried;
 pub mod certificate_log;
 mod check;
 mod codec;
-mod compat;
 mod database;
 mod deferred;
 pub mod disk;
@@ -89,30 +88,25 @@ mod sync_time;
 mod table;
 pub mod watermark;
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::{Mended, Standing, Workshop};
-pub use crate::{
-    aged::{BLOBS_BYTES_MAX, ITEMS_BYTES_MAX, LISTS_BYTES_MAX},
-    agreement_log::Entry,
-    certificate_log::{Compacted, Compactor, Logged, SEGMENT_EPOCHS},
-    error::{Damage, OpenError, Part, StoreError},
-    fork_file::{FORK_BYTES_MAX, KeptFork},
-    group::GROUP_EPOCHS_MAX,
-    inspect::{Contents, PARTS, Sizes, inspect, sizes},
-    lock::{DirectoryLock, Holder},
-    look::look,
-    partial::{Partial, Piece},
-    reader::{PAGE_ROWS_MAX, PeerRow, Reader, ResultRow, StateRow},
-    relocate::relocate_store,
-    repair::{BALLAST_BYTES, Keep, LogState, Repair, RepairedLog, quarantine},
-    schema::SCHEMA,
-    signing::{AdoptError, SigningHistory},
-    sled_backend::SledBackend,
-    snapshots::SnapshotFiles,
-    store::{
-        EpochCommit, PEER_BYTES_MAX, PEERS_MAX, Position, Recovered, SigningStatus, StateChange,
-        Store,
-    },
-    table::{KEY_BYTES_MAX, VALUE_BYTES_MAX},
-    watermark::{RoundCut, Watermark},
+pub use crate::aged::{BLOBS_BYTES_MAX, ITEMS_BYTES_MAX, LISTS_BYTES_MAX};
+pub use crate::agreement_log::Entry;
+pub use crate::certificate_log::{Compacted, Compactor, Logged, SEGMENT_EPOCHS};
+pub use crate::error::{Damage, OpenError, Part, StoreError};
+pub use crate::fork_file::{FORK_BYTES_MAX, KeptFork};
+pub use crate::group::GROUP_EPOCHS_MAX;
+pub use crate::inspect::{Contents, Sizes, group_names, inspect, sizes};
+pub use crate::lock::{DirectoryLock, Holder};
+pub use crate::look::look;
+pub use crate::partial::{Partial, Piece};
+pub use crate::reader::{PAGE_ROWS_MAX, PeerRow, Reader, ResultRow, StateRow};
+pub use crate::relocate::relocate_store;
+pub use crate::repair::{BALLAST_BYTES, Keep, LogState, Repair, RepairedLog, quarantine};
+pub use crate::schema::SCHEMA;
+pub use crate::signing::{AdoptError, SigningHistory};
+pub use crate::sled_backend::SledBackend;
+pub use crate::snapshots::SnapshotFiles;
+pub use crate::store::{
+    EpochCommit, PEER_BYTES_MAX, PEERS_MAX, Position, Recovered, SigningStatus, StateChange, Store,
 };
+pub use crate::table::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
+pub use crate::watermark::{RoundCut, Watermark};

@@ -282,7 +282,7 @@ impl SigningHistory {
         if is_later {
             return Ok(None);
         }
-        inject!(RuleBug::MoveDropsLog, return Ok(None));
+        inject!(Bug::MoveDropsLog, return Ok(None));
         let held = carried::count_held(&self.read_only, given.epoch, &records)?;
         Ok(held.map(|held| records.split_off(held)))
     }

@@ -11,12 +11,10 @@ use ganglion_types::{
     VoteType, proto,
 };
 
+use crate::close::signing_state::SigningState;
 use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Job, Ticket};
 use crate::round::event::RoundEvent;
-
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Following;
 
 /// The participant's timers. At most one of each is pending; setting it again reschedules it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -199,12 +197,16 @@ pub enum Report {
     },
     /// Progress of the task round.
     Work(RoundEvent),
-    /// A change in whether this node may sign.
-    Voting {
-        /// Whether the node may sign now.
+    /// This validator's own lag has spoiled its round. The report of that round follows.
+    Lagged,
+    /// This miner dropped so many answers, because they do not fit into one message.
+    AnswersDropped(usize),
+    /// The state of slashing protection may have changed.
+    Signing {
+        /// Whether the node may sign now. A node without a key never may, whatever its state.
         active: bool,
-        /// A description of the signing state, which explains why the node may not sign.
-        reason: &'static str,
+        /// The reason why the node may or may not sign.
+        state: SigningState,
     },
     /// Progress or completion of syncing.
     Following(SyncProgress),

@@ -1,15 +1,13 @@
 //! Inputs: the events that drive a participant.
 
+use ganglion_types::internal::TrackId;
 use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 
 use crate::catch_up::guard::Guidance;
 use crate::context::Routes;
 use crate::effect::Timer;
-use crate::round::scoring::{RoundResult, Unmeasured};
+use crate::round::scoring::RoundResult;
 use crate::round::supplied::Supplied;
-
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Standing;
 
 /// Identifies a received gossip message to the network layer until its verdict is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -106,12 +104,12 @@ pub enum Input {
         /// missing answer. Empty if the fetch failed.
         outputs: Vec<Payload>,
     },
-    /// The worker scored the miners' answers.
+    /// The worker finished a [`Job::Score`] or a [`Job::Mark`].
     Scored {
         /// The job.
         job: JobId,
-        /// For each hotkey, one score per task in millionths; `None` if the answer was not scored.
-        scores: Vec<(Hotkey, Vec<Option<i64>>)>,
+        /// The outcome of every answer.
+        result: Box<RoundResult>,
     },
     /// The store was pruned: this is now the oldest epoch that it can serve with its items.
     Oldest(Epoch),
@@ -132,82 +130,23 @@ pub enum Input {
         /// A payload with the digest of each input, or one bundle; empty if the worker failed.
         inputs: Vec<Payload>,
     },
-    /// The miners' service factors, with cross-marking only. They arrive before [`Input::Scored`],
-    /// whose scores do not include them.
-    ServiceFactors {
-        /// The scoring job.
-        job: JobId,
-        /// Each miner's factor in millionths.
-        factors: Vec<(Hotkey, i64)>,
-    },
-    /// An event for an optional protocol feature.
-    Extension(InputExtension),
-}
-
-/// Events for optional protocol features. New events are added here, so that [`Input`] needs no
-/// further variants.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub enum InputExtension {
     /// A weight vector from the validator's own program, in a subnet with external weights.
     Supply(Supplied),
-    /// The result of the worker method `weigh`; comes before [`Input::Scored`].
-    Weighed {
-        /// The scoring job.
-        job: JobId,
-        /// The new weight vector, which may be empty. `None` renews the previous vector.
-        values: Option<Vec<(Hotkey, u64)>>,
-    },
-    /// Replaces [`Self::Weighed`] if `weigh` failed. The previous vector stays in use until it
-    /// expires.
-    WeighFailed {
-        /// The scoring job.
-        job: JobId,
-    },
-    /// Replaces [`Input::TasksMade`] if the worker is not allowed to run. The validator sets no
+    /// Replaces [`Self::TasksMade`] if the worker is not allowed to run. The validator sets no
     /// weights in this epoch, because its averages come from code that the subnet no longer uses.
     Abstain,
     /// The operator lets this key sign in an epoch although its record of that epoch is lost.
-    #[doc(hidden)]
     Resume(Epoch),
     /// The host has determined which cuts to store.
-    #[doc(hidden)]
     Guide(Guidance),
     /// What the connected peers take and offer has changed.
-    #[doc(hidden)]
     Routes(Routes),
     /// The scorer may lose this round to a miner, so the round does not age the validator's scores.
-    #[doc(hidden)]
     RoundExcused,
     /// The same for some tracks only. The scores of the others age as usual.
-    #[doc(hidden)]
-    TracksExcused {
-        /// Those tracks.
-        tracks: Vec<ganglion_types::internal::TrackId>,
-    },
-    /// The worker made no tasks for some tracks; comes before [`Input::TasksMade`].
-    #[doc(hidden)]
-    TracksSkipped {
-        /// Those tracks.
-        tracks: Vec<ganglion_types::internal::TrackId>,
-    },
-    /// The validator did not get to score some answers; comes before [`Input::Scored`].
-    #[doc(hidden)]
-    Unmeasured {
-        /// The scoring job.
-        job: JobId,
-        /// The positions of those tasks, by miner.
-        tasks: Unmeasured,
-    },
-    /// The whole result of a [`Job::Score`] or a [`Job::Mark`]. It replaces [`Input::Scored`] and
-    /// the inputs that come before that.
-    #[doc(hidden)]
-    RoundScored {
-        /// The job.
-        job: JobId,
-        /// The outcome of every answer.
-        result: Box<RoundResult>,
-    },
+    TracksExcused(Vec<TrackId>),
+    /// The worker made no tasks for these tracks; comes before [`Self::TasksMade`].
+    TracksSkipped(Vec<TrackId>),
 }
 
 /// Identifies a worker job.

@@ -7,7 +7,6 @@ pub use crate::close::signing_state::SigningState;
 pub use crate::close::voting::{LAUNCH_MS, RESTART_WAIT_MS};
 pub use crate::context::Routes;
 pub use crate::draft::{Draft, sign_certificate};
-pub use crate::event::Event;
 pub use crate::lag::{Cause as LagCause, Lag, Stall, Stalls};
 pub use crate::participant::hosting::{
     LOCAL_MARKS, awaits_guidance, disable_restart_wait, disable_takeover_wait, guard_history,

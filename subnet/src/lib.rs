@@ -19,11 +19,9 @@
 pub mod behaviour;
 mod catch_up;
 pub mod close;
-mod compat;
 mod context;
 mod draft;
 pub mod effect;
-mod event;
 mod exchange;
 pub mod input;
 #[doc(hidden)]
@@ -39,9 +37,6 @@ pub use close::{evidence, voting};
 pub use exchange::{fetch, intake, pool, reconciliation};
 pub use round::{commit_reveal, event as round_event, scores, supplied, tasks};
 
-#[allow(deprecated, reason = "released name")]
-pub use compat::{Following, Standing, differences, hidden};
-
 pub use behaviour::{Behaviour, Twice};
 pub use catch_up::signatures::{SignatureCache, check_signatures};
 pub use effect::{
@@ -49,8 +44,8 @@ pub use effect::{
     SyncProgress, Timer, Verdict,
 };
 pub use input::{
-    AnswerToken, AskId, Caller, Channel, EpochPerformance, Feedback, GossipToken, Input,
-    InputExtension, Job, JobId, Response, Ticket,
+    AnswerToken, AskId, Caller, Channel, EpochPerformance, Feedback, GossipToken, Input, Job,
+    JobId, Response, Ticket,
 };
 pub use intake::Rejection;
 pub use participant::{Config, Participant};

@@ -18,7 +18,6 @@ use ganglion_types::internal::inject;
 use ganglion_types::{Epoch, Fork, Hotkey, ItemId, proto};
 
 use crate::effect::{Commit, Effect, Halt, Report, Timer, Verdict};
-use crate::event::{Event, Output};
 use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Input, Job, Ticket};
 use crate::participant::Participant;
@@ -98,12 +97,6 @@ pub trait Host {
     fn submitted(&mut self, ticket: Ticket, result: Result<ItemId, String>);
     /// Reports an event for logs and metrics.
     fn report(&mut self, now: Now, report: Report);
-    /// Reports an event for which [`Report`] has only a text. Only Ganglion's own hosts override
-    /// this, and it may change in any release.
-    #[doc(hidden)]
-    fn report_event(&mut self, now: Now, event: Event) {
-        self.report(now, event.into());
-    }
 }
 
 /// The reason why a runner stopped.
@@ -143,8 +136,8 @@ impl<H: Host> Runner<H> {
         }
         self.host.step_begins();
         let was_signing = self.participant.may_sign();
-        let outputs = self.participant.step_with_events(now, input);
-        let outcome = self.carry_out_all(now, outputs, was_signing);
+        let effects = self.participant.step(now, input);
+        let outcome = self.carry_out_all(now, effects, was_signing);
         self.stopped = outcome.is_err();
         outcome
     }
@@ -152,19 +145,19 @@ impl<H: Host> Runner<H> {
     fn carry_out_all(
         &mut self,
         now: Now,
-        outputs: Vec<Output>,
+        effects: Vec<Effect>,
         was_signing: bool,
     ) -> Result<(), Stopped<H::Error>> {
-        let mut outputs = outputs.into_iter();
+        let mut effects = effects.into_iter();
         // Commits of the current group that are still to come.
         let mut grouped = 0_usize;
         loop {
-            let next = outputs.as_slice().first();
-            if grouped == 0 && matches!(next, Some(Output::Effect(Effect::Commit(_)))) {
-                let group = group(outputs.as_slice(), was_signing);
+            let next = effects.as_slice().first();
+            if grouped == 0 && matches!(next, Some(Effect::Commit(_))) {
+                let group = group(effects.as_slice(), was_signing);
                 grouped = group.len();
                 inject!(
-                    RuleBug::GroupMissesEpoch,
+                    Bug::GroupMissesEpoch,
                     group = {
                         let mut group = group;
                         if grouped > 2 {
@@ -175,20 +168,13 @@ impl<H: Host> Runner<H> {
                 );
                 if grouped > 1 {
                     self.host.commit_group(&group).map_err(Stopped::Store)?;
-                    inject!(RuleBug::GroupSkipsLogReset, {
+                    inject!(Bug::GroupSkipsLogReset, {
                         grouped = usize::MAX;
                     });
                 }
             }
 
-            let effect = match outputs.next() {
-                Some(Output::Effect(effect)) => effect,
-                Some(Output::Event(event)) => {
-                    self.host.report_event(now, event);
-                    continue;
-                }
-                None => return Ok(()),
-            };
+            let Some(effect) = effects.next() else { return Ok(()) };
             match effect {
                 Effect::Commit(_) => grouped = grouped.saturating_sub(1),
                 // That height is already decided, and nothing was signed at it.
@@ -293,10 +279,9 @@ impl<H: Host> Runner<H> {
 ///
 /// While a node may not sign, the store counts the heights that begin, so a log reset cannot be
 /// skipped and ends the group.
-fn group(outputs: &[Output], was_signing: bool) -> Vec<&Commit> {
+fn group(effects: &[Effect], was_signing: bool) -> Vec<&Commit> {
     let mut commits = Vec::new();
-    for output in outputs {
-        let Output::Effect(effect) = output else { continue };
+    for effect in effects {
         match effect {
             Effect::Commit(commit) => commits.push(&**commit),
             Effect::Report(_)
@@ -308,7 +293,7 @@ fn group(outputs: &[Output], was_signing: bool) -> Vec<&Commit> {
             Effect::ResetLog(_) if was_signing => {}
             Effect::ResetLog(_) => break,
             _ => {
-                inject!(RuleBug::GroupSpansVotes, continue);
+                inject!(Bug::GroupSpansVotes, continue);
                 break;
             }
         }

@@ -70,7 +70,7 @@ impl BundleIndex {
         if self.part(offset).is_none_or(|part| part.len() != bytes.len()) {
             return false;
         }
-        inject!(RuleBug::BundleUnverified, return true);
+        inject!(Bug::BundleUnverified, return true);
         let hash = self.parts.get(offset / limits::BUNDLE_PART_BYTES);
         hash.is_some_and(|hash| hash.as_bytes() == blake3::hash(bytes).as_bytes())
     }

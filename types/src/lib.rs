@@ -28,7 +28,6 @@ pub mod average;
 pub mod bucket;
 pub mod bundle;
 pub mod codec;
-mod compat;
 pub mod cut;
 pub mod evidence;
 pub mod extensions;
@@ -64,9 +63,6 @@ pub mod task_params;
 mod tracks;
 pub mod weights;
 
-#[allow(deprecated, reason = "released name")]
-pub use compat::{Standing, planted};
-
 /// The protobuf messages generated from `docs/spec/proto`. These wire types are not validated.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]
 pub mod proto {
@@ -80,7 +76,7 @@ pub use amount::Rao;
 pub use codec::{Canonical, DecodeError};
 pub use cut::{Certificate, Cut, EpochBundle};
 pub use evidence::{Evidence, Proof, ProposalHead};
-pub use extensions::{Competition, ExtensionOp, Extensions, PayoutRules};
+pub use extensions::{Competition, Extensions, PayoutRules};
 pub use ids::{
     Coldkey, CutId, Digest, Epoch, Hotkey, ItemId, Round, Signature, SubnetId, Uid, hex,
 };

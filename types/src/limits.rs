@@ -1,8 +1,5 @@
 //! Size and count limits for network messages. `docs/spec/limits.md` shows how they are derived.
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::TRADE_BYTES;
-
 /// Maximum size in bytes of a signed item, such as an output batch with inline payloads. Only a
 /// registry snapshot may be larger.
 pub const ITEM_BYTES: usize = 128 * 1024;

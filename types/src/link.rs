@@ -14,7 +14,6 @@ pub const SIGNING_CONTEXT: &[u8] = b"substrate";
 
 /// The signature scheme of a linked hotkey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Scheme {
     /// Schnorr signatures on Ristretto25519.
     Sr25519,
@@ -32,7 +31,6 @@ impl Scheme {
 
 /// Links `hotkey` to the operation's signer, or ends its link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct LinkOp {
     /// The public key of the wallet.
     pub hotkey: Hotkey,
@@ -74,7 +72,7 @@ impl LinkOp {
             return false;
         }
         let statement = Self::statement(subnet, &self.hotkey, key, self.revoke, valid_until);
-        inject!(RuleBug::LinkUnverified, return true);
+        inject!(Bug::LinkUnverified, return true);
 
         let public = schnorrkel::PublicKey::from_bytes(self.hotkey.as_bytes());
         let signature = schnorrkel::Signature::from_bytes(self.signature.as_bytes());

@@ -13,7 +13,6 @@ pub const BYTES_MAX: u64 = 64 << 20;
 
 /// Identifies the archive of a package.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct PackageId {
     /// The content digest of the archive's index.
     pub digest: Digest,

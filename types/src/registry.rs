@@ -19,9 +19,6 @@ use crate::ids::{Coldkey, Digest, Hotkey, Uid};
 use crate::sign::tagged_hash;
 use crate::{Rao, limits, proto};
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Standing;
-
 /// Identifies the external registry that a subnet follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RegistrySource {

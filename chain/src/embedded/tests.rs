@@ -8,7 +8,7 @@ use ganglion_types::CutId;
 use super::*;
 use crate::CutHead;
 use crate::Effort;
-use crate::outbox::{Cuts, Input, Next, Outbox, Pace, carry_out_with, test_support::MemoryFile};
+use crate::outbox::{Cuts, Input, Next, Outbox, Pace, carry_out, test_support::MemoryFile};
 use crate::outbox::{Reply, test_payload};
 
 const SUBNET: SubnetId = SubnetId::new([1; 32]);
@@ -205,7 +205,7 @@ fn logs_each_epoch_once_even_if_the_outbox_is_lost() {
             input = Some(match next {
                 Next::Ask(request) => {
                     let reply: Reply =
-                        ready(carry_out_with(&log, &AllCuts, SUBNET, request, Effort::Quick));
+                        ready(carry_out(&log, &AllCuts, SUBNET, request, Effort::Quick));
                     Input::Answer(reply)
                 }
                 Next::Sleep(until) => {

@@ -225,7 +225,6 @@ impl Evm {
     }
 
     /// Limits searches to the `wanted` anchors. Only Ganglion's own crates use this.
-    #[doc(hidden)]
     #[must_use]
     pub fn only(mut self, wanted: Wanted) -> Self {
         self.search_index = Index::only(wanted).into();

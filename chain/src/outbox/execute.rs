@@ -56,7 +56,7 @@ fn spans_oldest_cut(cuts: &dyn Cuts, found: &AnchorPayload) -> bool {
 
 /// Performs a request of the outbox. If a search with this `effort` misses an existing anchor, the
 /// epochs are anchored again, which only costs a fee.
-pub async fn carry_out_with(
+pub async fn carry_out(
     anchor: &dyn Anchor,
     cuts: &dyn Cuts,
     subnet: SubnetId,

@@ -74,9 +74,7 @@ pub(crate) mod record;
 pub(crate) mod reset;
 mod turn;
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::{Standing, carry_out};
-pub use execute::{Cuts, carry_out_with, judge, payload};
+pub use execute::{Cuts, carry_out, judge, payload};
 pub use flight::{Flight, TxStatus};
 pub use open::OutboxError;
 use pending_costs::PendingCosts;

@@ -12,7 +12,6 @@ use super::Account;
 
 /// A note whose signature has been checked. It names no subnet, so it survives a relaunch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Note {
     /// The key that signed.
     pub coldkey: Coldkey,

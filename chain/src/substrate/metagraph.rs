@@ -24,50 +24,6 @@ use crate::{AnchorError, Reason};
 const API: &str = "SubnetInfoRuntimeApi";
 const METHOD: &str = "get_metagraph";
 
-/// Why a registry could not be read. The public methods report the first two cases as
-/// [`AnchorError::Refused`], because that type cannot gain variants.
-#[derive(Debug)]
-pub enum RegistryError {
-    /// The subnet does not run Yuma Consensus.
-    ConsensusMode(Reason),
-    /// The chain's node is syncing or has finalized no block, so the current registry is unknown.
-    NodeBehind(Reason),
-    /// Any other failure.
-    Other(AnchorError),
-}
-
-impl From<AnchorError> for RegistryError {
-    fn from(error: AnchorError) -> Self {
-        Self::Other(error)
-    }
-}
-
-impl From<RegistryError> for AnchorError {
-    fn from(error: RegistryError) -> Self {
-        match error {
-            RegistryError::ConsensusMode(reason) | RegistryError::NodeBehind(reason) => {
-                Self::Refused(reason)
-            }
-            RegistryError::Other(error) => error,
-        }
-    }
-}
-
-/// Reads the registry like [`RegistryReader::at`], or like [`RegistryReader::newest`] if `height`
-/// is `None`.
-///
-/// # Errors
-/// The errors of those methods, in more detail.
-pub async fn read_registry(
-    reader: &RegistryReader,
-    height: Option<u64>,
-) -> Result<ExternalRegistry, RegistryError> {
-    match height {
-        Some(height) => reader.read_at(height).await,
-        None => reader.read_newest().await,
-    }
-}
-
 /// Reads the registry of one subnet.
 #[derive(Debug)]
 pub struct RegistryReader {
@@ -105,21 +61,18 @@ impl RegistryReader {
     /// Reads the registry at the newest finalized block whose height is a multiple of `every`.
     ///
     /// # Errors
-    /// [`AnchorError::Refused`] if the runtime is too old, has no such subnet, or does not run Yuma
-    /// Consensus for it; [`AnchorError::Mismatch`] if the registry is invalid; or an RPC error.
+    /// [`AnchorError::Refused`] if the runtime is too old or has no such subnet;
+    /// [`AnchorError::ConsensusMode`] if it does not run Yuma Consensus for it;
+    /// [`AnchorError::NodeBehind`] if the chain's node lags; [`AnchorError::Mismatch`] if the
+    /// registry is invalid; or an RPC error.
     pub async fn newest(&self) -> Result<ExternalRegistry, AnchorError> {
-        Ok(self.read_newest().await?)
-    }
-
-    async fn read_newest(&self) -> Result<ExternalRegistry, RegistryError> {
         let chain = self.link.chain().await?;
         let finalized = chain.finalized().await?.height;
         let height = finalized / self.every * self.every.get();
-        match self.read_at(height).await {
-            Err(
-                refusal @ (RegistryError::ConsensusMode(_)
-                | RegistryError::Other(AnchorError::Refused(_))),
-            ) => Err(self.explain(refusal, height, finalized).await?),
+        match self.at(height).await {
+            Err(refusal @ (AnchorError::ConsensusMode(_) | AnchorError::Refused(_))) => {
+                Err(self.explain(refusal, height, finalized).await?)
+            }
             other => other,
         }
     }
@@ -142,15 +95,15 @@ impl RegistryReader {
     /// the finalized height, so that it stays constant and a node logs it once.
     async fn explain(
         &self,
-        refusal: RegistryError,
+        refusal: AnchorError,
         height: u64,
         finalized: u64,
-    ) -> Result<RegistryError, AnchorError> {
+    ) -> Result<AnchorError, AnchorError> {
         if let Some(lag) = self.lag().await? {
             let reason = Reason::new(format!("{lag}, so the current registry is unknown"));
-            return Ok(RegistryError::NodeBehind(reason));
+            return Ok(AnchorError::NodeBehind(reason));
         }
-        if height < finalized && self.read_at(finalized).await.is_ok() {
+        if height < finalized && self.at(finalized).await.is_ok() {
             let reason = Reason::new(format!(
                 "netuid {} can be read now, but not yet at block {height}, the latest finalized \
                  multiple of {}; wait for block {}",
@@ -158,7 +111,7 @@ impl RegistryReader {
                 self.every,
                 height.saturating_add(self.every.get())
             ));
-            return Ok(AnchorError::Refused(reason).into());
+            return Ok(AnchorError::Refused(reason));
         }
         Ok(refusal)
     }
@@ -169,10 +122,6 @@ impl RegistryReader {
     /// Those of [`RegistryReader::newest`], and [`AnchorError::Refused`] if `height` is not
     /// finalized.
     pub async fn at(&self, height: u64) -> Result<ExternalRegistry, AnchorError> {
-        Ok(self.read_at(height).await?)
-    }
-
-    async fn read_at(&self, height: u64) -> Result<ExternalRegistry, RegistryError> {
         let chain = self.link.chain().await?;
         let finalized = chain.finalized().await?;
         if height > finalized.height {

@@ -175,7 +175,6 @@ impl Substrate {
     }
 
     /// Limits searches to the `wanted` anchors. Only Ganglion's own crates use this.
-    #[doc(hidden)]
     #[must_use]
     pub fn only(mut self, wanted: Wanted) -> Self {
         self.index = Index::only(wanted).into();

@@ -8,7 +8,6 @@ use subxt::ext::scale_decode::DecodeAsType;
 use subxt::ext::scale_value::ValueDef;
 
 use super::client::BlockClient;
-use super::metagraph::RegistryError;
 use super::refusal::{FREE_COMMITMENT_DISABLED, unreachable};
 use crate::{AnchorError, Reason};
 
@@ -33,7 +32,7 @@ fn has(at: &BlockClient, (pallet, item): (&str, &str)) -> bool {
 ///
 /// # Errors
 /// Fails for every other mode. The text does not depend on the block, so a node logs it once.
-pub(super) async fn require_yuma(at: &BlockClient, netuid: u16) -> Result<(), RegistryError> {
+pub(super) async fn require_yuma(at: &BlockClient, netuid: u16) -> Result<(), AnchorError> {
     if !has(at, CONSENSUS) {
         return Ok(());
     }
@@ -48,7 +47,7 @@ pub(super) async fn require_yuma(at: &BlockClient, netuid: u16) -> Result<(), Re
         "Null" => "only its largest staker has a permit, which would give a committee of one",
         _ => "this release does not know how that mode assigns permits",
     };
-    Err(RegistryError::ConsensusMode(Reason::new(format!(
+    Err(AnchorError::ConsensusMode(Reason::new(format!(
         "netuid {netuid} is in {name} consensus mode: {problem}. Its registry is not adopted until \
          the subnet's owner switches to Yuma"
     ))))

@@ -28,7 +28,6 @@ use super::policy::{COMMIT_BURN, CONSENSUS};
 use super::registry_tests::metagraph;
 use super::{golden, state};
 use crate::AnchorError;
-use crate::internal::{RegistryError, read_registry};
 
 fn add(types: &mut PortableRegistry, definition: impl Into<TypeDef<PortableForm>>) -> u32 {
     let id = u32::try_from(types.types.len()).unwrap();
@@ -97,10 +96,10 @@ async fn newer_chain(storage: impl IntoIterator<Item = (Vec<u8>, Vec<u8>)>) -> L
     Link::with_client(RpcClient::new(node), block(0)).await.unwrap()
 }
 
-async fn read_with_mode(netuid: u16, mode: u8) -> Result<ExternalRegistry, RegistryError> {
+async fn read_with_mode(netuid: u16, mode: u8) -> Result<ExternalRegistry, AnchorError> {
     let link = newer_chain([stored(CONSENSUS, &netuid.to_le_bytes(), &[mode])]).await;
     let reader = RegistryReader::with_client(link, block(0), 11, NonZeroU64::new(100).unwrap());
-    read_registry(&reader, None).await
+    reader.newest().await
 }
 
 #[tokio::test]
@@ -114,7 +113,7 @@ async fn a_registry_is_read_only_in_yuma_mode() {
         (9, "netuid 11 is in unknown consensus mode"),
     ] {
         let error = read_with_mode(11, mode).await.unwrap_err();
-        assert_matches!(error, RegistryError::ConsensusMode(_));
+        assert_matches!(error, AnchorError::ConsensusMode(_));
         let error = AnchorError::from(error);
         let text = error.to_string();
         assert_eq!(error.kind(), "refused", "{text}");

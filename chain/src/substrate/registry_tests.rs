@@ -19,7 +19,6 @@ use super::golden;
 use super::metagraph::{RegistryReader, metagraph_type, registry};
 use super::mock_node::{Node, block};
 use crate::AnchorError;
-use crate::internal::{RegistryError, read_registry};
 
 const BLOCK: ([u8; 32], u64, H256) = ([1; 32], 4_200, H256([2; 32]));
 
@@ -250,9 +249,9 @@ async fn explains_why_a_subnet_is_absent_from_an_old_block() {
         let node = Node { finalized, is_syncing, metagraph, subnet_from: 50, ..Node::default() };
         let link = Link::with_client(RpcClient::new(node), block(0)).await.unwrap();
         let reader = RegistryReader::with_client(link, block(0), 11, every);
-        let error = read_registry(&reader, None).await.unwrap_err();
+        let error = reader.newest().await.unwrap_err();
         let is_behind = finalized == 0 || is_syncing;
-        assert_eq!(matches!(error, RegistryError::NodeBehind(_)), is_behind, "{error:?}");
+        assert_eq!(matches!(error, AnchorError::NodeBehind(_)), is_behind, "{error:?}");
         let error = AnchorError::from(error);
         assert!(error.to_string().contains(expected), "{error}");
     }

@@ -206,7 +206,6 @@ impl Engine {
     }
 
     /// The position in the current epoch; `None` before the first start.
-    #[doc(hidden)]
     #[must_use]
     pub fn position(&self) -> Option<super::Watermark> {
         self.running.as_ref().map(RunningEpoch::watermark)

@@ -33,7 +33,7 @@ impl State {
         }
 
         let others = sum(stakes.into_iter()).get();
-        inject!(RuleBug::EntryRoomDoubled, others = others.saturating_mul(2));
+        inject!(Bug::EntryRoomDoubled, others = others.saturating_mul(2));
         Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(participant.stake.get())))
     }
 
@@ -71,7 +71,7 @@ impl State {
         let amounts: Vec<u64> = queued.iter().map(|(_, amount)| *amount).collect();
         let total = amounts.iter().copied().fold(0, u64::saturating_add);
         if total > capacity {
-            inject!(RuleBug::EntryUnlimited, return 0);
+            inject!(Bug::EntryUnlimited, return 0);
             for ((coldkey, amount), kept) in queued.iter().zip(split(capacity, &amounts)) {
                 let excess = Rao::new(amount.saturating_sub(kept));
                 take(&mut self.entering, &(hotkey, *coldkey), excess);

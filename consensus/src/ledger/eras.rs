@@ -77,7 +77,7 @@ impl Eras {
         let root = result.root();
 
         let prev = before.head;
-        inject!(RuleBug::EraOmitsCut, prev = CutId::default());
+        inject!(Bug::EraOmitsCut, prev = CutId::default());
         open.epochs.push(&epoch_row(epoch, time, &prev, &root));
         open.row.last = epoch;
         open.row.time = time;
@@ -119,7 +119,7 @@ impl OpenEra {
             add(&mut pay.validating, validating);
             add(&mut pay.delegators, delegated);
             add(&mut pay.share, share(mining, miners_pay));
-            inject!(RuleBug::EraForgetsPay, pay.mining = mining);
+            inject!(Bug::EraForgetsPay, pay.mining = mining);
         }
     }
 }

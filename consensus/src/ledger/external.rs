@@ -174,7 +174,7 @@ impl State {
         if self.rules() < Rules::V2 || !(has_leader || self.has_tracks()) {
             return;
         }
-        inject!(RuleBug::SwapEndsLead, return);
+        inject!(Bug::SwapEndsLead, return);
 
         // Genesis uids are unrelated to the chain's, so the first snapshot has no swaps.
         let Some(last) = &self.external else { return };

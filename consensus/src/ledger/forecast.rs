@@ -2,7 +2,7 @@
 //! Nothing here changes the ledger.
 
 use ganglion_types::internal::{TrackId, Tracks};
-use ganglion_types::{Change, ExtensionOp, Hotkey, Operation, RegistryOp, TaskParams};
+use ganglion_types::{Change, Hotkey, Operation, RegistryOp, TaskParams};
 
 use super::admission::admit_operation;
 use super::contest::TrialConditions;
@@ -28,7 +28,7 @@ pub fn ended_leads(state: &State, op: &RegistryOp) -> Vec<TrackId> {
     {
         op.nonce = signer.nonce;
     }
-    let is_submission = matches!(op.operation, Operation::Extension(ExtensionOp::Submit { .. }));
+    let is_submission = matches!(op.operation, Operation::Submit { .. });
     if !is_submission && admit_operation(state, &op).is_err() {
         return Vec::new();
     }
@@ -54,10 +54,8 @@ pub fn revision_effects(state: &State, operation: &Operation) -> RevisionEffects
     match operation.inner() {
         Operation::Revise { changes, .. } => effects_of(state, changes, None, None),
         Operation::ReviseTaskParams { params, .. } => effects_of(state, &[], Some(params), None),
-        Operation::Extension(ExtensionOp::ReviseTracks { tracks, .. }) => {
-            effects_of(state, &[], None, Some(tracks))
-        }
-        Operation::Extension(ExtensionOp::ReviseTask { params, tracks, .. }) => {
+        Operation::ReviseTracks { tracks, .. } => effects_of(state, &[], None, Some(tracks)),
+        Operation::ReviseTask { params, tracks, .. } => {
             effects_of(state, &[], Some(params), Some(tracks))
         }
         Operation::Approve { revision: number } => {
@@ -67,7 +65,7 @@ pub fn revision_effects(state: &State, operation: &Operation) -> RevisionEffects
             let table = proposed_tracks(state, *number);
             effects_of(state, &revision.changes, revision.task_params.as_ref(), table)
         }
-        Operation::Extension(ExtensionOp::Revoke { revision }) => {
+        Operation::Revoke { revision } => {
             // Cancelling a revision that is not in force yet changes nothing.
             let upgrade = last_upgrade(state).filter(|upgrade| upgrade.revision == *revision);
             let Some(upgrade) = upgrade else { return RevisionEffects::default() };

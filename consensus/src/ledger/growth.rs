@@ -67,7 +67,7 @@ fn fee(entries: u64, supply: u128) -> Option<Rao> {
     if entries < ENTRIES_FREE {
         return Some(Rao::ZERO);
     }
-    inject!(RuleBug::OpeningFree, return Some(Rao::ZERO));
+    inject!(Bug::OpeningFree, return Some(Rao::ZERO));
     // The product is below 2^48 · 2^68.
     let scaled = (supply / FEE_DIVISOR).saturating_mul(u128::from(entries).saturating_pow(4));
     let fee = scaled.checked_div(u128::from(ENTRIES_MAX).saturating_pow(4))?;
@@ -94,7 +94,7 @@ impl State {
         if self.rules() < Rules::V3 {
             return;
         }
-        inject!(RuleBug::UnbondingUnmerged, return);
+        inject!(Bug::UnbondingUnmerged, return);
 
         let added = self.unbonding.keys().filter(|key| !before.unbonding.contains_key(key));
         let mut releases: BTreeMap<(Hotkey, Coldkey), Vec<Epoch>> =
@@ -107,7 +107,7 @@ impl State {
         }
 
         for ((hotkey, coldkey), epochs) in releases {
-            inject!(RuleBug::MergedEarly, epochs = epochs.into_iter().rev().collect::<Vec<_>>());
+            inject!(Bug::MergedEarly, epochs = epochs.into_iter().rev().collect::<Vec<_>>());
             if let [.., earlier, last] = epochs[..]
                 && epochs.len() > UNBONDING_ROWS
                 && let Some(amount) = self.unbonding.remove(&(earlier, hotkey, coldkey))

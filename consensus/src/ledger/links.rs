@@ -11,12 +11,11 @@ use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::{Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Role, Uid};
 
 use super::former::Former;
-use super::receipt::ExtensionRefusal;
+use super::receipt::Refusal;
 use super::state::{State, first_nonce};
 
 /// The link between a wallet's hotkey and a node's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Link {
     /// The node's key; `None` if the link has ended. An ended link is kept until it may change
     /// again.
@@ -95,13 +94,13 @@ impl State {
     }
 
     /// Checks a `link` or `unlink` operation against the current links and participants.
-    pub(super) fn check_link(&self, signer: &Hotkey, op: &LinkOp) -> Result<(), ExtensionRefusal> {
+    pub(super) fn check_link(&self, signer: &Hotkey, op: &LinkOp) -> Result<(), Refusal> {
         let current = self.links.get(&op.hotkey);
         match current.and_then(|link| link.key) {
-            None if op.revoke => return Err(ExtensionRefusal::NotLinked),
+            None if op.revoke => return Err(Refusal::NotLinked),
             _ if op.revoke => {}
-            _ if !self.hyperparameters().extensions.links => return Err(ExtensionRefusal::NoLinks),
-            Some(key) if key == *signer => return Err(ExtensionRefusal::AlreadyLinked),
+            _ if !self.hyperparameters().extensions.links => return Err(Refusal::NoLinks),
+            Some(key) if key == *signer => return Err(Refusal::AlreadyLinked),
             _ => {}
         }
 
@@ -111,11 +110,11 @@ impl State {
         let takeover =
             if op.revoke { None } else { self.earliest_takeover(&self.acting_key(&op.hotkey)) };
         let earliest = changed.map(|link| self.link_unlocks(link)).chain(takeover).max();
-        inject!(RuleBug::LinkTooSoon, earliest = None);
+        inject!(Bug::LinkTooSoon, earliest = None);
         if let Some(again) = earliest
             && self.next_epoch() < again
         {
-            return Err(ExtensionRefusal::LinkTooSoon { again });
+            return Err(Refusal::LinkTooSoon { again });
         }
 
         if self.external.is_some() {
@@ -123,7 +122,7 @@ impl State {
         } else if op.revoke || self.uid_of(signer).is_some() {
             Ok(())
         } else {
-            Err(ExtensionRefusal::LinkUnregistered)
+            Err(Refusal::LinkUnregistered)
         }
     }
 
@@ -134,24 +133,24 @@ impl State {
         signer: &Hotkey,
         op: &LinkOp,
         is_signer_linked: bool,
-    ) -> Result<(), ExtensionRefusal> {
+    ) -> Result<(), Refusal> {
         let holder = self.acting_key(&op.hotkey);
         if self.was_slashed(&holder) {
-            return Err(ExtensionRefusal::LinkSlashed);
+            return Err(Refusal::LinkSlashed);
         }
-        let uid = self.uid_of(&holder).ok_or(ExtensionRefusal::NotOnChain)?;
+        let uid = self.uid_of(&holder).ok_or(Refusal::NotOnChain)?;
 
         if op.revoke {
             let remains = self.has_other_member(uid);
-            return if remains { Ok(()) } else { Err(ExtensionRefusal::LastLink) };
+            return if remains { Ok(()) } else { Err(Refusal::LastLink) };
         }
 
         let is_used = self.uid_of(signer).is_some() || self.former.contains_key(signer);
-        if is_used || is_signer_linked { Err(ExtensionRefusal::KeyInUse) } else { Ok(()) }
+        if is_used || is_signer_linked { Err(Refusal::KeyInUse) } else { Ok(()) }
     }
 
     /// Executes `link` or `unlink`.
-    pub(super) fn link(&mut self, signer: Hotkey, op: &LinkOp) -> Result<(), ExtensionRefusal> {
+    pub(super) fn link(&mut self, signer: Hotkey, op: &LinkOp) -> Result<(), Refusal> {
         self.check_link(&signer, op)?;
 
         let epoch = self.next_epoch();

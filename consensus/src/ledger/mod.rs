@@ -83,13 +83,11 @@ pub use hotkey_changes::HotkeyChanges;
 pub use links::Link;
 pub use marking::{Assessment, MarkingRecord, MarkingStatus, Measure, PairSums};
 pub use preflight::{Preflight, preflight};
-pub use receipt::{ExtensionRefusal, Failure, Outcome, Receipt};
+pub use receipt::{Failure, Outcome, Receipt, Refusal};
 pub use records::Record;
 pub use relaunch::{RelaunchError, SuccessorError};
 pub use result::{EpochResult, ResultHeader, ResultRow};
-pub use revision::{
-    OWNER_DELAY, OWNER_REVISIONS_MAX, REVISION_AHEAD_MAX, REVISION_EPOCHS, REVISIONS_MAX, Revision,
-};
+pub use revision::{OWNER_DELAY, OWNER_REVISIONS_MAX, REVISION_AHEAD_MAX, REVISIONS_MAX, Revision};
 pub use rows::{RowDifference, RowKey, StateError, Table};
 pub use seats::{HEARTBEAT_EPOCHS, Seat};
 pub use select::{propose_items, select};
@@ -98,9 +96,6 @@ pub use sizes::{CutSize, KindCounts, required};
 pub use split::split;
 pub use stake::{Priority, Supply};
 pub use state::{Account, Chain, Participant, RECENT_CUTS, State, TAKE_MAX};
-
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Standing;
 
 /// Builds a generated protobuf message that is `#[non_exhaustive]`, which rules out a struct
 /// literal.

@@ -1,10 +1,10 @@
 //! Predicts the outcome of an operation before it is signed.
 
-use ganglion_types::{Coldkey, Epoch, ExtensionOp, Operation, Rao, RegistryOp};
+use ganglion_types::{Coldkey, Epoch, Operation, Rao, RegistryOp};
 
 use super::admission::{Inadmissible, admit_operation};
 use super::execute::try_operation;
-use super::receipt::{ExtensionRefusal, Failure, Outcome};
+use super::receipt::{Failure, Outcome, Refusal};
 use super::state::State;
 
 /// The predicted outcome of an operation, assuming that it is the only item in the next cut.
@@ -58,7 +58,7 @@ pub fn preflight(state: &State, op: &RegistryOp) -> Preflight {
 fn admissible_from(state: &State, reason: &Inadmissible) -> Option<Epoch> {
     match reason {
         Inadmissible::FormerHotkey { until, .. } => *until,
-        Inadmissible::Extension(ExtensionRefusal::LinkTooSoon { again }) => Some(*again),
+        Inadmissible::Extension(Refusal::LinkTooSoon { again }) => Some(*again),
         Inadmissible::TooFarAhead { valid_until, latest } => {
             let early = valid_until.get().saturating_sub(latest.get());
             Some(later(state, early))
@@ -136,8 +136,8 @@ fn revision_capacity_from(
 ) -> Option<Epoch> {
     let (Operation::Revise { .. }
     | Operation::ReviseTaskParams { .. }
-    | Operation::Extension(ExtensionOp::ReviseTracks { .. } | ExtensionOp::ReviseTask { .. })) =
-        operation
+    | Operation::ReviseTracks { .. }
+    | Operation::ReviseTask { .. }) = operation
     else {
         return None;
     };

@@ -82,8 +82,8 @@ impl State {
         if candidates.idle() > 0 || candidates.newcomers < self.turnover() {
             return candidates.weakest();
         }
-        inject!(RuleBug::PaidPrunedFreely, return candidates.weakest());
-        inject!(RuleBug::ImmunePruned, return candidates.immune.iter().min().map(|(.., uid)| *uid));
+        inject!(Bug::PaidPrunedFreely, return candidates.weakest());
+        inject!(Bug::ImmunePruned, return candidates.immune.iter().min().map(|(.., uid)| *uid));
         self.end_of_long_queue(candidates)
     }
 
@@ -97,7 +97,7 @@ impl State {
             if self.rules() < Rules::V2 {
                 return Some(*immune);
             }
-            inject!(RuleBug::QueueOutlastsImmunity, return Some(*immune));
+            inject!(Bug::QueueOutlastsImmunity, return Some(*immune));
             // Otherwise a newcomer would be pruned while it does the work that a long queue demands.
             return self.end_of_long_queue(candidates).or(Some(*immune));
         }
@@ -114,7 +114,7 @@ impl State {
     /// its track. Pay would let a large track push out all miners of a small one.
     fn ranks_in_tracks(&self) -> BTreeMap<Uid, u64> {
         let mut ranks = BTreeMap::new();
-        inject!(RuleBug::TrackPrunedByPay, return ranks);
+        inject!(Bug::TrackPrunedByPay, return ranks);
         if !self.has_tracks() {
             return ranks;
         }
@@ -133,7 +133,7 @@ impl State {
         let mut protected = self.reserved_uids();
         protected.extend([self.owner_uid(), rules.extensions.burn_uid()].into_iter().flatten());
         for track in TrackState::active(self) {
-            inject!(RuleBug::LeaderPruned, continue);
+            inject!(Bug::LeaderPruned, continue);
             protected.extend(track.leader_uid());
         }
 

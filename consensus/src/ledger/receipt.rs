@@ -206,13 +206,12 @@ pub enum Failure {
     },
     /// An operation that breaks one of the optional rules.
     #[error(transparent)]
-    Extension(ExtensionRefusal),
+    Extension(Refusal),
 }
 
 /// Why an operation of the optional rules is inadmissible or fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum ExtensionRefusal {
+pub enum Refusal {
     /// `records.per_uid` is 0.
     #[error("the subnet has no records: the committee can enable them by revising records.per_uid")]
     NoRecords,
@@ -344,7 +343,7 @@ pub enum ExtensionRefusal {
     RevokeNeedsRules,
 }
 
-impl ExtensionRefusal {
+impl Refusal {
     /// The name in JSON, logs and metrics.
     #[must_use]
     pub const fn name(&self) -> &'static str {

@@ -3,12 +3,11 @@
 use ganglion_types::internal::inject;
 use ganglion_types::{Epoch, Uid};
 
-use super::receipt::ExtensionRefusal;
+use super::receipt::Refusal;
 use super::state::State;
 
 /// A published value. It comes from its participant, so treat it as untrusted.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Record {
     /// The value, 1 to 512 bytes long.
     pub value: Vec<u8>,
@@ -26,25 +25,20 @@ impl State {
     }
 
     /// Executes `set_record`.
-    pub(super) fn set_record(
-        &mut self,
-        uid: Uid,
-        name: &str,
-        value: &[u8],
-    ) -> Result<(), ExtensionRefusal> {
+    pub(super) fn set_record(&mut self, uid: Uid, name: &str, value: &[u8]) -> Result<(), Refusal> {
         let key = (uid, name.to_owned());
         let epoch = self.next_epoch();
         let max = self.hyperparameters().extensions.records_per_uid;
-        inject!(RuleBug::RecordsUnlimited, max = u16::MAX);
+        inject!(Bug::RecordsUnlimited, max = u16::MAX);
 
         let stored = self.records.get(&key);
         let is_too_soon = stored.is_some_and(|record| record.epoch == epoch);
-        inject!(RuleBug::RecordRewritten, is_too_soon = false);
+        inject!(Bug::RecordRewritten, is_too_soon = false);
         if is_too_soon {
-            return Err(ExtensionRefusal::RecordRate);
+            return Err(Refusal::RecordRate);
         }
         if stored.is_none() && !value.is_empty() && self.records(uid).count() >= usize::from(max) {
-            return Err(ExtensionRefusal::RecordLimit { max });
+            return Err(Refusal::RecordLimit { max });
         }
 
         if value.is_empty() {

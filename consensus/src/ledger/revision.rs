@@ -16,8 +16,6 @@ pub const REVISIONS_MAX: usize = 16;
 /// The maximum number of pending revisions proposed by the subnet's owner or, under `rules = 2`, by
 /// any one key.
 pub const OWNER_REVISIONS_MAX: usize = 4;
-/// The default number of epochs after which an unapproved revision lapses.
-pub const REVISION_EPOCHS: u64 = Declaration::known("committee.voting_epochs").default_value;
 /// The minimum number of epochs from the cut with a revision that the owner decides alone to the
 /// first epoch in which it applies. Under `rules = 2` this applies only to closing registration.
 pub const OWNER_DELAY: u64 = 2;
@@ -55,7 +53,7 @@ impl Revision {
             return ParameterClass::Owner;
         }
         inject!(
-            RuleBug::TrackOwnerDecides,
+            Bug::TrackOwnerDecides,
             if self.changes.is_empty() {
                 return ParameterClass::Owner;
             }
@@ -179,7 +177,7 @@ impl State {
     #[must_use]
     pub fn deciding_class(&self, class: ParameterClass) -> ParameterClass {
         let has_leader_rule = self.hyperparameters().extensions.leader_rule().is_some();
-        inject!(RuleBug::OwnerRevisesAlone, has_leader_rule = false);
+        inject!(Bug::OwnerRevisesAlone, has_leader_rule = false);
         if has_leader_rule { ParameterClass::Committee } else { class }
     }
 
@@ -244,7 +242,7 @@ impl State {
         let approving = members.filter(|(_, member)| approves(self, member, revision));
         let approving: Vec<&Participant> = approving.map(|(_, member)| member).collect();
         let support = sum(approving.iter().map(|member| member.stake));
-        inject!(RuleBug::VoteCountedTwice, {
+        inject!(Bug::VoteCountedTwice, {
             let is_double = |member: &&Participant| {
                 voting_keys(self, member).filter(|key| revision.approvals.contains(key)).count() > 1
             };
@@ -276,7 +274,7 @@ impl State {
             let support = u128::from(self.support(revision).get());
             let total = u128::from(self.committee_stake().get());
             let is_approved = support.saturating_mul(3) > total.saturating_mul(2);
-            inject!(RuleBug::RevisedByThird, is_approved = support.saturating_mul(3) > total);
+            inject!(Bug::RevisedByThird, is_approved = support.saturating_mul(3) > total);
             if !is_approved {
                 return None;
             }
@@ -290,10 +288,7 @@ impl State {
         } else {
             owner_delay(self)
         };
-        inject!(
-            RuleBug::PackageEarly,
-            delay = if revision.task_params.is_some() { 0 } else { delay }
-        );
+        inject!(Bug::PackageEarly, delay = if revision.task_params.is_some() { 0 } else { delay });
         Some(Epoch::new(epoch.get().saturating_add(delay)))
     }
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::internal::{Rules, Tracks, inject};
 use ganglion_types::{Coldkey, Epoch, TaskParams};
 
-use super::receipt::ExtensionRefusal;
+use super::receipt::Refusal;
 use super::revision::voting_keys;
 use super::stake::sum;
 use super::state::{Participant, State};
@@ -78,9 +78,9 @@ pub fn revoking_members(state: &State, number: u64) -> impl Iterator<Item = &Par
 
 impl State {
     /// Executes `revoke`. A repeated vote changes nothing.
-    pub(super) fn revoke(&mut self, by: &Coldkey, number: u64) -> Result<(), ExtensionRefusal> {
+    pub(super) fn revoke(&mut self, by: &Coldkey, number: u64) -> Result<(), Refusal> {
         if !is_revocable(self, number) {
-            return Err(ExtensionRefusal::NotRevocable);
+            return Err(Refusal::NotRevocable);
         }
         self.revocations.votes.entry(number).or_default().insert(*by);
         Ok(())
@@ -93,7 +93,7 @@ impl State {
             let support = sum(revoking_members(self, number).map(|member| member.stake));
             let support = u128::from(support.get());
             let is_revoked = support.saturating_mul(3) > total.saturating_mul(2);
-            inject!(RuleBug::RevokedByThird, is_revoked = support.saturating_mul(3) > total);
+            inject!(Bug::RevokedByThird, is_revoked = support.saturating_mul(3) > total);
             if !is_revoked || !is_revocable(self, number) {
                 continue;
             }
@@ -118,7 +118,7 @@ impl State {
         let first = self.next_epoch().next();
         let due = self.revocations.upgrade.take_if(|upgrade| upgrade.returns_at == Some(first))?;
         inject!(
-            RuleBug::ReturnToGenesis,
+            Bug::ReturnToGenesis,
             return Some(Upgrade { former: self.manifest.task.params.clone()?, ..due })
         );
         Some(due)

@@ -24,7 +24,7 @@ impl State {
         if self.rules() < Rules::V3 || self.follows() {
             return 0;
         }
-        inject!(RuleBug::ScarcityIgnored, return 0);
+        inject!(Bug::ScarcityIgnored, return 0);
 
         let rules = self.hyperparameters();
         let uids = (0..rules.max_allowed_uids).map(Uid::new);

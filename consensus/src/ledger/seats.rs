@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use ganglion_types::internal::{Rules, inject};
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
 
-use super::receipt::ExtensionRefusal;
+use super::receipt::Refusal;
 use super::stake::sum;
 use super::state::State;
 
@@ -19,7 +19,6 @@ pub const HEARTBEAT_EPOCHS: u64 = 2;
 
 /// The per-uid state of `[committee]` and `[rewards]`. The default value is not stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Seat {
     /// The epoch of the uid's last heartbeat or, if it had a permit then, of a later change of
     /// `absence_epochs`.
@@ -106,7 +105,7 @@ impl State {
     /// Whether a uid has no permit, and gets none until a cut contains its heartbeat.
     #[must_use]
     pub fn is_unseated(&self, uid: Uid) -> bool {
-        inject!(RuleBug::UnseatedReturns, return false);
+        inject!(Bug::UnseatedReturns, return false);
         self.participant(uid).is_some_and(|participant| !participant.permit) && self.is_overdue(uid)
     }
 
@@ -116,7 +115,7 @@ impl State {
     /// than a third is therefore unseated per epoch, which also keeps the committee from becoming
     /// empty.
     pub(super) fn unseat_absent(&mut self) {
-        inject!(RuleBug::AbsentKept, return);
+        inject!(Bug::AbsentKept, return);
         if !unseats(self, None) {
             return;
         }
@@ -164,7 +163,7 @@ impl State {
                 .extend(self.seats.iter().filter(|(_, seat)| seat.admitted).map(|(uid, _)| uid));
             least = rules.stake_threshold.get().max(1);
         }
-        inject!(RuleBug::DustReserved, least = 1);
+        inject!(Bug::DustReserved, least = 1);
 
         if rules.extensions.committee.absence_epochs > 0 {
             let staked = self.participants().filter(|(_, other)| other.stake_weight() >= least);
@@ -203,13 +202,9 @@ impl State {
     }
 
     /// Records an approval, and admits the uid if over 2/3 of the committee's stake now approves.
-    pub(super) fn approve_admission(
-        &mut self,
-        by: Coldkey,
-        uid: Uid,
-    ) -> Result<(), ExtensionRefusal> {
+    pub(super) fn approve_admission(&mut self, by: Coldkey, uid: Uid) -> Result<(), Refusal> {
         if self.is_admitted(uid) {
-            return Err(ExtensionRefusal::AlreadyAdmitted);
+            return Err(Refusal::AlreadyAdmitted);
         }
 
         let voters = self.eligible_voters();
@@ -221,7 +216,7 @@ impl State {
         let support = self.admission_support(uid).get();
         let total = self.committee_stake().get();
         let is_approved = support.saturating_mul(3) > total.saturating_mul(2);
-        inject!(RuleBug::AdmittedByThird, is_approved = support.saturating_mul(3) > total);
+        inject!(Bug::AdmittedByThird, is_approved = support.saturating_mul(3) > total);
         if is_approved {
             self.change_seat(uid, |seat| {
                 seat.admitted = true;
@@ -242,7 +237,7 @@ impl State {
     /// Whether the pay of a uid's owner becomes entering stake.
     #[must_use]
     pub fn restakes(&self, uid: Uid) -> bool {
-        inject!(RuleBug::RestakeIgnored, return false);
+        inject!(Bug::RestakeIgnored, return false);
         self.hyperparameters().extensions.rewards.restaking
             && self.seats.get(&uid).is_some_and(|seat| seat.restakes)
             && self.participant(uid).is_some_and(|participant| participant.stake_weight() > 0)

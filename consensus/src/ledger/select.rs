@@ -227,7 +227,7 @@ impl Pool {
             Some((deadline.is_none(), deadline, Reverse(participant.stake), *id))
         });
         let ranked: BTreeSet<_> = ranked.collect();
-        inject!(RuleBug::HeartbeatsUnlisted, return Vec::new());
+        inject!(Bug::HeartbeatsUnlisted, return Vec::new());
         ranked.into_iter().take(LIST_GROUP_LIMIT).map(|(.., id)| id).collect()
     }
 

@@ -19,7 +19,7 @@ pub const GATEWAYS_MAX: usize = 8;
 pub fn gateways_in(record: &[u8]) -> Vec<Hotkey> {
     let words = str::from_utf8(record).unwrap_or_default().split_ascii_whitespace();
     let gateways = words.filter_map(|word| word.parse::<Hotkey>().ok());
-    inject!(RuleBug::GatewaysUnlimited, return gateways.collect());
+    inject!(Bug::GatewaysUnlimited, return gateways.collect());
     gateways.take(GATEWAYS_MAX).collect()
 }
 
@@ -47,7 +47,7 @@ impl State {
         let stakes =
             self.participants().map(|(_, participant)| u128::from(participant.stake_weight()));
         let needed = stakes.fold(0, u128::saturating_add).saturating_mul(min_share.into());
-        inject!(RuleBug::SmallValidatorServed, needed = 0);
+        inject!(Bug::SmallValidatorServed, needed = 0);
         let has_enough = |stake: u64| u128::from(stake).saturating_mul(MILLION.into()) >= needed;
         let mut validators: Vec<_> = (self.participants())
             .filter(|(_, participant)| {
@@ -57,7 +57,7 @@ impl State {
 
         // Later entries overwrite earlier ones in the map, so the largest validator goes last.
         validators.sort_by_key(|(_, validator)| validator.stake_weight());
-        inject!(RuleBug::GatewayOfSmallest, validators.reverse());
+        inject!(Bug::GatewayOfSmallest, validators.reverse());
 
         let gateways = validators
             .iter()

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::{
-    Body, Canonical, Epoch, ExtensionOp, Hotkey, Item, ItemId, Kind, Operation, RegistryOp, limits,
+    Body, Canonical, Epoch, Hotkey, Item, ItemId, Kind, Operation, RegistryOp, limits,
 };
 
 /// The maximum number of weight vectors or commits per signer and mechanism in one cut, and of
@@ -241,9 +241,8 @@ fn rank(item: &Item) -> (u8, Epoch) {
         Body::WeightCommit(_) => (1, Epoch::GENESIS),
         Body::RegistryOp(RegistryOp { operation, .. }) => match operation.inner() {
             Operation::ReviseTaskParams { .. }
-            | Operation::Extension(
-                ExtensionOp::ReviseTracks { .. } | ExtensionOp::ReviseTask { .. },
-            ) => (5, Epoch::GENESIS),
+            | Operation::ReviseTracks { .. }
+            | Operation::ReviseTask { .. } => (5, Epoch::GENESIS),
             _ => (2, Epoch::GENESIS),
         },
         Body::WeightReveal(reveal) => (3, reveal.epoch),

@@ -385,7 +385,7 @@ impl State {
         // With an external registry the link is kept. Otherwise a slashed key could be replaced at
         // once.
         let ends_link = self.external.is_none();
-        inject!(RuleBug::LinkInherited, ends_link = false);
+        inject!(Bug::LinkInherited, ends_link = false);
         if ends_link {
             self.move_link(&participant.hotkey, None);
         }

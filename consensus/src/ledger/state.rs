@@ -547,7 +547,7 @@ impl State {
         self.seats.remove(&uid);
         self.tracks.placements.remove(&uid);
         self.records.retain(|(of, _), _| {
-            inject!(RuleBug::RecordsInherited, return true);
+            inject!(Bug::RecordsInherited, return true);
             *of != uid
         });
         self.clear_column(uid);

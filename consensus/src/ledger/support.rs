@@ -60,13 +60,13 @@ impl TrackState<'_> {
     /// Whether the track's share is burned, because at most half of the stake weighs it.
     #[must_use]
     pub fn lacks_majority(self) -> bool {
-        inject!(RuleBug::TrackMinorityPays, return false);
+        inject!(Bug::TrackMinorityPays, return false);
         is_minority(self.state, |uid| self.is_weighed_by(uid))
     }
 
     /// Whether a validator is left out of this track's median, like the [`abstainers`].
     pub(super) fn is_skipped_by(self, validator: Uid) -> bool {
-        inject!(RuleBug::TrackMedianShared, return false);
+        inject!(Bug::TrackMedianShared, return false);
         needs_majority(self.state) && !self.is_weighed_by(validator)
     }
 }

@@ -39,7 +39,7 @@ impl Turns {
     #[must_use]
     pub fn priority(&self, coldkey: &Coldkey) -> u128 {
         let holding = u128::from(self.holdings.get(coldkey).map_or(0, |rao| rao.get()));
-        inject!(RuleBug::RichestFirst, return holding);
+        inject!(Bug::RichestFirst, return holding);
         if self.voters.contains(coldkey) {
             return u128::MAX;
         }

@@ -85,7 +85,8 @@ pub struct EpochOutput {
     pub raw_validator_share: Vec<i64>,
 }
 
-/// Runs one epoch.
+/// Runs one epoch, in which `mode` selects the consensus for liquid alpha. `stored` is
+/// [`EpochOutput::consensus`] of the previous epoch, of any length; empty if there is none.
 ///
 /// Time and memory are proportional to `n` plus the number of entries in `weights` and `bonds`. The
 /// function never panics.
@@ -126,22 +127,12 @@ pub struct EpochOutput {
 ///         alpha_high: 58_982,
 ///         alpha_sigmoid_steepness: 1_000,
 ///     },
-/// })?;
+/// }, ganglion_types::ConsensusMode::Current, &[])?;
 /// assert_eq!(output.incentive, [0, 49_151, 16_383]);
 /// assert_eq!(output.dividends, [65_535, 0, 0]);
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
-pub fn run(input: &EpochInput<'_>) -> Result<EpochOutput, YumaError> {
-    run_with_mode(input, ConsensusMode::Current, &[])
-}
-
-/// Runs one epoch in which `mode` selects the consensus for liquid alpha.
-///
-/// `stored` is [`EpochOutput::consensus`] of the previous epoch, of any length; empty if there is none.
-///
-/// # Errors
-/// Fails if the input is malformed or out of range, in the same cases as [`run`].
-pub fn run_with_mode(
+pub fn run(
     input: &EpochInput<'_>,
     mode: ConsensusMode,
     stored: &[u16],
@@ -149,7 +140,7 @@ pub fn run_with_mode(
     run_at(Level::new(), input, mode, stored, None)
 }
 
-/// Runs one epoch like [`run_with_mode`], but keeps the weight of `burn_uid` on itself, as for the
+/// Runs one epoch like [`run`], but keeps the weight of `burn_uid` on itself, as for the
 /// owner.
 pub(crate) fn run_with_burn_uid(
     input: &EpochInput<'_>,
@@ -161,7 +152,7 @@ pub(crate) fn run_with_burn_uid(
 }
 
 impl InstructionSet {
-    /// Runs one epoch like [`run_with_mode`], using this instruction set.
+    /// Runs one epoch like [`run`], using this instruction set.
     ///
     /// # Errors
     /// Fails if the input is malformed or out of range, in the same cases as [`run`].

@@ -1,7 +1,7 @@
 //! The rules that determine which callers miners serve.
 
 use ganglion_consensus::ledger::{GATEWAYS_MAX, GATEWAYS_RECORD, State, execute, gateways_in};
-use ganglion_types::{CutId, ExtensionOp, Item, Operation, Rao, Uid};
+use ganglion_types::{CutId, Item, Operation, Rao, Uid};
 
 use crate::fixture::{Subnet, hotkey};
 
@@ -22,9 +22,9 @@ fn list(gateways: &[u16]) -> Vec<u8> {
 }
 
 fn authorise(subnet: &Subnet, state: &State, signer: u16, gateways: &[u16]) -> Item {
-    let record = ExtensionOp::SetRecord { name: GATEWAYS_RECORD.into(), value: list(gateways) };
+    let record = Operation::SetRecord { name: GATEWAYS_RECORD.into(), value: list(gateways) };
     let nonce = state.participant(Uid::new(signer)).unwrap().nonce;
-    subnet.of_hotkey(signer, nonce, Operation::Extension(record))
+    subnet.of_hotkey(signer, nonce, record)
 }
 
 fn close(state: &State, items: &[Item]) -> State {

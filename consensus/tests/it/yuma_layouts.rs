@@ -140,6 +140,6 @@ fn the_largest_subnet_with_sparse_rows_stays_sparse() {
         bonds_moving_average: 900_000,
         ..Random(0).state()
     };
-    let output = yuma::run(&state.input()).unwrap();
+    let output = yuma::run(&state.input(), ConsensusMode::Current, &[]).unwrap();
     assert_eq!(output.incentive.last(), Some(&65_535));
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::yuma::{self, EpochOutput, SparseRow, YumaError};
+use ganglion_types::ConsensusMode;
 use proptest::collection::vec;
 use proptest::option;
 use proptest::prelude::*;
@@ -163,7 +164,7 @@ proptest! {
         let mut state = state;
         // Run a second epoch on the first one's output, to cover bonds of every shape.
         for _ in 0..2 {
-            let output = yuma::run(&state.input());
+            let output = yuma::run(&state.input(), ConsensusMode::Current, &[]);
             prop_assert_eq!(&output, &reference::run(&state.input()));
             let Ok(output) = output else { break };
             state.advance(&output);
@@ -185,7 +186,7 @@ proptest! {
             5 => state.bonds.resize(n, SparseRow::new()),
             _ => state.n = u16::try_from(n).unwrap(),
         }
-        prop_assert_eq!(yuma::run(&state.input()), reference::run(&state.input()));
+        prop_assert_eq!(yuma::run(&state.input(), ConsensusMode::Current, &[]), reference::run(&state.input()));
     }
 
     #[test]
@@ -199,7 +200,7 @@ proptest! {
             let row = row.index(rows.len());
             rows[row].push(entry);
         }
-        prop_assert_eq!(yuma::run(&state.input()), reference::run(&state.input()));
+        prop_assert_eq!(yuma::run(&state.input(), ConsensusMode::Current, &[]), reference::run(&state.input()));
     }
 }
 
@@ -244,7 +245,7 @@ fn the_random_inputs_reach_every_path() {
     let mut counts = BTreeMap::new();
     for _ in 0..1_500 {
         let state = strategy.new_tree(&mut runner).unwrap().current();
-        for name in traits(&state, &yuma::run(&state.input())) {
+        for name in traits(&state, &yuma::run(&state.input(), ConsensusMode::Current, &[])) {
             *counts.entry(name).or_insert(0_u32) += 1;
         }
     }

@@ -1,8 +1,7 @@
 //! Targets for the messages that clients, miners and model servers exchange in a call.
 
 use axum::body::Bytes;
-use ganglion_gateway::internal::TrackHead;
-use ganglion_gateway::wire::{Ending, Head, Reply};
+use ganglion_gateway::wire::{Head, Reply};
 use ganglion_gateway::{keys, receipt};
 use ganglion_openai::request::anthropic::Translation;
 use ganglion_openai::{Output, Request, Route, canonical, sse};
@@ -51,7 +50,7 @@ pub(super) fn model_reply(bytes: &[u8]) {
 }
 
 pub(super) fn call_message(bytes: &[u8]) {
-    let _ = (Head::parse(bytes), TrackHead::parse(bytes), Ending::parse(bytes));
+    let _ = Head::parse(bytes);
     let Some(reply) = Reply::parse(&Bytes::copy_from_slice(bytes)) else { return };
     assert_eq!(Reply::parse(&reply.encode().into()).as_ref(), Some(&reply));
     for mut output in outputs() {

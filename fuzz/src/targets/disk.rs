@@ -12,7 +12,7 @@ use ganglion_storage::disk::Disk;
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::watermark::WatermarkFile;
 use ganglion_storage::{Logged, SEGMENT_EPOCHS, Store};
-use ganglion_subnet::hidden::SealedRows;
+use ganglion_subnet::commit_reveal::SealedRows;
 use ganglion_subnet::scores::Scores;
 use ganglion_subnet::supplied::Supplied;
 use ganglion_types::{Certificate, Epoch, Round};

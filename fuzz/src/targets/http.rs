@@ -6,6 +6,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use ganglion::api::internal::{NoAnswer, NoAnswerCause};
 use ganglion::api::types::{ErrorBody, TaskAnswers};
 use ganglion::http::{
     AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError, WorkerHealth,
@@ -41,13 +42,14 @@ impl Submit for StubNode {
 impl AskMiners for StubNode {
     fn ask(
         &self,
+        _: Option<String>,
         input: Vec<u8>,
         miners: u16,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
+    ) -> BoxFuture<'_, Result<TaskAnswers, NoAnswer>> {
         assert!((1..=16).contains(&miners) && timeout <= Duration::from_secs(60));
         assert!(serde_json::from_slice::<serde_json::Value>(&input).is_ok());
-        Box::pin(async { Err("nobody is connected".into()) })
+        Box::pin(async { Err(NoAnswer::new(NoAnswerCause::Timeout, "nobody is connected")) })
     }
 }
 

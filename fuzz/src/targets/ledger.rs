@@ -5,8 +5,8 @@ use std::sync::{Arc, LazyLock};
 use arbitrary::{Arbitrary as _, Result, Unstructured};
 use ganglion_consensus::ledger::{Payout, State, admissible, execute as run};
 use ganglion_types::{
-    Body, Change, Competition, CutId, Digest, Epoch, ExtensionOp, Item, Operation, PayoutRules,
-    Rao, RegistryOp, Role, TaskParams, WeightReveal, Weights,
+    Body, Change, Competition, CutId, Digest, Epoch, Item, Operation, PayoutRules, Rao, RegistryOp,
+    Role, TaskParams, WeightReveal, Weights,
 };
 
 #[path = "../../../consensus/tests/fixture/mod.rs"]
@@ -163,20 +163,20 @@ fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<O
             Operation::RotateHotkey { from: hotkey(signer), to, consent }
         }
         11 => revision(u)?,
-        13 => Operation::Extension(ExtensionOp::SetRecord {
+        13 => Operation::SetRecord {
             name: (*u.choose(&["name", "axon", "a"])?).to_owned(),
             value: vec![7; u.int_in_range(0..=2)?],
-        }),
-        14 => Operation::Extension(ExtensionOp::Submit {
+        },
+        14 => Operation::Submit {
             commitment: Digest::new([u.arbitrary()?; 32]),
             size: amount(u)?.get().max(1),
             pow_nonce: u.arbitrary()?,
-        }),
-        15 => Operation::Extension(ExtensionOp::Heartbeat),
-        16 => Operation::Extension(ExtensionOp::Admit { hotkey: hot_key }),
-        17 => Operation::Extension(ExtensionOp::Restake { hotkey: hot_key, on: u.arbitrary()? }),
-        18 => Operation::Extension(ExtensionOp::Withdraw { revision: u.int_in_range(0..=4)? }),
-        19 => Operation::Extension(ExtensionOp::Revoke { revision: u.int_in_range(0..=4)? }),
+        },
+        15 => Operation::Heartbeat,
+        16 => Operation::Admit { hotkey: hot_key },
+        17 => Operation::Restake { hotkey: hot_key, on: u.arbitrary()? },
+        18 => Operation::Withdraw { revision: u.int_in_range(0..=4)? },
+        19 => Operation::Revoke { revision: u.int_in_range(0..=4)? },
         _ => Operation::Approve { revision: u.int_in_range(0..=4)? },
     })
 }

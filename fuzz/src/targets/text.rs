@@ -121,7 +121,7 @@ pub(super) fn proof_file(bytes: &[u8]) {
         let text = proof::ProofFile::to_json(&file.proof);
         let again = proof::ProofFile::parse(text.as_bytes());
         assert!(again.is_ok_and(|again| again.proof == file.proof));
-        let _ = proof::check_with_header(bytes, file.checkpoint);
+        let _ = proof::check(bytes, file.checkpoint);
     }
 }
 
@@ -178,23 +178,19 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<Explanation>(bytes).map(|explanation| explanation.to_text());
     let _ = serde_json::from_slice::<Ledger>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::rounds::Rounds>(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::rounds::RoundsWithScores>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::package::SubnetPackages>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::Records>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionReports>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::submissions::SubmissionTerms>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::competition::Leaderboard>(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::competition::EpochReport>(bytes);
     assert!(fuzzing::reported_metrics(bytes).len() <= 8);
     assert!(fuzzing::reported_cards(bytes).len() <= 8 * 256);
     fuzzing::prizes_and_media(bytes);
     let _ = serde_json::from_slice::<ganglion::api::LeaderAnswer>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
     let _ = serde_json::from_slice::<about::NodeInfo>(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::condition::StatusReport>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::invitation::InvitationReport>(bytes);
-    let _ = serde_json::from_slice::<about::SubnetReport>(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::competition::MetagraphReport>(bytes);
+    let _ = serde_json::from_slice::<about::SubnetInfo>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::links::Links>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::seats::Seats>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::shares::Shares>(bytes);
@@ -268,7 +264,6 @@ pub(super) fn testnet_control(bytes: &[u8]) {
         assert_eq!(serde_json::from_slice::<Order>(&again).ok(), Some(order));
     }
     let _ = serde_json::from_slice::<Line>(bytes);
-    let _ = serde_json::from_slice::<ganglion::testnet::internal::Request>(bytes);
 }
 
 /// Checks that untrusted task inputs and answers reach a worker unchanged and on one line. Also

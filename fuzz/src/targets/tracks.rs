@@ -7,7 +7,7 @@ use arbitrary::{Result, Unstructured};
 use ganglion_consensus::internal::{TrackState, tracks};
 use ganglion_consensus::ledger::{Payout, State};
 use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
-use ganglion_types::{Epoch, ExtensionOp, Item, Operation, PayoutRules, Rao};
+use ganglion_types::{Epoch, Item, Operation, PayoutRules, Rao};
 
 use super::ledger::fixture::{Subnet, coldkey, hotkey, model};
 use super::ledger::{Scenario, close, item};
@@ -26,10 +26,7 @@ fn table(shares: &[u32]) -> Tracks {
 }
 
 fn revision(shares: &[u32]) -> Operation {
-    Operation::Extension(ExtensionOp::ReviseTracks {
-        effective: Epoch::new(1),
-        tracks: table(shares),
-    })
+    Operation::ReviseTracks { effective: Epoch::new(1), tracks: table(shares) }
 }
 
 fn scenario() -> Scenario {
@@ -71,8 +68,8 @@ fn track_item(u: &mut Unstructured<'_>, subnet: &Subnet, state: &State) -> Resul
         0 | 1 => {
             let number = u.int_in_range(2..=7)?;
             let signer = state.uid_of(&hotkey(number)).and_then(|uid| state.participant(uid));
-            let switch = ExtensionOp::SetTrack { track: u.int_in_range(0..=3_u8)?.to_string() };
-            subnet.of_hotkey(number, signer.map_or(0, |of| of.nonce), Operation::Extension(switch))
+            let switch = Operation::SetTrack { track: u.int_in_range(0..=3_u8)?.to_string() };
+            subnet.of_hotkey(number, signer.map_or(0, |of| of.nonce), switch)
         }
         2 => {
             let mut shares = Vec::new();

@@ -91,7 +91,7 @@ fn compare(u: &mut Unstructured<'_>) -> Result<()> {
         rao_emission: number(u)?,
         parameters,
     };
-    let fast = run(&input);
+    let fast = run(&input, ganglion_types::ConsensusMode::Current, &[]);
     let expected = reference::run(&input);
     assert_eq!(fast, expected, "two implementations differ over {input:?}");
     Ok(())

@@ -5,6 +5,7 @@ use utoipa::ToSchema;
 
 /// `GET /v1/subnet`: what the subnet does, under the rules now in force.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = SubnetReport)]
 pub struct SubnetInfo {
     /// Subnet id, hex.
     pub subnet: String,
@@ -48,26 +49,9 @@ pub struct SubnetInfo {
     pub uids: usize,
     /// Maximum number of participants.
     pub max_uids: u16,
-}
-
-/// `GET /v1/subnet`, with the fields of optional rules.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
-pub struct SubnetReport {
-    /// The fields common to all subnets.
-    #[serde(flatten)]
-    pub info: SubnetInfo,
     /// Whether validators' own programs set the weights, so that there are no rounds; omitted if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub external_weights: bool,
-}
-
-impl SubnetReport {
-    /// Creates the report of a subnet that has task rounds, and so no external weights.
-    #[must_use]
-    pub const fn new(info: SubnetInfo) -> Self {
-        Self { info, external_weights: false }
-    }
 }
 
 /// `GET /v1/node`: what this node stores and offers to the caller.

@@ -8,7 +8,6 @@ use crate::types::Amount;
 /// `GET /v1/accounts/{coldkey}/earnings`. Rewards on delegated stake are left out, because results
 /// record only their sum per validator.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Earnings {
     /// The last certified epoch, which ends the measured period of every source.
     pub epoch: u64,
@@ -19,7 +18,6 @@ pub struct Earnings {
 
 /// A coldkey's recent earnings from one uid, or from owning the subnet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct EarningsSource {
     /// The uid; null for the subnet owner's share.
     pub uid: Option<u16>,
@@ -35,7 +33,6 @@ pub struct EarningsSource {
 
 /// `GET /v1/accounts/{coldkey}/history`: one page.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct AccountHistory {
     /// The first epoch that this page covers; above `to` if it covers none.
     pub from: u64,
@@ -55,7 +52,6 @@ pub struct AccountHistory {
 
 /// The rewards of one epoch.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct AccountPayment {
     /// The epoch.
     pub epoch: u64,
@@ -69,7 +65,6 @@ pub struct AccountPayment {
 
 /// An operation in a cut.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct AccountOperation {
     /// The epoch.
     pub epoch: u64,

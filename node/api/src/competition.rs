@@ -7,17 +7,14 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::estimate::{Estimate, WinTime};
-use super::history::{EpochGaps, Payouts};
-use super::links::LinkedUid;
-pub use super::payout_text::{describe_payout, show_lead, show_percent};
+pub use super::payout_text::{show_lead, show_percent};
 use super::ranking::Ranking;
 use super::scoreboard::{BestScore, CompetitionTask, EntryScores, ScoreToBeat};
-use super::tracks::{MinerTrack, TrackOutcome, TrackRule};
-use super::types::{Amount, EpochDetail, EpochSummary, Metagraph};
+use super::tracks::TrackRule;
+use super::types::Amount;
 
 /// `GET /v1/competition`: the leader and the challengers after the last certified epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Leaderboard {
     /// The epoch.
     pub epoch: u64,
@@ -71,17 +68,14 @@ pub struct Leaderboard {
     pub win_time: Option<WinTime>,
     /// The track that this leaderboard is for; omitted without tracks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub track: Option<TrackRule>,
     /// The names of the tracks that are not retired.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
     pub tracks: Vec<String>,
 }
 
 /// The table `[payout]`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct PayoutRule {
     /// The fraction of the miners' emission that is burned.
     pub burn_ppm: u32,
@@ -119,7 +113,6 @@ impl From<PayoutRules> for PayoutRule {
 
 /// The table `[competition]`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct CompetitionRule {
     /// Maximum size of a packed submission.
     pub max_bytes: u64,
@@ -185,7 +178,6 @@ impl CompetitionRule {
 
 /// One period as leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LeaderRow {
     /// The miner's uid; null once it is no longer a miner of the subnet.
     pub uid: Option<u16>,
@@ -222,7 +214,6 @@ pub struct LeaderRow {
 
 /// A live miner or a submission that is compared with the leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ChallengerRow {
     /// The miner's uid.
     pub uid: u16,
@@ -257,7 +248,6 @@ pub struct ChallengerRow {
 
 /// One validator's comparison of a submission with the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ValidatorLead {
     /// The validator's uid.
     pub uid: u16,
@@ -269,7 +259,6 @@ pub struct ValidatorLead {
 
 /// A submission that waits for its trial.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct QueueRow {
     /// Position in the queue, from 1. Submissions on trial occupy the first positions.
     pub place: usize,
@@ -298,7 +287,6 @@ pub struct QueueRow {
 
 /// A submission whose trial has ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct VerdictRow {
     /// The author's uid.
     pub uid: u16,
@@ -330,7 +318,6 @@ pub struct VerdictRow {
 
 /// The fields that `[payout]` adds to an epoch's result. Subnets without that table omit both.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct PayoutOutcome {
     /// Miners' pay that was burned; omitted if there was none. It is part of the emission.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -342,7 +329,6 @@ pub struct PayoutOutcome {
 
 /// The leader and the best challenger at the time of an epoch's payout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Standings {
     /// Whether validators with over half of the stake published a new evaluation.
     pub counted: bool,
@@ -359,7 +345,6 @@ pub struct Standings {
 
 /// A leader or a challenger. Its keys are in the result row with the same uid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Contender {
     /// The miner's uid.
     pub uid: u16,
@@ -369,100 +354,11 @@ pub struct Contender {
     pub lead_ppm: i32,
 }
 
-/// Defines a response type that flattens a released type and a [`PayoutOutcome`] into one object.
-macro_rules! with_payout {
-    ($(#[$doc:meta])* $name:ident { $field:ident: $inner:ident $(, $gaps:ident: $kind:ident)? }) => {
-        $(#[$doc])*
-        #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-        #[non_exhaustive]
-        pub struct $name {
-            /// The fields common to all subnets.
-            #[serde(flatten)]
-            pub $field: $inner,
-            /// The fields of `[payout]`.
-            #[serde(flatten)]
-            pub payout: PayoutOutcome,
-            /// Each track's result; omitted without tracks.
-            #[serde(default, skip_serializing_if = "Vec::is_empty")]
-            #[doc(hidden)]
-            pub tracks: Vec<TrackOutcome>,
-            $(
-                /// The data that this node lacks for the epoch.
-                #[serde(flatten)]
-                pub $gaps: $kind,
-            )?
-        }
-
-        impl $name {
-            /// Combines the common fields with the payout fields.
-            #[must_use]
-            pub fn new($field: $inner, payout: PayoutOutcome) -> Self {
-                Self { $field, payout, tracks: Vec::new() $(, $gaps: $kind::default())? }
-            }
-        }
-    };
-}
-
-/// `GET /v1/metagraph`.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
-pub struct MetagraphReport {
-    /// The fields common to all subnets.
-    #[serde(flatten)]
-    pub metagraph: Metagraph,
-    /// The fields of `[payout]`.
-    #[serde(flatten)]
-    pub payout: PayoutOutcome,
-    /// The uids that have a linked hotkey; omitted if there are none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub links: Vec<LinkedUid>,
-    /// The uids that have a record `name`; omitted if there are none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub names: Vec<DisplayName>,
-    /// Each track's result; omitted without tracks.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
-    pub tracks: Vec<TrackOutcome>,
-    /// Each miner's track in the next epoch; omitted without tracks.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[doc(hidden)]
-    pub miner_tracks: Vec<MinerTrack>,
-}
-
 /// A name that a participant chose for itself. Anyone can choose any name.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct DisplayName {
     /// The participant's uid.
     pub uid: u16,
     /// The first 40 characters of the participant's `name` record, with control characters escaped.
     pub name: String,
-}
-
-impl MetagraphReport {
-    /// Creates a metagraph without links and names.
-    #[must_use]
-    pub const fn new(metagraph: Metagraph, payout: PayoutOutcome) -> Self {
-        Self {
-            metagraph,
-            payout,
-            links: Vec::new(),
-            names: Vec::new(),
-            tracks: Vec::new(),
-            miner_tracks: Vec::new(),
-        }
-    }
-}
-
-with_payout! {
-    /// `GET /v1/epochs/N`.
-    EpochReport { detail: EpochDetail, gaps: EpochGaps }
-}
-with_payout! {
-    /// An element of `GET /v1/epochs`.
-    EpochListEntry { summary: EpochSummary, gaps: EpochGaps }
-}
-with_payout! {
-    /// `GET /v1/epochs/N/payouts`.
-    PayoutsReport { payouts: Payouts }
 }

@@ -3,48 +3,10 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::outcomes::OwnOutcomes;
-use crate::tracks::OwnTrack;
-use crate::types::{Amount, Status};
-
-/// `GET /v1/status`, with the node's present condition.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
-pub struct StatusReport {
-    /// The node and its last certified epoch.
-    #[serde(flatten)]
-    pub status: Status,
-    /// False while the node is syncing, joining or disconnected. All figures refer to `epoch`, and
-    /// the subnet may then be further ahead.
-    #[serde(default = "assumed_current")]
-    pub current: bool,
-    /// The stake that this node currently sees online; null if unknown.
-    #[serde(default)]
-    pub presence: Option<Presence>,
-    /// The stake that scores; null if the node is not current, or there is no miner or submission
-    /// to score.
-    #[serde(default)]
-    pub scoring: Option<Scoring>,
-    /// Conditions that an operator should know about, the most severe first.
-    #[serde(default)]
-    pub notices: Vec<Notice>,
-    /// How peers reach this node, and whom it cannot reach.
-    #[serde(default)]
-    pub network: Option<Connectivity>,
-    /// This miner's track; omitted on other nodes, and without tracks.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
-    pub track: Option<OwnTrack>,
-    /// The role that this node is meant to have, and when its work last counted; omitted while it
-    /// joins from a snapshot.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
-    pub outcomes: Option<OwnOutcomes>,
-}
+use crate::types::Amount;
 
 /// How peers reach a node, and whom it cannot reach.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Connectivity {
     /// Public addresses at which peers have dialed this node back, without `/p2p/`.
     pub confirmed: Vec<String>,
@@ -57,7 +19,6 @@ pub struct Connectivity {
 
 /// A participant to which a node cannot connect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct UnreachablePeer {
     /// Hotkey, SS58.
     pub hotkey: String,
@@ -67,31 +28,8 @@ pub struct UnreachablePeer {
     pub role: String,
 }
 
-/// Returns the default of `current`, which older nodes do not send.
-const fn assumed_current() -> bool {
-    true
-}
-
-impl StatusReport {
-    /// Creates a report with `current` false, and without presence or notices.
-    #[must_use]
-    pub const fn new(status: Status) -> Self {
-        Self {
-            status,
-            current: false,
-            presence: None,
-            scoring: None,
-            notices: Vec::new(),
-            network: None,
-            track: None,
-            outcomes: None,
-        }
-    }
-}
-
 /// The part of the committee that is online.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Presence {
     /// Stake of the validators that are online.
     pub online_rao: Amount,
@@ -128,7 +66,6 @@ impl Presence {
 /// The part of the committee that scores. A member is in neither group until this node has seen its
 /// scores, or missed them for long enough.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Scoring {
     /// Stake of the validators whose new scores are in a recent cut.
     pub scoring_rao: Amount,
@@ -144,7 +81,6 @@ pub struct Scoring {
 
 /// A committee member that appears offline to this node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct MissingValidator {
     /// Hotkey, SS58.
     pub hotkey: String,
@@ -164,7 +100,6 @@ impl MissingValidator {
 
 /// An ongoing condition that the operator should know about, with its remedy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Notice {
     /// Stable name, such as `halted`.
     pub code: String,

@@ -7,7 +7,6 @@ use crate::types::Amount;
 
 /// `GET /v1/gateways`: the validators and gateways whose calls miners serve.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Gateways {
     /// The last certified epoch.
     pub epoch: u64,
@@ -21,7 +20,6 @@ pub struct Gateways {
 
 /// One validator and its gateways.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct GatewayRow {
     /// The validator's uid.
     pub uid: u16,

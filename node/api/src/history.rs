@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::tracks::TrackOutcome;
+use crate::competition::PayoutOutcome;
 use crate::types::Amount;
 
 /// `GET /v1/participants/{participant}/history`.
@@ -74,6 +76,7 @@ pub struct RecentRow {
 
 /// `GET /v1/epochs/{epoch}/payouts`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = PayoutsReport)]
 pub struct Payouts {
     /// The epoch.
     pub epoch: u64,
@@ -93,12 +96,17 @@ pub struct Payouts {
     pub burned_rao: Amount,
     /// Slashed for offences.
     pub slashed_rao: Amount,
+    /// The fields of `[payout]`.
+    #[serde(flatten)]
+    pub payout: PayoutOutcome,
+    /// Each track's result; omitted without tracks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tracks: Vec<TrackOutcome>,
 }
 
 /// `GET /v1/epochs/{epoch}/cut`: an epoch's cut, which is available even if the node lacks the
 /// result.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct EpochCut {
     /// The epoch.
     pub epoch: u64,
@@ -118,7 +126,6 @@ pub struct EpochCut {
 
 /// Data that a node lacks for an epoch whose result it stores. Both fields are usually omitted.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct EpochGaps {
     /// Validators whose weights counted but are missing from `weights`: they were set over 64 epochs
     /// earlier, or in an epoch whose items this node lacks.

@@ -5,15 +5,14 @@ pub use crate::downloads::{Download, Downloads, LeaderDownload, PackageDownload}
 pub use crate::entry_scores::{EntryId, Medians, Reported, TrackReports, entry_scores};
 #[cfg(feature = "consensus")]
 pub use crate::estimate::{projection::Duel, queue::entry_estimate, rules::TrialRules};
-pub use crate::lead_risks::{LeadAtRisk, OpForecast, RevisionRisks, RiskyRevision};
+pub use crate::lead_risks::{LeadAtRisk, RevisionRisks, RiskyRevision};
 #[cfg(feature = "consensus")]
 pub use crate::leaderboard::track_result;
-pub use crate::ledger::LedgerReport;
 pub use crate::no_answer::{NoAnswer, NoAnswerCause};
 pub use crate::outcome_kind::OutcomeKind;
 pub use crate::outcomes::{IntendedRole, OwnOutcomes};
 pub use crate::package_readme::{PackageReadme, ReadmeElement};
-pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
+pub use crate::parameter_descriptions::ParameterDescription;
 #[cfg(feature = "consensus")]
 pub use crate::payout_text::describe_challenger;
 pub use crate::payout_text::{describe_pay, is_stalled, show_progress};
@@ -22,8 +21,7 @@ pub use crate::privacy::{
     Privacy, former_winners, leading_submission, private_epochs, reads_all, reigns,
 };
 pub use crate::prizes::{
-    PayLine, PayeesReport, PrizeEntry, PrizeFit, PrizeList, PrizePay, PrizePayReport, PrizeRow,
-    PrizesReport, RefereeRow,
+    PayLine, PayeesReport, PrizeFit, PrizePay, PrizePayReport, PrizeRow, PrizesReport, RefereeRow,
 };
 pub use crate::proof_cut::ProofCut;
 pub use crate::ranking_text::{
@@ -31,7 +29,7 @@ pub use crate::ranking_text::{
 };
 #[cfg(feature = "consensus")]
 pub use crate::ranks::{TrackPay, present_best, ranking};
-pub use crate::revisions::{HotkeyVoter, LastUpgrade, RevisionsReport, Revocable};
+pub use crate::revisions::{HotkeyVoter, LastUpgrade, Revocable};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use crate::statement::{
     StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,

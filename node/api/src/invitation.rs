@@ -5,7 +5,6 @@ use utoipa::ToSchema;
 
 /// `GET /v1/invitation`: how to join this node's subnet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct InvitationReport {
     /// The invitation line, to be passed to `ganglion join`.
     pub line: String,

@@ -3,22 +3,6 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::types::OpCheck;
-
-/// Response to `POST /v1/ops/check`, with the operation's effects on leaders.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct OpForecast {
-    /// Whether the operation would succeed.
-    #[serde(flatten)]
-    pub check: OpCheck,
-    /// The leads that it would end, whatever its nonce and proof of work; omitted if none.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub ends_leads: Vec<LeadAtRisk>,
-    /// What the revision or rollback that it supports would do; omitted if it affects no contest.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub revision_risks: Option<RevisionRisks>,
-}
-
 /// One track's leader, and the entries that could take its unsettled prize.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeadAtRisk {

@@ -72,9 +72,8 @@ pub fn track_result<'a>(result: &'a EpochResult, track: TrackState<'_>) -> Optio
 
 impl Leaderboard {
     /// Builds a track's leaderboard from a state, its last epoch's result and the validators' reports.
-    #[doc(hidden)]
     #[must_use]
-    pub fn with_reports(
+    pub fn new(
         state: &State,
         track: TrackState<'_>,
         result: &EpochResult,

@@ -9,6 +9,7 @@ use super::types::Amount;
 
 /// `GET /v1/ledger`: the state after the last certified epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = LedgerReport)]
 pub struct Ledger {
     /// The epoch.
     pub epoch: u64,
@@ -40,14 +41,6 @@ pub struct Ledger {
     pub burned_rao: Amount,
     /// Slashed for offences since genesis.
     pub slashed_rao: Amount,
-}
-
-/// `GET /v1/ledger`, with the price of growing the state.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct LedgerReport {
-    /// The size and the totals.
-    #[serde(flatten)]
-    pub ledger: Ledger,
     /// Number of accounts, and of stakes of one coldkey on one hotkey. Rules 3 allow 131,072.
     #[serde(default)]
     pub entries: u64,

@@ -9,8 +9,6 @@ mod accounts;
 mod amount;
 mod anchors;
 mod client;
-#[cfg(feature = "consensus")]
-mod compat;
 pub mod competition;
 pub mod condition;
 mod downloads;

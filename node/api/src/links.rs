@@ -5,7 +5,6 @@ use utoipa::ToSchema;
 
 /// `GET /v1/links`: the links between sr25519 wallet hotkeys and the node keys that act for them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Links {
     /// The last certified epoch.
     pub epoch: u64,
@@ -17,7 +16,6 @@ pub struct Links {
 
 /// The link of one hotkey.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LinkRow {
     /// The wallet's hotkey, SS58.
     pub hotkey: String,
@@ -33,7 +31,6 @@ pub struct LinkRow {
 
 /// A uid and the linked hotkey by which Bittensor code identifies it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LinkedUid {
     /// The uid.
     pub uid: u16,

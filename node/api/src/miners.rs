@@ -1,16 +1,15 @@
 //! The interface through which an API server sends external tasks to miners.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ganglion_types::proto;
 
-use crate::no_answer::{NoAnswer, NoAnswerCause};
+use crate::no_answer::NoAnswer;
 use crate::types::{TaskAnswer, TaskAnswers};
 
 /// The answer of a competition's leader, which the answering node ran itself.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
-#[non_exhaustive]
 pub struct LeaderAnswer {
     /// The answer, with the leader's uid and with the node's own hotkey and receipt.
     #[serde(flatten)]
@@ -32,17 +31,19 @@ impl LeaderAnswer {
 
 /// Sends external tasks to miners on behalf of the API server.
 pub trait AskMiners: Send + Sync {
-    /// Sends the JSON `input` to the best `miners` (1 to 16) and waits at most `timeout`. Miners
-    /// that do not answer are listed as failures.
+    /// Sends the JSON `input` to the best `miners` (1 to 16), of `track` if one is named, and waits
+    /// at most `timeout`. Miners that do not answer are listed as failures. The answers have their
+    /// `output_json`, and may leave `output` null.
     ///
     /// # Errors
-    /// A human-readable message if no miner answered.
+    /// The cause, if no miner answered.
     fn ask(
         &self,
+        track: Option<String>,
         input: Vec<u8>,
         miners: u16,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>>;
+    ) -> BoxFuture<'_, Result<TaskAnswers, NoAnswer>>;
 
     /// Runs a competition's leading submission on `input`, within `timeout`. Returns `None` if this
     /// node does not host the leader.
@@ -50,47 +51,8 @@ pub trait AskMiners: Send + Sync {
         &self,
         _input: Vec<u8>,
         _timeout: Duration,
-    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
-        None
-    }
-
-    /// Like [`Self::ask_leader`], but gives the cause of a failure, and may leave `output` null.
-    #[doc(hidden)]
-    fn ask_leader_for_text(
-        &self,
-        input: Vec<u8>,
-        timeout: Duration,
     ) -> Option<BoxFuture<'_, Result<LeaderAnswer, NoAnswer>>> {
-        let began = Instant::now();
-        let asked = self.ask_leader(input, timeout)?;
-        Some(Box::pin(async move {
-            // A program's own implementation gives only a text, so the time tells the cause.
-            asked.await.map_err(|message| {
-                let is_late = began.elapsed() >= timeout;
-                let cause = if is_late { NoAnswerCause::Timeout } else { NoAnswerCause::Busy };
-                NoAnswer::new(cause, message)
-            })
-        }))
-    }
-
-    /// Like [`Self::ask`], for the miners of `track` if one is named. It gives the cause of a
-    /// failure, and may leave `output` null.
-    #[doc(hidden)]
-    fn ask_in_track(
-        &self,
-        track: Option<String>,
-        input: Vec<u8>,
-        miners: u16,
-        timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, NoAnswer>> {
-        Box::pin(async move {
-            if track.is_some() {
-                let message = "this node cannot ask a track";
-                return Err(NoAnswer::new(NoAnswerCause::Unavailable, message));
-            }
-            let asked = self.ask(input, miners, timeout).await;
-            asked.map_err(|message| NoAnswer::new(NoAnswerCause::Timeout, message))
-        })
+        None
     }
 
     /// Fetches one of a validator's latest tasks. The number is taken modulo the task count.

@@ -10,7 +10,6 @@ use utoipa::ToSchema;
 /// least 0, in any scale.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct SetWeights {
     /// A value for each hotkey, or linked hotkey, in SS58.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -36,7 +35,6 @@ pub struct SetWeights {
 
 /// The weight vector that a validator publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct OwnWeights {
     /// The first epoch in which the vector is published.
     pub from_epoch: u64,
@@ -50,7 +48,6 @@ pub struct OwnWeights {
 
 /// One weight.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct OwnWeight {
     /// The uid.
     pub uid: u16,
@@ -62,7 +59,6 @@ pub struct OwnWeight {
 
 /// An entry that was dropped from the weight vector.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct DroppedWeight {
     /// The uid.
     pub uid: u16,

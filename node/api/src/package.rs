@@ -6,7 +6,6 @@ use utoipa::ToSchema;
 
 /// `GET /v1/package`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct SubnetPackages {
     /// The package in force; null only while a subnet's first package is pending.
     pub current: Option<PackageStatus>,
@@ -27,7 +26,6 @@ impl SubnetPackages {
 /// The installation state of a package on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum PackageState {
     /// The package is being downloaded.
     Fetching,
@@ -58,7 +56,6 @@ impl PackageState {
 /// A package's status on the queried node. The fields from `ganglion.toml` are null until it is
 /// fetched.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct PackageStatus {
     /// Hash that identifies the package's content, hex.
     pub digest: String,
@@ -112,7 +109,6 @@ impl PackageStatus {
 
 /// A web link from a package's description.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct PackageLink {
     /// The link's label.
     pub name: String,
@@ -130,7 +126,6 @@ impl PackageLink {
 
 /// A package that a pending revision names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct PackageUpgrade {
     /// The package.
     #[serde(flatten)]

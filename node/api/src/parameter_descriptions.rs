@@ -5,21 +5,6 @@ use utoipa::ToSchema;
 
 use crate::types::InForce;
 
-/// `GET /v1/parameters`, with a description of each parameter.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct ParametersReport {
-    /// The parameters' current values.
-    #[serde(flatten)]
-    pub in_force: InForce,
-    /// The descriptions in display order, grouped by topic.
-    #[serde(default)]
-    pub descriptions: Vec<ParameterDescription>,
-    /// The features of this validator's worker that rule out cross-marking. Null on other nodes, and
-    /// while the worker is not ready.
-    #[serde(default)]
-    pub marking_conflicts: Option<Vec<String>>,
-}
-
 /// The meaning of one parameter.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ParameterDescription {
@@ -37,7 +22,7 @@ pub struct ParameterDescription {
     pub duration_ms: Option<u64>,
 }
 
-impl ParametersReport {
+impl InForce {
     /// Returns the nominal duration of the parameter with this number, if it has one.
     #[must_use]
     pub fn duration_ms(&self, number: u32) -> Option<u64> {

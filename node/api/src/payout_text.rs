@@ -38,28 +38,10 @@ pub fn show_progress(board: &Leaderboard, row: &ChallengerRow) -> String {
     format!("{} of {}", row.epochs, row.hold)
 }
 
-/// Explains in sentences how miners are paid.
-#[must_use]
-pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
-    describe(extensions, None, None)
-}
-
-/// Like [`describe_payout`], but gives a competition's margin as a percentage of the score, and
-/// periods as times.
+/// Explains in sentences how miners are paid. A competition's margin is a percentage of the score.
 #[must_use]
 pub fn describe_pay(extensions: &Extensions, score_power: u32, epoch_ms: u64) -> Vec<String> {
-    describe(extensions, Some(score_power), Some(epoch_ms))
-}
-
-fn describe(
-    extensions: &Extensions,
-    score_power: Option<u32>,
-    epoch_ms: Option<u64>,
-) -> Vec<String> {
-    let period = |count: u32| match epoch_ms {
-        Some(epoch_ms) => Period::new(count.into(), epoch_ms).to_string(),
-        None => epochs(count),
-    };
+    let period = |count: u32| Period::new(count.into(), epoch_ms).to_string();
     let Some(rules) = extensions.payout else {
         return vec![
             "This subnet has no [payout]: there is no leader, and miners are paid in proportion \
@@ -144,18 +126,12 @@ fn describe_shares(rules: &PayoutRules) -> String {
 fn describe_challenge(
     rules: &PayoutRules,
     extensions: &Extensions,
-    score_power: Option<u32>,
+    score_power: u32,
     period: impl Fn(u32) -> String,
 ) -> String {
     let is_in_score = extensions.competition.is_some() && extensions.rules >= Rules::V3;
-    let show_margin = |margin: u32| match score_power {
-        _ if !is_in_score => show_percent(margin),
-        Some(power) => show_percent(margin / power.max(1)),
-        None => format!(
-            "{} / N (where N is the power to which the subnet raises scores)",
-            show_percent(margin)
-        ),
-    };
+    let power = if is_in_score { score_power.max(1) } else { 1 };
+    let show_margin = |margin: u32| show_percent(margin / power);
     let margin = show_margin(rules.margin);
     let hold = epochs(rules.hold);
     let how = if extensions.competition.is_some() {
@@ -195,7 +171,8 @@ fn describe_challenge(
     text
 }
 
-/// Like [`Standings::challenger_text`], but omits `hold` where a trial usually ends long before it.
+/// Describes the challenger, its lead and its progress. It omits `hold` where a trial usually ends
+/// long before it.
 ///
 /// A result does not name the subnet's rules, so this tells a trial from a streak by its figures.
 #[cfg(feature = "consensus")]
@@ -230,12 +207,6 @@ impl Standings {
                 format!("uid {uid}, for {}, won by {lead}", epochs(age))
             }
         }
-    }
-
-    /// Describes the challenger, its lead and its progress towards `hold`.
-    #[must_use]
-    pub fn challenger_text(&self) -> String {
-        self.challenger_with(true)
     }
 
     fn challenger_with(&self, is_hold_the_goal: bool) -> String {
@@ -308,10 +279,9 @@ mod tests {
         rules.burn = 2_500;
         rules.margin_decay = 100;
         rules.shares = [700_000, 200_000, 0, 0];
-        let mut extensions = Extensions::default();
-        extensions.payout = Some(rules);
+        let extensions = Extensions { payout: Some(rules), ..Extensions::default() };
         assert_eq!(
-            describe_payout(&extensions),
+            describe_pay(&extensions, 1, 60_000),
             [
                 "0.25 % of the miners' pay is burned.",
                 "The leader gets 70 % of the rest, and the last former leader 20 %; 10 % is split \

@@ -18,8 +18,10 @@ pub struct PrizesReport {
     pub fit: PrizeFit,
 }
 
-/// One prize. Times are Unix seconds.
+/// One prize, and how to show it. Times are Unix seconds. Every text is plain text, even if it looks
+/// like markup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = PrizeEntry)]
 pub struct PrizeRow {
     /// The address of its contract.
     pub address: String,
@@ -43,32 +45,6 @@ pub struct PrizeRow {
     pub offer: String,
     /// Who says so.
     pub source: String,
-}
-
-/// The prizes that validators referee, and what a new one needs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[schema(as = PrizesReport)]
-pub struct PrizeList {
-    /// The subnet id.
-    pub subnet: String,
-    /// The id of the subnet that this one continues after a relaunch.
-    pub parent: Option<String>,
-    /// At most 8 prizes that validators report, by descending stake, after this node's own.
-    pub prizes: Vec<PrizeEntry>,
-    /// The committee members that offer to referee, by descending stake.
-    pub referees: Vec<RefereeRow>,
-    /// What the rules in force mean for a prize.
-    pub fit: PrizeFit,
-}
-
-/// A prize, and how to show it. Release 0.6.0 has only the fields of `PrizeRow`. Every text is plain
-/// text, even if it looks like markup.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default)]
-pub struct PrizeEntry {
-    /// Its figures and their source.
-    #[serde(flatten)]
-    pub row: PrizeRow,
     /// Whether this is the prize to show first. At most one is, and only a committed one.
     pub headline: bool,
     /// `committed`, `withdrawable`, `unconfirmed`, `unfunded` or `ended`. Others may be added.

@@ -11,7 +11,6 @@ use crate::types::Amount;
 
 /// How good a track's models are, and how good they were.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Ranking {
     /// False if the subnet's own programs set the weights. Only pay is known then.
     pub has_scores: bool,
@@ -35,7 +34,6 @@ pub struct Ranking {
 
 /// A miner's recent results. In a competition, they are those of its latest submission.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RankedMiner {
     /// The rank by score, from 1; null without a score, or while it rests on too few rounds. Miners
     /// with equal scores share a rank. In a competition the leader is first.
@@ -68,7 +66,6 @@ pub struct RankedMiner {
 
 /// The first-ranked miner at one time.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 #[serde(default)]
 pub struct ProgressPoint {
     /// The epoch.
@@ -94,7 +91,6 @@ pub struct ProgressPoint {
 
 /// The private test data with which a validator scores.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ValidatorData {
     /// The validator's uid.
     pub uid: u16,

@@ -5,9 +5,11 @@ use utoipa::ToSchema;
 
 use super::tracks::ProposedTracks;
 use super::types::Amount;
+use crate::parameter_descriptions::ParameterDescription;
 
 /// `GET /v1/parameters`: the parameters that apply in the next epoch.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = ParametersReport)]
 pub struct InForce {
     /// The epoch being closed, to which the parameters apply.
     pub epoch: u64,
@@ -17,6 +19,13 @@ pub struct InForce {
     pub task_params: Option<serde_json::Value>,
     /// The task params of the manifest.
     pub task_params_genesis: Option<serde_json::Value>,
+    /// The descriptions in display order, grouped by topic.
+    #[serde(default)]
+    pub descriptions: Vec<ParameterDescription>,
+    /// The features of this validator's worker that rule out cross-marking. Null on other nodes, and
+    /// while the worker is not ready.
+    #[serde(default)]
+    pub marking_conflicts: Option<Vec<String>>,
 }
 
 /// One parameter.
@@ -40,7 +49,8 @@ pub struct ParameterRow {
 }
 
 /// `GET /v1/revisions`: pending proposals.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = RevisionsReport)]
 pub struct Revisions {
     /// The epoch being closed.
     pub epoch: u64,
@@ -60,14 +70,6 @@ pub struct Revisions {
     pub approvers: Vec<Approver>,
     /// The pending revisions, ordered by number.
     pub revisions: Vec<RevisionRow>,
-}
-
-/// `GET /v1/revisions`, with the node keys that vote.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct RevisionsReport {
-    /// The proposals, and the voters by coldkey.
-    #[serde(flatten)]
-    pub pending: Revisions,
     /// Whether participants and their coldkeys come from another chain.
     #[serde(default)]
     pub follows_registry: bool,

@@ -3,17 +3,9 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Response to `GET /v1/rounds`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-pub struct Rounds {
-    /// The problem that currently prevents this node from working, if any.
-    pub problem: Option<RoundProblem>,
-    /// Rounds since the node started, newest first. The first one may still be running.
-    pub rounds: Vec<RoundReport>,
-}
-
 /// One round, as this node saw it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
+#[schema(as = RoundWithScores)]
 pub struct RoundReport {
     /// The epoch.
     pub epoch: u64,
@@ -29,6 +21,14 @@ pub struct RoundReport {
     pub miner: Option<MinerRound>,
     /// Validator statistics.
     pub validator: Option<ValidatorRound>,
+    /// On a miner's node, each validator's report, largest stake first. Absent until the round's
+    /// weights are revealed and a validator has responded.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub scores: Vec<ValidatorScore>,
+    /// On a validator's node, the reasons for scores that it reports to miners. Kept for the newest
+    /// 8 rounds only.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub miner_reasons: Vec<MinerReasons>,
 }
 
 /// A problem that lowers the score, with a hint.
@@ -101,13 +101,11 @@ pub struct MinerOutcome {
 
 /// Response to `GET /v1/rounds`, with the scores and their reasons.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[schema(as = Rounds)]
-#[non_exhaustive]
-pub struct RoundsWithScores {
+pub struct Rounds {
     /// The problem that currently prevents this node from working or earning, if any.
     pub problem: Option<RoundProblem>,
     /// Rounds since the node started, newest first. The first one may still be running.
-    pub rounds: Vec<RoundWithScores>,
+    pub rounds: Vec<RoundReport>,
     /// On a miner's node, the newest round that validators have reported on, whatever `limit` is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub latest_scores: Option<LatestScores>,
@@ -119,7 +117,6 @@ pub struct RoundsWithScores {
 
 /// A miner's score in one round.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RoundScore {
     /// The round's epoch.
     pub epoch: u64,
@@ -127,26 +124,8 @@ pub struct RoundScore {
     pub score: f64,
 }
 
-/// One round, with the scores and their reasons.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
-pub struct RoundWithScores {
-    /// The node's own record of the round.
-    #[serde(flatten)]
-    pub report: RoundReport,
-    /// On a miner's node, each validator's report, largest stake first. Absent until the round's
-    /// weights are revealed and a validator has responded.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub scores: Vec<ValidatorScore>,
-    /// On a validator's node, the reasons for scores that it reports to miners. Kept for the newest
-    /// 8 rounds only.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub miner_reasons: Vec<MinerReasons>,
-}
-
 /// A miner's scores in one round.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LatestScores {
     /// The round's epoch.
     pub epoch: u64,
@@ -167,7 +146,6 @@ impl LatestScores {
 /// The score that one validator reports for this miner in a round. It is neither signed nor
 /// verified.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ValidatorScore {
     /// The validator's hotkey.
     pub validator: String,
@@ -191,7 +169,6 @@ impl ValidatorScore {
 
 /// The reasons for one miner's scores in a validator's round.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct MinerReasons {
     /// The miner's uid.
     pub uid: u16,
@@ -201,7 +178,6 @@ pub struct MinerReasons {
 
 /// A scorer's explanation for one or more scores.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ScoreReason {
     /// Untrusted text on one line, at most 256 bytes.
     pub text: String,

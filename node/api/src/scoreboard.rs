@@ -10,7 +10,6 @@ use utoipa::ToSchema;
 
 /// The task on which submissions are scored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct CompetitionTask {
     /// The task type.
     pub name: String,
@@ -24,7 +23,6 @@ pub struct CompetitionTask {
 
 /// How a submission did in its trial, so far or at the verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct EntryScores {
     /// The submission's mean score.
     pub score_ppm: u32,
@@ -48,7 +46,6 @@ pub struct EntryScores {
 
 /// The mean of one of the subnet's own metrics, over the answers that have a finite value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct MetricValue {
     /// The metric's name: untrusted text of at most 32 characters.
     pub name: String,
@@ -63,7 +60,6 @@ pub struct MetricValue {
 
 impl MetricValue {
     /// Creates a metric; returns `None` unless `value` is finite.
-    #[doc(hidden)]
     #[must_use]
     pub fn new(name: String, unit: String, better: String, value: f64) -> Option<Self> {
         Some(Self { name, unit, better, value: Number::from_f64(value)? })
@@ -72,7 +68,6 @@ impl MetricValue {
 
 /// The score that a challenger needs if the leader keeps scoring as it recently did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ScoreToBeat {
     /// The leader's score plus the margin. It exceeds 1 if the leader is within the margin of 1.
     pub score_ppm: u32,
@@ -84,7 +79,6 @@ pub struct ScoreToBeat {
 
 /// The leader's score in one epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct BestScore {
     /// The epoch.
     pub epoch: u64,

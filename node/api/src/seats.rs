@@ -7,7 +7,6 @@ use crate::types::Amount;
 
 /// `GET /v1/seats`: which validators are on the committee, and why others are not.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Seats {
     /// The last certified epoch.
     pub epoch: u64,
@@ -31,7 +30,6 @@ pub struct Seats {
 
 /// One validator.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct SeatRow {
     /// The validator's uid.
     pub uid: u16,

@@ -5,7 +5,6 @@ use utoipa::ToSchema;
 
 /// How the last certified epoch divided the miners' emission, after the leader rule and the burn.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Shares {
     /// The subnet id.
     pub subnet: String,
@@ -37,7 +36,6 @@ pub struct Shares {
 
 /// The chain whose registry a subnet adopts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct SharesRegistry {
     /// The chain's genesis hash.
     pub genesis: String,
@@ -49,7 +47,6 @@ pub struct SharesRegistry {
 
 /// One participant's share.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct MinerShare {
     /// The participant's uid in the epoch.
     pub uid: u16,

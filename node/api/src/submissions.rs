@@ -23,7 +23,6 @@ use super::types::Amount;
 
 /// `GET /v1/submissions`: the requirements for a new submission.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct SubmissionTerms {
     /// The last certified epoch.
     pub epoch: u64,
@@ -40,7 +39,6 @@ pub struct SubmissionTerms {
 
 /// `GET /v1/submissions/{participant}`: a miner's latest submission, as the ledger has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct SubmissionDetail {
     /// The last certified epoch.
     pub epoch: u64,
@@ -105,7 +103,6 @@ pub struct SubmissionDetail {
 
 /// How much of a submission the queried node stores.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Holding {
     /// Hash that identifies the submission's content, hex.
     pub commitment: String,
@@ -127,7 +124,6 @@ impl Holding {
 
 /// `GET /v1/submissions/{participant}/reports`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct SubmissionReports {
     /// The submission.
     pub submission: SubmissionDetail,
@@ -161,7 +157,6 @@ impl SubmissionReports {
 
 /// One validator's report on a submission. It is not signed, and may be false.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ValidatorReport {
     /// The validator's uid.
     pub uid: u16,
@@ -228,7 +223,6 @@ impl ValidatorReport {
 
 /// `GET /v1/records`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Records {
     /// The last certified epoch.
     pub epoch: u64,
@@ -242,7 +236,6 @@ pub struct Records {
 
 /// A value that a participant has published.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RecordRow {
     /// The participant's uid.
     pub uid: u16,

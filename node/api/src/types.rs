@@ -6,6 +6,15 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::history::EpochGaps;
+use super::links::LinkedUid;
+use super::tracks::{MinerTrack, TrackOutcome};
+use crate::competition::{DisplayName, PayoutOutcome};
+use crate::condition::{Connectivity, Notice, Presence, Scoring};
+use crate::lead_risks::{LeadAtRisk, RevisionRisks};
+use crate::outcomes::OwnOutcomes;
+use crate::tracks::OwnTrack;
+
 pub use super::accounts::{Account, Delegation, Unbonding, Waiting};
 pub use super::amount::Amount;
 pub use super::anchors::{AnchorEntry, AnchorFound, WitnessSeen};
@@ -30,7 +39,8 @@ pub struct SyncStatus {
 }
 
 /// `GET /v1/status`.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = StatusReport)]
 pub struct Status {
     /// Program version.
     pub version: String,
@@ -111,6 +121,29 @@ pub struct Status {
     /// Whether `POST /v1/ops` honours the headers that reserve a nonce.
     #[serde(default)]
     pub reserves_nonces: bool,
+    /// False while the node is syncing, joining or disconnected. All figures refer to `epoch`, and
+    /// the subnet may then be further ahead.
+    pub current: bool,
+    /// The stake that this node currently sees online; null if unknown.
+    #[serde(default)]
+    pub presence: Option<Presence>,
+    /// The stake that scores; null if the node is not current, or there is no miner or submission
+    /// to score.
+    #[serde(default)]
+    pub scoring: Option<Scoring>,
+    /// Conditions that an operator should know about, the most severe first.
+    #[serde(default)]
+    pub notices: Vec<Notice>,
+    /// How peers reach this node, and whom it cannot reach.
+    #[serde(default)]
+    pub network: Option<Connectivity>,
+    /// This miner's track; omitted on other nodes, and without tracks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track: Option<OwnTrack>,
+    /// The role that this node is meant to have, and when its work last counted; omitted while it
+    /// joins from a snapshot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outcomes: Option<OwnOutcomes>,
 }
 
 /// Progress of joining from a snapshot.
@@ -195,7 +228,8 @@ pub struct Peer {
 }
 
 /// `GET /v1/metagraph`: the subnet after the last certified epoch.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = MetagraphReport)]
 pub struct Metagraph {
     /// The epoch.
     pub epoch: u64,
@@ -203,6 +237,21 @@ pub struct Metagraph {
     pub cut: String,
     /// Rows by uid.
     pub rows: Vec<MetagraphRow>,
+    /// The fields of `[payout]`.
+    #[serde(flatten)]
+    pub payout: PayoutOutcome,
+    /// The uids that have a linked hotkey; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub links: Vec<LinkedUid>,
+    /// The uids that have a record `name`; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub names: Vec<DisplayName>,
+    /// Each track's result; omitted without tracks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tracks: Vec<TrackOutcome>,
+    /// Each miner's track in the next epoch; omitted without tracks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub miner_tracks: Vec<MinerTrack>,
 }
 
 /// One participant. Yuma values are from the last epoch, and 0 if it joined in that epoch.
@@ -265,7 +314,8 @@ impl MetagraphRow {
 }
 
 /// An epoch's summary: an element of `GET /v1/epochs?from=&limit=`, and part of `GET /v1/epochs/N`.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+#[schema(as = EpochListEntry)]
 pub struct EpochSummary {
     /// The epoch.
     pub epoch: u64,
@@ -299,10 +349,20 @@ pub struct EpochSummary {
     pub latency_ms: Option<u64>,
     /// Whether this node lacked the certificate two epoch lengths after the deadline.
     pub missed: bool,
+    /// The fields of `[payout]`.
+    #[serde(flatten)]
+    pub payout: PayoutOutcome,
+    /// Each track's result; omitted without tracks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tracks: Vec<TrackOutcome>,
+    /// The data that this node lacks for the epoch.
+    #[serde(flatten)]
+    pub gaps: EpochGaps,
 }
 
 /// `GET /v1/epochs/N`.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = EpochReport)]
 pub struct EpochDetail {
     /// Summary of the epoch.
     #[serde(flatten)]
@@ -444,7 +504,8 @@ pub struct SubmitOp {
 }
 
 /// Response to `POST /v1/ops/check`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = OpForecast)]
 pub struct OpCheck {
     /// The epoch being closed, for which the operation was checked.
     pub epoch: u64,
@@ -461,6 +522,12 @@ pub struct OpCheck {
     pub cure: Option<String>,
     /// First epoch in which the operation would succeed if nothing else changes, if known.
     pub passes_from_epoch: Option<u64>,
+    /// The leads that it would end, whatever its nonce and proof of work; omitted if none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ends_leads: Vec<LeadAtRisk>,
+    /// What the revision or rollback that it supports would do; omitted if it affects no contest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision_risks: Option<RevisionRisks>,
 }
 
 /// Response to `POST /v1/ops`: accepted and gossiped, not yet decided.

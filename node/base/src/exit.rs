@@ -17,7 +17,7 @@ use std::process::{ExitCode, Termination};
 
 use serde_json::json;
 
-use crate::diagnostics::{Code, Diagnostic, Fault};
+use crate::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use crate::exhaustion::hint_for_exhaustion;
 use crate::text;
 
@@ -168,6 +168,12 @@ fn hint_of(problem: &Diagnostic) -> String {
 impl From<anyhow::Error> for Failure {
     fn from(error: anyhow::Error) -> Self {
         Self::environment(Code::UNEXPECTED, format!("{error:#}"))
+    }
+}
+
+impl<E: Diagnose> From<E> for Failure {
+    fn from(error: E) -> Self {
+        Self::from_diagnostics(error.fault(), error.diagnostics())
     }
 }
 

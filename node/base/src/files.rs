@@ -8,8 +8,6 @@ use std::os::unix::fs::{
 };
 use std::path::{Path, PathBuf};
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::write_whole;
 use crate::diagnostics::{Code, Diagnose, Fault};
 use crate::footprint::{self, JsonCosts, TooManyValues};
 use crate::internal::quoting_bytes;

@@ -6,7 +6,6 @@ compile_error!("Ganglion needs Linux or macOS. On Windows, use WSL2: see docs/IN
 
 mod allocator;
 pub mod bucket;
-mod compat;
 pub mod credentials;
 pub mod diagnostics;
 pub mod document;

@@ -24,7 +24,6 @@ pub struct FractionError;
 /// The text is not a size.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("must be a whole number of bytes, or a size such as 500KB, 256MiB or 1.5GiB")]
-#[non_exhaustive]
 pub struct SizeError;
 
 /// Size units, in order of preference for formatting.

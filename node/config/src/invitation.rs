@@ -23,7 +23,6 @@ const LINE_BYTES_MAX: usize = 4 * 1024;
 
 /// Why a line is not an invitation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum InvitationError {
     /// The text lacks the invitation prefix.
     #[error("invalid invitation: it must begin with `{PREFIX}`")]
@@ -43,7 +42,6 @@ pub enum InvitationError {
 
 /// The network from which an address can be dialed, ordered narrowest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum Scope {
     /// The same machine only.
     Loopback,
@@ -140,7 +138,6 @@ impl PeerAddress {
 
 /// A subnet's id and the addresses of some of its peers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Invitation {
     /// The hash of the manifest.
     pub subnet: SubnetId,

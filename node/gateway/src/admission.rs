@@ -239,10 +239,10 @@ impl State {
 /// admission.set_capacity(1);
 /// let caller = Caller { hotkey: Hotkey::new([1; 32]), stake: 0.0 };
 ///
-/// let permit = admission.admit_from(caller.hotkey, caller).expect("a slot is free");
-/// assert!(admission.admit_from(caller.hotkey, caller).is_none());
+/// let permit = admission.admit(caller.hotkey, caller).expect("a slot is free");
+/// assert!(admission.admit(caller.hotkey, caller).is_none());
 /// drop(permit);
-/// assert!(admission.admit_from(caller.hotkey, caller).is_some());
+/// assert!(admission.admit(caller.hotkey, caller).is_some());
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Admission(Arc<Mutex<State>>);
@@ -261,7 +261,7 @@ impl Admission {
     /// Several nodes may share one caller's stake, but each has its own guaranteed call, because it
     /// cannot know the others' load.
     #[must_use]
-    pub fn admit_from(&self, node: Hotkey, caller: Caller) -> Option<Permit> {
+    pub fn admit(&self, node: Hotkey, caller: Caller) -> Option<Permit> {
         let now = Instant::now();
         let mut state = lock(&self.0);
         let is_guaranteed = caller.stake >= GUARANTEED_STAKE
@@ -410,6 +410,11 @@ mod tests {
         admission
     }
 
+    /// Admits a call from the caller's own node.
+    fn admit(admission: &Admission, caller: Caller) -> Option<Permit> {
+        admission.admit(caller.hotkey, caller)
+    }
+
     /// Returns each caller's steady-state number of slots when all callers saturate the miner.
     fn settled(callers: &[Caller]) -> Vec<usize> {
         let admission = with_capacity(20);
@@ -417,8 +422,9 @@ mod tests {
         for _ in 0..200 {
             running.pop_front();
             for (at, caller) in callers.iter().enumerate() {
-                running
-                    .extend(std::iter::from_fn(|| admission.admit(*caller)).map(|slot| (at, slot)));
+                running.extend(
+                    std::iter::from_fn(|| admit(&admission, *caller)).map(|slot| (at, slot)),
+                );
             }
         }
         (0..callers.len()).map(|at| running.iter().filter(|(own, _)| *own == at).count()).collect()
@@ -436,22 +442,22 @@ mod tests {
     async fn a_claim_holds_a_slot_until_it_expires() {
         let admission = with_capacity(2);
         let hog = caller(1, 0.0);
-        let _first = admission.admit(hog).unwrap();
-        let second = admission.admit(hog).unwrap();
-        assert!(admission.admit(caller(2, 0.0)).is_none());
+        let _first = admit(&admission, hog).unwrap();
+        let second = admit(&admission, hog).unwrap();
+        assert!(admit(&admission, caller(2, 0.0)).is_none());
         drop(second);
-        assert!(admission.admit(hog).is_none());
+        assert!(admit(&admission, hog).is_none());
         tokio::time::advance(CLAIM_TIME).await;
-        assert!(admission.admit(hog).is_some());
+        assert!(admit(&admission, hog).is_some());
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_flood_of_long_calls_does_not_keep_probes_out() {
         let admission = with_capacity(3);
-        let flood: Vec<_> = std::iter::from_fn(|| admission.admit(caller(1, 0.0))).collect();
-        assert!(admission.admit(caller(2, 0.1)).is_some(), "a validator may exceed capacity");
+        let flood: Vec<_> = std::iter::from_fn(|| admit(&admission, caller(1, 0.0))).collect();
+        assert!(admit(&admission, caller(2, 0.1)).is_some(), "a validator may exceed capacity");
         let is_recalled = || {
-            assert!((0..2).all(|_| admission.admit(caller(3, 0.0)).is_none()));
+            assert!((0..2).all(|_| admit(&admission, caller(3, 0.0)).is_none()));
             flood[0].evicted().now_or_never().is_some()
         };
         assert!(!is_recalled());
@@ -472,11 +478,11 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn every_validator_is_guaranteed_one_call() {
         let admission = with_capacity(2);
-        let flood: Vec<_> = std::iter::from_fn(|| admission.admit(caller(1, 0.5))).collect();
+        let flood: Vec<_> = std::iter::from_fn(|| admit(&admission, caller(1, 0.5))).collect();
         flood.iter().for_each(Permit::has_output);
-        let others = [2, 3, 4].map(|key| admission.admit(caller(key, 0.1)).unwrap());
-        assert!(admission.admit(caller(2, 0.1)).is_none());
-        assert!(admission.admit_from(Hotkey::new([9; 32]), caller(2, 0.1)).is_some());
+        let others = [2, 3, 4].map(|key| admit(&admission, caller(key, 0.1)).unwrap());
+        assert!(admit(&admission, caller(2, 0.1)).is_none());
+        assert!(admission.admit(Hotkey::new([9; 32]), caller(2, 0.1)).is_some());
         wait(&others[0], 5).await;
         assert_eq!([&flood[0], &flood[1]].map(is_evicted), [false, true]);
         wait(&others[1], 5).await;
@@ -488,10 +494,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_guaranteed_call_gets_past_a_long_queue() {
         let admission = with_capacity(1_000);
-        let flood: Vec<_> = (0..100).map(|_| admission.admit(caller(1, 0.0)).unwrap()).collect();
+        let flood: Vec<_> = (0..100).map(|_| admit(&admission, caller(1, 0.0)).unwrap()).collect();
         tokio::time::advance(Duration::from_secs(2)).await;
         admission.evict_waiting(Duration::from_secs(1));
-        let probe = admission.admit(caller(2, 0.1)).expect("admitted despite congestion");
+        let probe = admit(&admission, caller(2, 0.1)).expect("admitted despite congestion");
         wait(&probe, 15).await;
         assert!(!is_evicted(&flood[0]));
         wait(&probe, 5).await;
@@ -501,8 +507,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_round_gets_its_slots_back_from_calls_beyond_the_capacity() {
         let admission = with_capacity(1);
-        let borrowed = admission.admit(caller(1, 0.0)).unwrap();
-        let guaranteed = admission.admit(caller(2, 0.1)).unwrap();
+        let borrowed = admit(&admission, caller(1, 0.0)).unwrap();
+        let guaranteed = admit(&admission, caller(2, 0.1)).unwrap();
         admission.evict_running(Duration::from_secs(1), true);
         admission.evict_running(Duration::from_secs(1), true);
         assert_eq!([&borrowed, &guaranteed].map(is_evicted), [true, false]);
@@ -511,10 +517,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_round_evicts_only_calls_without_output() {
         let admission = with_capacity(99);
-        let admit = || admission.admit(caller(1, 0.0));
-        let front: Vec<_> = (0..WAITING_MAX).map(|_| admit().unwrap()).collect();
-        let streaming = admit().unwrap();
-        let queued = admit().unwrap();
+        let next = || admit(&admission, caller(1, 0.0));
+        let front: Vec<_> = (0..WAITING_MAX).map(|_| next().unwrap()).collect();
+        let streaming = next().unwrap();
+        let queued = next().unwrap();
         streaming.has_output();
         tokio::time::advance(Duration::from_secs(2)).await;
         admission.evict_waiting(Duration::from_secs(1));
@@ -522,8 +528,8 @@ mod tests {
             queued.evicted().now_or_never().is_some()
                 && streaming.evicted().now_or_never().is_none()
         );
-        assert!(admit().is_none() && front[0].evicted().now_or_never().is_none());
+        assert!(next().is_none() && front[0].evicted().now_or_never().is_none());
         admission.relax();
-        assert!(admit().is_some());
+        assert!(next().is_some());
     }
 }

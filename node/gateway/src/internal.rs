@@ -1,7 +1,7 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::dispatch::tasks::{TaskOutcome, TaskReply, least_of_a_peer, run_task};
-pub use crate::track::{Track, TrackHead};
+pub use crate::track::Track;
 use crate::wire::Failure;
 
 /// Parses the message of a failure that released formats identify only by its text: a miner's RPC

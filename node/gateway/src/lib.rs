@@ -10,7 +10,6 @@
 pub mod admission;
 pub mod audit;
 pub mod budget;
-mod compat;
 mod dispatch;
 mod features;
 mod http;

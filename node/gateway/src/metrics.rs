@@ -2,7 +2,6 @@
 
 use metrics::{counter, gauge};
 
-pub use crate::compat::PROBE_RESULTS;
 use crate::wire::Failure;
 
 pub(crate) const REQUESTS: &str = "ganglion_gateway_requests_total";
@@ -32,7 +31,7 @@ pub const MINER_RESULTS: [&str; 5] = ["ok", "busy", "invalid", "failed", "cancel
 pub const SOURCES: [&str; 2] = ["own", "audit"];
 /// Values of the `result` label for probes. `excused` means that load from other callers may have
 /// caused the failure.
-pub const ALL_PROBE_RESULTS: [&str; 5] = ["passed", "rejected", "unserved", "skipped", "excused"];
+pub const PROBE_RESULTS: [&str; 5] = ["passed", "rejected", "unserved", "skipped", "excused"];
 /// Values of the `result` label for audited calls. A served call is counted again if it is
 /// verified.
 pub const AUDIT_RESULTS: [&str; 6] =
@@ -46,7 +45,7 @@ pub fn begin() {
         }
     }
     for source in SOURCES {
-        for result in ALL_PROBE_RESULTS {
+        for result in PROBE_RESULTS {
             counter!(PROBES, "source" => source, "result" => result).increment(0);
         }
     }
@@ -99,7 +98,7 @@ pub fn miner_call_ended(result: Result<(), Failure>) {
     counter!(MINER_CALLS, "result" => result).increment(1);
 }
 
-/// Counts a validator's probe; see [`SOURCES`] and [`ALL_PROBE_RESULTS`].
+/// Counts a validator's probe; see [`SOURCES`] and [`PROBE_RESULTS`].
 pub fn probe_ended(source: &'static str, result: &'static str) {
     counter!(PROBES, "source" => source, "result" => result).increment(1);
 }

@@ -53,7 +53,6 @@ pub trait Node: Send + Sync {
     fn subnet(&self) -> Arc<Subnet>;
 
     /// Returns the active tracks, the default one first. If there are none, calls go to any miner.
-    #[doc(hidden)]
     fn tracks(&self) -> Vec<Arc<Track>> {
         Vec::new()
     }

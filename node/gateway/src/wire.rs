@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 pub const HEARTBEAT: Duration = Duration::from_secs(2);
 /// A caller gives up on a miner that has sent nothing for this long.
 pub const SILENCE: Duration = Duration::from_secs(10);
-/// A heartbeat that also reports a keep-alive from the model server. Earlier releases parse it as
+/// A heartbeat that also reports a keep-alive from the model server. It parses as
 /// [`Reply::Working`].
 pub const KEPT_ALIVE: &[u8] = b"W+";
 
 /// The opening message of a call, which the miner reads before admitting it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
     /// The route of the request body, or `None` if the body is a task's input.
     pub route: Option<Route>,
@@ -26,6 +26,9 @@ pub struct Head {
     pub nonce: u64,
     /// The caller's timeout, in milliseconds.
     pub deadline_ms: u32,
+    /// The call's track. A miner that has just switched to another must refuse the call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track: Option<String>,
 }
 
 impl Head {
@@ -51,38 +54,9 @@ pub struct End {
     pub usage: Usage,
     /// The signed receipt item, in hex.
     pub receipt: String,
-}
-
-/// An [`End`] with additional fields, which earlier releases ignore.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Ending {
-    /// The fields that every release understands.
-    #[serde(flatten)]
-    pub end: End,
     /// Counts of cached and reasoning tokens.
     #[serde(default, skip_serializing_if = "UsageDetails::is_empty")]
     pub details: UsageDetails,
-}
-
-impl Ending {
-    /// Combines an [`End`] with its usage details.
-    #[must_use]
-    pub const fn new(end: End, details: UsageDetails) -> Self {
-        Self { end, details }
-    }
-
-    /// Encodes the message, including its tag byte.
-    #[must_use]
-    pub fn encode(&self) -> Vec<u8> {
-        tagged(b'E', self)
-    }
-
-    /// Decodes the message, or returns `None` if it is malformed or of another kind.
-    #[must_use]
-    pub fn parse(bytes: &[u8]) -> Option<Self> {
-        serde_json::from_slice(bytes.strip_prefix(b"E")?).ok()
-    }
 }
 
 fn tagged(tag: u8, value: &impl Serialize) -> Vec<u8> {
@@ -152,8 +126,8 @@ pub enum Failure {
     NotReady,
     #[error("this node runs no model")]
     NoWorker,
-    // Released nodes report `Invalid`, `Throttled` and `ContextLength` only by their messages, so
-    // keep those unchanged.
+    // The API of 0.7.0 reports `Invalid`, `Throttled` and `ContextLength` only by their messages,
+    // so keep those unchanged.
     #[error("the input does not fit the task")]
     Invalid,
     #[error("the input does not fit the model's context")]

@@ -11,7 +11,6 @@ use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
 use ganglion_api::types::{MarkingReport, Ready};
 use ganglion_services::condition::{Condition, missing_text};
-use ganglion_services::internal::signing_state;
 use ganglion_services::quorum::stake_to_halt;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
@@ -105,8 +104,7 @@ pub(super) fn readiness(app: &App, access: Access) -> Ready {
     }
     let notices =
         if access.is_public() { view.notices().list_public() } else { view.notices().list() };
-    let reasons =
-        reasons_not_ready(&now, signing_state(view), view.still(), connected, &worker, &notices);
+    let reasons = reasons_not_ready(&now, view.still(), connected, &worker, &notices);
     let mut warnings = warnings(&now, &view.condition(), &notices);
     warnings.extend(marking_warning(&now));
     if !access.is_public()
@@ -129,7 +127,6 @@ fn problem(notices: &[Notice], code: &str) -> Option<String> {
 /// relies on that.
 fn reasons_not_ready(
     now: &Snapshot,
-    signing: Option<SigningState>,
     stalled_for: Duration,
     connected: usize,
     worker: &WorkerHealth,
@@ -180,7 +177,7 @@ fn reasons_not_ready(
         reasons.push(NO_PEERS.into());
     }
     if now.uid().is_some() && !now.signing && now.halted.is_none() && now.storage.is_none() {
-        reasons.push(not_signing(now, signing));
+        reasons.push(not_signing(now.signing_state));
     }
 
     let unhealthy = problem(notices, "worker_unhealthy");
@@ -278,18 +275,15 @@ pub fn stranded_text(stranded: &Stranded) -> String {
     )
 }
 
-fn not_signing(now: &Snapshot, state: Option<SigningState>) -> String {
+fn not_signing(state: SigningState) -> String {
+    let reason = state.reason();
     // A mute or waiting validator's reason includes its remedy.
-    let has_remedy = |state: SigningState| {
-        state.is_mute() || state.awaits_history() || state == SigningState::KeyInUse
-    };
-    if state.is_some_and(has_remedy) {
-        return format!("signs nothing: {}", now.signing_reason);
+    if state.is_mute() || state.awaits_history() || state == SigningState::KeyInUse {
+        return format!("signs nothing: {reason}");
     }
     format!(
-        "signs nothing: {}. This prevents double signing, and normally ends by itself within a \
-         few epoch lengths; if it does not, see the log",
-        now.signing_reason
+        "signs nothing: {reason}. This prevents double signing, and normally ends by itself within \
+         a few epoch lengths; if it does not, see the log"
     )
 }
 
@@ -361,14 +355,7 @@ mod tests {
         let view = View::new(hotkey(9), genesis(true));
         let reasons = |connected| {
             let notices = view.notices().list();
-            reasons_not_ready(
-                &view.now(),
-                None,
-                Duration::ZERO,
-                connected,
-                &WorkerHealth::None,
-                &notices,
-            )
+            reasons_not_ready(&view.now(), Duration::ZERO, connected, &WorkerHealth::None, &notices)
         };
         assert_eq!(reasons(0), [NO_PEERS]);
         view.notices().set("halted", NoticeLevel::Problem, "Halted.".into());
@@ -393,8 +380,7 @@ mod tests {
     fn a_stalled_driver_fails_readiness_first_and_liveness_later() {
         let view = View::new(hotkey(1), genesis(true));
         view.update(|view| view.signing = true);
-        let reasons =
-            |stall| reasons_not_ready(&view.now(), None, stall, 1, &WorkerHealth::Ready, &[]);
+        let reasons = |stall| reasons_not_ready(&view.now(), stall, 1, &WorkerHealth::Ready, &[]);
         assert_eq!(reasons(Duration::from_secs(14)), [""; 0]);
         let [reason] = &reasons(Duration::from_secs(16))[..] else { panic!("one reason") };
         assert!(reason.starts_with("the node has been stalled for 16 s"), "{reason}");

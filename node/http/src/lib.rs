@@ -13,7 +13,6 @@
 
 mod access;
 mod committees;
-mod compat;
 mod download_limits;
 mod drain;
 mod epochs;
@@ -46,7 +45,6 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
-pub use compat::{serve, serve_with};
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
 use ganglion_api::internal::Reported;

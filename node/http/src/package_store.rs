@@ -20,20 +20,17 @@ pub trait PackageStore: Send + Sync + std::fmt::Debug {
     fn content(&self, digest: Digest, part: Option<u32>) -> BoxFuture<'_, Option<Vec<u8>>>;
 
     /// Returns whether this node holds the whole archive of a package, and has found it valid.
-    #[doc(hidden)]
     fn holds(&self, _id: PackageId) -> bool {
         false
     }
 
     /// Returns the README of a package that this node has unpacked, as JSON. With its pictures it
     /// can have many megabytes, so all responses share these bytes.
-    #[doc(hidden)]
     fn readme(&self, _digest: Digest) -> Option<Bytes> {
         None
     }
 
     /// Returns the `sample.json` of a package that this node has unpacked.
-    #[doc(hidden)]
     fn sample_input(&self, _digest: Digest) -> Option<Vec<u8>> {
         None
     }

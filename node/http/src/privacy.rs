@@ -3,7 +3,7 @@
 
 use axum::http::HeaderMap;
 use ganglion_api::internal::{Privacy, private_epochs};
-use ganglion_api::rounds::{RoundProblem, RoundsWithScores};
+use ganglion_api::rounds::{RoundProblem, Rounds};
 use ganglion_api::submissions::SubmissionReports;
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::Submission;
@@ -56,15 +56,14 @@ fn redact_problem(RoundProblem { cause, message }: &mut RoundProblem) {
 }
 
 /// Any program on this machine reaches the API, even a confined miner.
-pub(crate) fn hide_unrevealed_scores(app: &App, headers: &HeaderMap, all: &mut RoundsWithScores) {
+pub(crate) fn hide_unrevealed_scores(app: &App, headers: &HeaderMap, all: &mut Rounds) {
     if token::allowed(app, headers).is_ok() {
         return;
     }
     let is_revealed = revealed_epochs(&app.context.view);
-    for round in all.rounds.iter_mut().filter(|round| !is_revealed(Epoch::new(round.report.epoch)))
-    {
+    for round in all.rounds.iter_mut().filter(|round| !is_revealed(Epoch::new(round.epoch))) {
         round.miner_reasons.clear();
-        for miner in round.report.validator.iter_mut().flat_map(|validator| &mut validator.miners) {
+        for miner in round.validator.iter_mut().flat_map(|validator| &mut validator.miners) {
             miner.score = None;
             miner.service = None;
             miner.problem = None;
@@ -72,14 +71,14 @@ pub(crate) fn hide_unrevealed_scores(app: &App, headers: &HeaderMap, all: &mut R
     }
 }
 
-pub(crate) fn redact_rounds(all: &mut RoundsWithScores) {
+pub(crate) fn redact_rounds(all: &mut Rounds) {
     if let Some(problem) = &mut all.problem {
         redact_problem(problem);
     }
     for round in &mut all.rounds {
         round.miner_reasons.clear();
-        round.report.problems.iter_mut().for_each(redact_problem);
-        let miners = round.report.validator.iter_mut().flat_map(|validator| &mut validator.miners);
+        round.problems.iter_mut().for_each(redact_problem);
+        let miners = round.validator.iter_mut().flat_map(|validator| &mut validator.miners);
         for text in miners.filter_map(|miner| miner.problem.as_mut()) {
             *text = WITHHELD.into();
         }
@@ -94,8 +93,10 @@ mod tests {
 
     #[test]
     fn a_redacted_problem_names_its_cause_and_nothing_of_its_message() {
-        let mut rounds = RoundsWithScores::default();
-        rounds.problem = Some(Cause::Loading.with("reading patient-7.csv".into()));
+        let mut rounds = Rounds {
+            problem: Some(Cause::Loading.with("reading patient-7.csv".into())),
+            ..Rounds::default()
+        };
         redact_rounds(&mut rounds);
 
         let expected = format!("loading (see `ganglion explain loading`); {WITHHELD}");

@@ -103,7 +103,6 @@ impl Server {
     }
 
     /// Adds the validators' reports to the leaderboard.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_reports(self, source: Arc<dyn ReportSource>) -> Self {
         Self { reports: Some(source), ..self }
@@ -117,7 +116,6 @@ impl Server {
     }
 
     /// Adds a listener for metrics and health alone.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_metrics(self, metrics_listener: Option<TcpListener>) -> Self {
         Self { metrics_listener, ..self }

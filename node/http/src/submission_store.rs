@@ -8,7 +8,6 @@ use ganglion_types::submission::SubmissionIndex;
 
 /// Why an upload was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum UploadError {
     /// No upload with this commitment has begun.
     Unknown,
@@ -47,25 +46,21 @@ pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
     fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>>;
 
     /// Whether this node has the setting `host_leader`.
-    #[doc(hidden)]
     fn hosts_leader(&self) -> bool {
         false
     }
 
     /// Whether this node has the setting `offer_leader`.
-    #[doc(hidden)]
     fn offers_leader(&self) -> bool {
         false
     }
 
     /// Why this node cannot store a submission, in words that anybody may read.
-    #[doc(hidden)]
     fn storage_problem(&self, _row: &Submission) -> Option<String> {
         None
     }
 
     /// The setting `host_track`; `None` stands for the default track.
-    #[doc(hidden)]
     fn hosted_track(&self) -> Option<&str> {
         None
     }

@@ -10,7 +10,7 @@ use ganglion_api::internal::OutcomeKind;
 use ganglion_consensus::ledger::{NONCE_WINDOW, State, admissible};
 use ganglion_services::view::Snapshot;
 use ganglion_types::{
-    Body, Canonical as _, Coldkey, Epoch, ExtensionOp, Hotkey, Item, ItemId, Operation, RegistryOp,
+    Body, Canonical as _, Coldkey, Epoch, Hotkey, Item, ItemId, Operation, RegistryOp,
 };
 
 use crate::App;
@@ -33,7 +33,7 @@ impl Sequence {
     const fn of(op: &RegistryOp) -> Self {
         match &op.operation {
             Operation::Register { .. } => Self::Registration(Hotkey::new(op.signer)),
-            Operation::Extension(ExtensionOp::Link(link)) => Self::Registration(link.hotkey),
+            Operation::Link(link) => Self::Registration(link.hotkey),
             operation if operation.is_heartbeat() => Self::Registration(Hotkey::new(op.signer)),
             operation if operation.is_of_hotkey() => Self::Membership(Hotkey::new(op.signer)),
             _ => Self::Account(Coldkey::new(op.signer)),

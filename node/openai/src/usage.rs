@@ -8,7 +8,6 @@ use crate::{Output, Usage};
 /// A breakdown of a [`Usage`], as reported by the model server. Unreported counts are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct UsageDetails {
     /// The part of `prompt_tokens` that came from the server's cache.
     pub cached_tokens: u32,

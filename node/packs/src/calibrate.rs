@@ -10,7 +10,6 @@ use tokio::time::timeout;
 use crate::chat::judge::{self, Evidence, Pool};
 use crate::chat::prompts;
 use crate::chat::reference::{HealthError, Reference};
-pub use crate::compat::run_calibration as run;
 use crate::self_test::subject::{self, REQUEST_TIMEOUT, explain};
 use crate::self_test::template::{self, Difference};
 use crate::served::draw::{self, Draw};
@@ -69,24 +68,15 @@ pub struct Row {
     pub rejected_by_proposal: bool,
 }
 
-/// The outcome of a calibration.
+/// A calibration, with any problems that make its proposal unusable.
 #[derive(Clone, Debug, Serialize)]
-pub struct Calibration {
+pub struct Report {
     /// The honest server's answers.
     pub honest: Vec<Row>,
     /// The substitute server's answers.
     pub substitute: Vec<Row>,
     /// Proposed task parameters.
     pub params: Map<String, Value>,
-}
-
-/// A calibration, with any problems that make its proposal unusable.
-#[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
-pub struct Report {
-    /// The measurements and the proposal.
-    #[serde(flatten)]
-    pub calibration: Calibration,
     /// Reasons why the honest server's answers give no usable thresholds, likeliest first.
     pub problems: Vec<String>,
     /// An explanation, if the proposal rejects fewer than half of the substitute's answers.
@@ -207,7 +197,9 @@ pub async fn report(plan: &Plan, mut progress: impl FnMut(u32, u32)) -> Result<R
     Ok(Report {
         problems,
         substitute_passes: validation::substitute_passes(&substitute),
-        calibration: Calibration { honest, substitute, params: table },
+        honest,
+        substitute,
+        params: table,
     })
 }
 

@@ -3,6 +3,7 @@
 //! The workers run as child processes like any other (`ganglion worker NAME`), so a model that hangs
 //! or crashes does not affect the node.
 
+use std::io::{BufReader, stdin, stdout};
 use std::path::Path;
 
 use self::digits::classify::{Centroid, Knn, LogReg, Majority};
@@ -11,24 +12,20 @@ use self::digits::workers::{LearningMiner, Miner};
 use self::digits::{Mlp, TASK};
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_worker::Role;
-use ganglion_worker::serve::Worker;
+use ganglion_worker::serve::{Worker, serve};
 
 pub mod calibrate;
 mod chat;
-mod compat;
 pub mod digits;
 mod embeddings;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
-#[doc(hidden)]
-pub mod internal;
 mod pack;
 pub mod self_test;
 mod served;
 
-pub use compat::{default_task, run};
 pub use digits::Accuracy;
-pub use pack::{DEFAULT_PACK, Learner, PACKS, Pack, Sample, default_task_with, pack, pack_of};
+pub use pack::{DEFAULT_PACK, Learner, PACKS, Pack, Sample, default_task, pack, pack_of};
 pub use served::{MODEL_SERVER, ServerOptions, model_name, probes_per_epoch};
 
 /// A worker that comes with the node.
@@ -155,16 +152,35 @@ impl Diagnose for RunError {
 /// may write to stdout meanwhile.
 ///
 /// `server` is the worker's model server. `scorer` names the scorer that [`MODEL_SERVER`] runs if
-/// its node is a validator.
+/// its node is a validator. Each of `references` is a track's reference model, as `TRACK=URL`.
 ///
 /// # Errors
 /// Fails if the name is unknown, or on an I/O error on stdin or stdout.
+pub fn run(
+    name: &str,
+    server: Option<ServerOptions>,
+    scorer: Option<&str>,
+    references: Vec<String>,
+) -> Result<(), RunError> {
+    match builtin(name)?.make {
+        Some(make) => Ok(serve(make().as_mut(), BufReader::new(stdin().lock()), stdout().lock())?),
+        None if name == MODEL_SERVER => {
+            Ok(served::run(server, references, scorer.unwrap_or(name))?)
+        }
+        None => Ok(served::run(server, references, name)?),
+    }
+}
+
+/// Like [`run`], without references. A program that embeds a node calls this for `worker NAME`.
+///
+/// # Errors
+/// As [`run`].
 pub fn run_with(
     name: &str,
     server: Option<ServerOptions>,
     scorer: Option<&str>,
 ) -> Result<(), RunError> {
-    internal::run(name, server, scorer, Vec::new())
+    run(name, server, scorer, Vec::new())
 }
 
 #[cfg(test)]

@@ -153,7 +153,7 @@ pub fn pack_of(task: &str, scorer: Option<&str>) -> Option<&'static dyn Pack> {
 /// Returns the `[task]` table of a new subnet. `scorer` selects among the packs of the task type. A
 /// task without a pack gets round format 2, and empty parameters so that they can be revised later.
 #[must_use]
-pub fn default_task_with(task_type: &str, scorer: Option<&str>) -> TaskSpec {
+pub fn default_task(task_type: &str, scorer: Option<&str>) -> TaskSpec {
     if let Some(pack) = pack_of(task_type, scorer).or_else(|| pack(task_type)) {
         return pack.defaults();
     }
@@ -175,9 +175,9 @@ mod tests {
 
     #[test]
     fn only_a_task_without_a_pack_gets_size_limits_and_parameters() {
-        assert_eq!(default_task_with("digits", None), TaskSpec::default());
-        let task = default_task_with("sentiment", None);
+        assert_eq!(default_task("digits", None), TaskSpec::default());
+        let task = default_task("sentiment", None);
         assert!(task.uses_bundles() && task.params == Some(TaskParams::default()));
-        assert_eq!(default_task_with(&"x".repeat(64), None).scorer.len(), 64);
+        assert_eq!(default_task(&"x".repeat(64), None).scorer.len(), 64);
     }
 }

@@ -33,7 +33,6 @@ pub fn worker_spec(
 
 /// Returns the task description and loading settings for a competition's sandbox. [`limits_of`]
 /// returns its resource limits.
-#[doc(hidden)]
 #[must_use]
 pub fn subnet_of(id: &str, task: &TaskSpec, rules: &Competition) -> Subnet {
     let mut subnet = Subnet::from(&worker_spec(Vec::new(), worker::Role::Miner, id, task));

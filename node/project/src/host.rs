@@ -68,8 +68,7 @@ impl Host {
     /// Takes the default settings.
     #[must_use]
     pub fn without_node(home: &Path) -> Self {
-        let mut sandbox = Settings::default();
-        sandbox.private = vec![home.into()];
+        let sandbox = Settings { private: vec![home.into()], ..Settings::default() };
         // A directory without a `node.toml`, until a workspace takes its place.
         let allowed = AllowList::without_node(home, &home.join(PROJECTS).join(".none"));
         Self { allowed, sandbox, home: home.into(), data: OnceLock::new() }

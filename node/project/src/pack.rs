@@ -10,7 +10,6 @@ use ganglion_types::package::{BYTES_MAX, PackageId};
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 
 /// A package in memory. Equal files give an equal digest on every machine.
-#[non_exhaustive]
 pub struct Packed {
     /// The parsed `ganglion.toml`.
     pub project: Project,
@@ -44,7 +43,6 @@ impl Packed {
     }
 
     /// Reads a fetched archive, without running any of its code. The selection stays empty.
-    #[doc(hidden)]
     pub fn of_archive(bytes: Vec<u8>) -> Result<Self, String> {
         let index = index_of(&bytes).ok_or("it is empty")?;
         let dir = tempfile::tempdir().map_err(|error| error.to_string())?;

@@ -4,7 +4,7 @@
 use std::env;
 
 use ganglion_base::credentials;
-use ganglion_config::settings::all_settings;
+use ganglion_config::settings::SETTINGS;
 
 /// Variables that decide which programs, devices, models and servers a worker finds.
 const NAMES: &str = "PATH LANG LD_LIBRARY_PATH PYTHONPATH VIRTUAL_ENV CONDA_PREFIX CONDA_DEFAULT_ENV \
@@ -98,7 +98,7 @@ impl Variables<'_> {
     /// Like [`withheld`](Self::withheld), but only those that a package might need.
     #[must_use]
     pub fn notable(self) -> Vec<String> {
-        let is_setting = |name: &str| all_settings().iter().any(|setting| setting.env == name);
+        let is_setting = |name: &str| SETTINGS.iter().any(|setting| setting.env == name);
         let mut names = self.withheld();
         names.retain(|name| {
             !is_for_installer(name)

@@ -99,26 +99,6 @@ impl Blobs {
         Ok(Payload::Blob { digest, size })
     }
 
-    /// Returns a payload's bytes, fetching a blob from `peer` if it is not cached. Retries failed
-    /// requests until `deadline`.
-    pub(crate) async fn unwrap_until(
-        &self,
-        payload: &Payload,
-        peer: Hotkey,
-        network: &ganglion_p2p::Handle,
-        deadline: Instant,
-    ) -> Result<Vec<u8>, BlobError> {
-        let Payload::Blob { digest, .. } = payload else {
-            return read_once(payload, peer, network, deadline).await;
-        };
-        if let Some(bytes) = self.get(digest) {
-            return Ok(bytes.to_vec());
-        }
-        let bytes = read_once(payload, peer, network, deadline).await?;
-        self.keep(*digest, bytes.clone().into());
-        Ok(bytes)
-    }
-
     /// Returns the payload of `task` from the cache, or else reads and caches it.
     pub(crate) async fn read_cached(
         &self,

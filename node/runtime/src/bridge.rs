@@ -19,7 +19,7 @@ use crate::driver::{Driver, DriverMessage};
 use crate::manifests::{ManifestServer, requested_part};
 use crate::signatures::epochs_of;
 pub use crate::task_server::Server;
-use crate::task_server::{Calls, Permit};
+use crate::task_server::{Permit, Permits};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::bridge";
@@ -96,7 +96,7 @@ pub async fn run(
     records: mpsc::Sender<Item>,
     server: Server,
 ) -> String {
-    let calls = Calls::default();
+    let permits = Permits::default();
     let manifest = ManifestServer::default();
     let mut backlog = Backlog::default();
     let mut offers = tokio::time::interval(RETRY_EVERY);
@@ -125,7 +125,7 @@ pub async fn run(
                 manifest.serve(&network, &server.view, part, token);
             }
             p2p::Event::Request { from, request, token } => {
-                answer(&network, &driver, &server, &calls, from, request, token);
+                answer(&network, &driver, &server, &permits, from, request, token);
             }
             p2p::Event::Response { id, peer, result: Ok(response) }
                 if let Some(permit) =
@@ -198,7 +198,7 @@ fn answer(
     network: &p2p::Handle,
     driver: &Driver,
     server: &Server,
-    calls: &Calls,
+    permits: &Permits,
     from: Hotkey,
     request: proto::Request,
     token: p2p::ResponseToken,
@@ -210,7 +210,7 @@ fn answer(
     match request.request {
         Some(Request::Blob(request)) => reply.send(Response::Blob(server.blobs.part(&request))),
         Some(Request::Witness(asked)) => {
-            let Some(permit) = admit(calls, server, from) else {
+            let Some(permit) = admit(permits, server, from) else {
                 return reply.send(refusal(refused::BUSY, "busy; try again"));
             };
             let anchors = server.anchors.clone();
@@ -221,10 +221,8 @@ fn answer(
                 drop(permit);
             });
         }
-        Some(Request::Task(call)) => {
-            reply.spawn(Box::pin(calls.clone().serve(server.clone(), from, call)))
-        }
-        Some(Request::Sample(asked)) => match admit(calls, server, from) {
+        Some(Request::Task(_)) => reply.send(refusal(refused::FAILED, "send tasks as calls")),
+        Some(Request::Sample(asked)) => match admit(permits, server, from) {
             Some(permit) => reply.spawn(Box::pin(server.clone().sample(asked, permit))),
             None => reply.send(refusal(refused::BUSY, "busy; try again")),
         },
@@ -271,8 +269,8 @@ fn answer(
 }
 
 /// Takes a permit for one request of `from`, or returns `None` if the node is busy.
-fn admit(calls: &Calls, server: &Server, from: Hotkey) -> Option<Permit> {
-    calls.admit(from, server.view.state().uid_of(&from).is_some())
+fn admit(permits: &Permits, server: &Server, from: Hotkey) -> Option<Permit> {
+    permits.take(from, server.view.state().uid_of(&from).is_some())
 }
 
 /// Destination of the response to one request.
@@ -354,16 +352,16 @@ mod tests {
         for peer_event in peer_event {
             backlog.forward(&driver, peer_event, peer_event.to_message());
         }
-        while let Ok(message) = mailbox.try_recv() {
+        while let Ok(message) = mailbox.try_recv().map(|arrived| arrived.message) {
             assert_matches!(message, DriverMessage::Input(Input::Started));
         }
         backlog.offer(&driver);
         assert!(matches!(
-            mailbox.try_recv(),
+            mailbox.try_recv().map(|arrived| arrived.message),
             Ok(DriverMessage::Response { id: ended, response, .. })
                 if ended == id && response == Some(local_failure())
         ));
-        let gone = mailbox.try_recv();
+        let gone = mailbox.try_recv().map(|arrived| arrived.message);
         assert!(
             matches!(gone, Ok(DriverMessage::Input(Input::Disconnected(gone))) if gone == peer(3))
         );

@@ -13,7 +13,7 @@ mod inbox;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use ganglion_p2p as p2p;
 use ganglion_services::internal::lag;
@@ -26,14 +26,10 @@ use ganglion_subnet::{Channel, Input, Now, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
 
-pub(crate) use self::inbox::Arrivals;
 use self::inbox::{Inbox, Next};
 use crate::host::NodeHost;
 use crate::returning::PendingJump;
 use crate::signatures::CheckedEpochs;
-
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Mail;
 
 pub use ganglion_services::clock::Clock;
 
@@ -44,12 +40,26 @@ const MAILBOX: usize = 8_192;
 /// A cheaply cloneable handle for sending messages to the driver thread.
 #[derive(Clone, Debug)]
 pub struct Driver {
-    mailbox: SyncSender<DriverMessage>,
-    pub(crate) arrivals: Arrivals,
+    mailbox: SyncSender<Arrived>,
     pub(crate) checked: Arc<CheckedEpochs>,
     pub(crate) pending_jump: PendingJump,
     /// Whether the participant waits to be told which cuts to store.
     pub(crate) awaits_guidance: Arc<AtomicBool>,
+}
+
+/// A message in the driver's mailbox.
+#[derive(Debug)]
+pub struct Arrived {
+    /// When it was put there.
+    pub at: Instant,
+    /// The message.
+    pub message: DriverMessage,
+}
+
+impl From<DriverMessage> for Arrived {
+    fn from(message: DriverMessage) -> Self {
+        Self { at: Instant::now(), message }
+    }
 }
 
 /// A message to the driver thread.
@@ -111,11 +121,10 @@ pub enum SubmitError {
 impl Driver {
     /// Creates the driver's mailbox, and returns its sending handle and its receiver.
     #[must_use]
-    pub fn channel() -> (Self, Receiver<DriverMessage>) {
+    pub fn channel() -> (Self, Receiver<Arrived>) {
         let (mailbox, receiver) = sync_channel(MAILBOX);
         let driver = Self {
             mailbox,
-            arrivals: Arrivals::default(),
             checked: Arc::default(),
             pending_jump: PendingJump::default(),
             awaits_guidance: Arc::default(),
@@ -132,7 +141,7 @@ impl Driver {
     /// Sends a message to the driver without blocking. Returns `false` if the driver has stopped or
     /// the mailbox is full. In the latter case the message is counted as lost in a metric.
     pub fn send(&self, message: DriverMessage) -> bool {
-        match self.try_send(message) {
+        match self.mailbox.try_send(message.into()) {
             Ok(()) => true,
             Err(TrySendError::Full(_)) => {
                 metrics::counter!("ganglion_driver_mail_lost_total").increment(1);
@@ -145,21 +154,13 @@ impl Driver {
     /// Tries to send a message without blocking, and returns whether it was queued. A failure is
     /// not counted as a lost message, because the caller is expected to retry.
     pub fn offer(&self, message: DriverMessage) -> bool {
-        self.try_send(message).is_ok()
+        self.mailbox.try_send(message.into()).is_ok()
     }
 
     /// Sends a message to the driver, blocking the thread while the mailbox is full.
-    pub(crate) fn send_blocking(&self, mut message: DriverMessage) {
-        // A blocking send would keep all other senders from noting their times.
-        while let Err(TrySendError::Full(refused)) = self.try_send(message) {
-            message = refused;
-            ganglion_base::internal::pause(Duration::from_millis(1));
-        }
-    }
-
-    #[allow(clippy::result_large_err, reason = "the channel's own error")]
-    fn try_send(&self, message: DriverMessage) -> Result<(), TrySendError<DriverMessage>> {
-        self.arrivals.stamp(|| self.mailbox.try_send(message))
+    pub(crate) fn send_blocking(&self, message: DriverMessage) {
+        // An error means that the driver has stopped.
+        let _ = self.mailbox.send(message.into());
     }
 
     /// Submits an operation and waits for the result of its admission checks.
@@ -189,21 +190,12 @@ impl Driver {
 }
 
 /// Runs the participant until it receives a stop message, a write fails, or it raises a
-/// [`ganglion_subnet::Halt`]. Returns the host together with the outcome.
+/// [`ganglion_subnet::Halt`]. Returns the host together with the outcome. Meanwhile, `is_waiting`
+/// shows whether the participant waits for guidance.
 pub fn run(
     participant: Participant,
     host: NodeHost,
-    mailbox: &Receiver<DriverMessage>,
-    clock: Clock,
-) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
-    run_guided(participant, host, (mailbox, &Arrivals::default()), clock, &AtomicBool::default())
-}
-
-/// Like [`run`], and shows in `is_waiting` whether the participant waits for guidance.
-pub(crate) fn run_guided(
-    participant: Participant,
-    host: NodeHost,
-    (mailbox, arrivals): (&Receiver<DriverMessage>, &Arrivals),
+    mailbox: &Receiver<Arrived>,
     clock: Clock,
     is_waiting: &AtomicBool,
 ) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
@@ -212,7 +204,7 @@ pub(crate) fn run_guided(
     let result = std::thread::scope(|scope| {
         let (running, ended) = sync_channel::<()>(0);
         scope.spawn(move || watch_for_pauses(&view, clock, &ended));
-        let result = run_loop(&mut runner, Inbox::new(mailbox, arrivals), clock, is_waiting);
+        let result = run_loop(&mut runner, Inbox::new(mailbox), clock, is_waiting);
         drop(running);
         result.and_then(|()| runner.host_mut().finish_writes().map_err(Stopped::Store))
     });

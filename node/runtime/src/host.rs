@@ -21,7 +21,7 @@ use ganglion_services::rounds;
 use ganglion_services::view::View;
 use ganglion_storage::internal::take_sync_time;
 use ganglion_storage::{Store, StoreError};
-use ganglion_subnet::internal::{Event, Stall, TimedHost};
+use ganglion_subnet::internal::{Stall, TimedHost};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Channel, Commit, GossipToken, Input, Job, Now, Rejection, Report, Ticket,
@@ -494,10 +494,6 @@ impl Host for NodeHost {
             self.next_assessment = 0;
         }
         self.show(report);
-    }
-
-    fn report_event(&mut self, _: Now, event: Event) {
-        self.show_event(event);
     }
 }
 

@@ -8,7 +8,6 @@ pub mod blobs;
 pub mod bridge;
 mod bundles;
 mod calls;
-mod compat;
 pub mod driver;
 mod fair_queue;
 pub mod host;

@@ -76,12 +76,10 @@ pub(crate) fn are_ordered(dir: &Path) -> bool {
 pub(crate) async fn start(
     dir: &Path,
     config: p2p::Config,
-    dials_private: bool,
 ) -> Result<(p2p::Handle, mpsc::Receiver<p2p::Event>), NodeError> {
     let (_, faults) = read_order(dir)
         .map_err(|error| NodeError::Setting { setting: FAULTS_FILE, reason: error.to_string() })?;
-    let (network, events, control) =
-        p2p::internal::start_with_faults(config, dials_private, faults).await?;
+    let (network, events, control) = p2p::internal::start_with_faults(config, faults).await?;
 
     tokio::spawn(follow(dir.to_owned(), control));
     Ok((network, events))

@@ -1,30 +1,19 @@
-//! A miner's server for external tasks that arrive as RPC requests, from nodes whose release lacks
-//! the call protocol.
-//!
-//! A request must be answered within seconds, but a model may take longer. Such a call is parked
-//! and answered with `PENDING`; the caller polls with the same nonce until the result is ready.
+//! What answers the requests and calls of peers beside the driver, and the permits that bound them.
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
-use futures::future::BoxFuture;
-use ganglion_base::units::now_ms;
 use ganglion_gateway::wire::Failure;
 use ganglion_openai::Request;
 use ganglion_services::anchors::Anchors;
 use ganglion_services::tasks::{INPUT_BYTES, refused};
 use ganglion_services::view::View;
 use ganglion_types::proto::response::Response;
-use ganglion_types::task::request_digest;
-use ganglion_types::{
-    Body, Canonical as _, Digest, Hotkey, Item, Receipt, SubnetId, limits, proto, sign,
-};
+use ganglion_types::{Hotkey, SubnetId, proto};
 use ganglion_worker::WorkerError;
 use ganglion_worker::internal::INPUT_LABEL;
 use ganglion_worker::protocol::{Caller as WorkerCaller, DECLINED, INVALID_PARAMS};
-use tokio::time::{sleep, timeout};
 
 use crate::blobs::Blobs;
 use crate::bridge::refusal;
@@ -33,22 +22,14 @@ use crate::workers::{Workers, pack_of};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::task_server";
 
-/// Maximum number of external tasks in progress. Further ones are refused as busy.
-const CALLS: usize = 32;
-/// Maximum number of external tasks in progress for one caller.
-const CALLS_EACH: usize = 8;
-/// Maximum number of external tasks in progress for all callers without a uid together, since
+/// Maximum number of expensive requests in progress, such as for samples. Further ones are refused
+/// as busy.
+const REQUESTS: usize = 32;
+/// Maximum number of such requests in progress for one caller.
+const REQUESTS_EACH: usize = 8;
+/// Maximum number of such requests in progress for all callers without a uid together, since
 /// anyone can create hotkeys for free.
-const CALLS_UNREGISTERED: usize = 4;
-/// Time limit for an external task.
-const CALL_LIMIT: Duration = Duration::from_secs(60);
-/// Time for which one request waits for the model. It is shorter than the network's response
-/// timeout.
-const POLL_WAIT: Duration = Duration::from_millis(7_500);
-/// A parked call is dropped if its caller does not poll again within this time.
-const PARKED: Duration = Duration::from_secs(5);
-/// Maximum size of an answer, chosen so that it fits into one response.
-const OUTPUT_BYTES: usize = limits::RPC_BYTES - 4_096;
+const REQUESTS_UNREGISTERED: usize = 4;
 
 /// The state needed to answer external tasks and the other peer requests that bypass the driver.
 #[derive(Clone)]
@@ -77,7 +58,7 @@ impl std::fmt::Debug for Server {
 
 /// Tracks the requests in progress by caller, to enforce the concurrency limits.
 #[derive(Clone, Debug, Default)]
-struct Permits {
+pub(crate) struct Permits {
     taken: Arc<Mutex<Vec<Slot>>>,
 }
 
@@ -99,12 +80,13 @@ impl Permits {
         self.taken.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn take(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
+    /// Returns a permit for an expensive request, or `None` if a concurrency limit is reached.
+    pub(crate) fn take(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
         let mut taken = self.taken();
         let own = taken.iter().filter(|slot| slot.caller == caller).count();
         let unregistered = taken.iter().filter(|slot| !slot.registered).count();
-        let over_unregistered_limit = !registered && unregistered >= CALLS_UNREGISTERED;
-        if taken.len() >= CALLS || own >= CALLS_EACH || over_unregistered_limit {
+        let over_unregistered_limit = !registered && unregistered >= REQUESTS_UNREGISTERED;
+        if taken.len() >= REQUESTS || own >= REQUESTS_EACH || over_unregistered_limit {
             return None;
         }
         let slot = Slot { caller, registered };
@@ -119,67 +101,6 @@ impl Drop for Permit {
         if let Some(at) = taken.iter().position(|slot| *slot == self.slot) {
             taken.swap_remove(at);
         }
-    }
-}
-
-/// A call in progress. The future owns the call's permit.
-type Running = BoxFuture<'static, Response>;
-
-/// The calls in progress, shared between clones. Each call holds a permit, which bounds their
-/// number.
-#[derive(Clone, Default)]
-pub(crate) struct Calls {
-    permits: Permits,
-    /// Calls that wait to be polled again, keyed by caller and nonce.
-    parked: Arc<Mutex<BTreeMap<(Hotkey, u64), Running>>>,
-}
-
-impl Calls {
-    /// Returns a permit for an expensive request, or `None` if a concurrency limit is reached.
-    pub(crate) fn admit(&self, caller: Hotkey, registered: bool) -> Option<Permit> {
-        self.permits.take(caller, registered)
-    }
-
-    fn parked(&self) -> MutexGuard<'_, BTreeMap<(Hotkey, u64), Running>> {
-        self.parked.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Starts a call, or resumes the parked call with the same caller and nonce.
-    pub(crate) async fn serve(
-        self,
-        server: Server,
-        from: Hotkey,
-        call: proto::TaskRequest,
-    ) -> Response {
-        if server.view.state().callers().is_some_and(|callers| !callers.contains_key(&from)) {
-            return refusal(refused::FAILED, &Failure::Declined.to_string());
-        }
-
-        let key = (from, call.nonce);
-        let parked = self.parked().remove(&key);
-        let mut running = match parked {
-            Some(running) => running,
-            None if call.input.is_empty() => {
-                return refusal(refused::FAILED, "no such call is running");
-            }
-            None => match self.admit(from, server.view.state().uid_of(&from).is_some()) {
-                Some(permit) => Box::pin(server.answer(from, call, permit)),
-                None => return refusal(refused::BUSY, "too many tasks at once; try again"),
-            },
-        };
-
-        if let Ok(response) = timeout(POLL_WAIT, &mut running).await {
-            return response;
-        }
-
-        self.parked().insert(key, running);
-        tokio::spawn(async move {
-            // This timer cannot remove a call that was polled again: such a call is parked again
-            // only after `POLL_WAIT`, which is longer than `PARKED`.
-            sleep(PARKED).await;
-            self.parked().remove(&key);
-        });
-        refusal(refused::PENDING, "the task is still running")
     }
 }
 
@@ -217,32 +138,6 @@ impl Server {
             .forward_streamed(input, Some(self.caller(from)), limit, None)
             .await
             .map_err(|error| failure(from, &error, &error.detail()))
-    }
-
-    async fn answer(self, from: Hotkey, call: proto::TaskRequest, _permit: Permit) -> Response {
-        if self.workers.running().is_none() {
-            return refusal(refused::NO_WORKER, "this node runs no model");
-        }
-        if call.task != self.task {
-            return refusal(refused::UNKNOWN, "this subnet has another task type");
-        }
-
-        let limit = Duration::from_millis(call.deadline_ms.into()).min(CALL_LIMIT);
-        let request = request_digest(&from, call.nonce, &call.task, &call.input);
-        match self.forward(from, call.input, limit).await {
-            Ok(output) if output.len() <= OUTPUT_BYTES => {
-                let receipt = Body::Receipt(Receipt {
-                    signer: sign::hotkey_of(&self.key),
-                    request,
-                    output: Digest::new(*blake3::hash(&output).as_bytes()),
-                    time: now_ms(),
-                });
-                let receipt = Item::sign(self.subnet, receipt, &self.key);
-                Response::Task(proto::TaskAnswer { output, receipt: Some(receipt.to_proto()) })
-            }
-            Ok(_) => refusal(refused::FAILED, "the answer is too large"),
-            Err(failure) => refusal(refused::FAILED, &failure.to_string()),
-        }
     }
 
     /// Answers with one of this validator's latest tasks, which are public once their round has
@@ -318,11 +213,11 @@ mod tests {
         let permits = Permits::default();
         let take = |caller: u8, registered| permits.take(Hotkey::new([caller; 32]), registered);
         let unregistered: Vec<_> = (0..32).filter_map(|caller| take(caller, false)).collect();
-        assert_eq!(unregistered.len(), CALLS_UNREGISTERED);
+        assert_eq!(unregistered.len(), REQUESTS_UNREGISTERED);
         let same_caller: Vec<_> = (0..32).filter_map(|_| take(100, true)).collect();
-        assert_eq!(same_caller.len(), CALLS_EACH);
+        assert_eq!(same_caller.len(), REQUESTS_EACH);
         let others: Vec<_> = (101..200).filter_map(|caller| take(caller, true)).collect();
-        assert_eq!(others.len(), CALLS - CALLS_UNREGISTERED - CALLS_EACH);
+        assert_eq!(others.len(), REQUESTS - REQUESTS_UNREGISTERED - REQUESTS_EACH);
         drop(unregistered);
         assert!(take(100, true).is_none() && take(0, false).is_some());
     }

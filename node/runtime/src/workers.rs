@@ -15,7 +15,6 @@ use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{ServerOptions, UnknownBuiltin};
 pub(crate) use ganglion_project::internal::pack_of;
-#[doc(hidden)]
 pub use ganglion_project::internal::subnet_of;
 pub use ganglion_project::internal::{STARTUP_TIMEOUT, worker_spec};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
@@ -62,16 +61,36 @@ pub fn server_options(settings: &Serving) -> Option<ServerOptions> {
 
 /// The inputs for starting a worker that do not come from the manifest.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Setup<'a> {
-    pub(crate) role: Option<Role>,
-    pub(crate) hotkey: Option<Hotkey>,
+pub struct Setup<'a> {
+    /// The role of the node's uid, or the one that it is joining with.
+    pub role: Option<Role>,
+    /// The node's hotkey.
+    pub hotkey: Option<Hotkey>,
     /// The task's parameters in force.
-    pub(crate) params: Option<&'a TaskParams>,
-    pub(crate) tracks: &'a Tracks,
+    pub params: Option<&'a TaskParams>,
+    /// The tracks in force.
+    pub tracks: &'a Tracks,
     /// The track of the node's uid, or the one that it is joining.
-    pub(crate) track: Option<TrackId>,
-    pub(crate) startup_timeout: Duration,
+    pub track: Option<TrackId>,
+    /// How long the worker may take to answer `hello`.
+    pub startup_timeout: Duration,
     pub(crate) packages: Option<&'a Packages>,
+}
+
+impl<'a> Setup<'a> {
+    /// Returns the setup of a node without a package in a subnet that has just begun.
+    #[must_use]
+    pub fn at_genesis(manifest: &'a Manifest, role: Option<Role>) -> Self {
+        Self {
+            role,
+            hotkey: None,
+            params: manifest.task.params.as_ref(),
+            tracks: &manifest.extensions.tracks.tracks,
+            track: None,
+            startup_timeout: STARTUP_TIMEOUT,
+            packages: None,
+        }
+    }
 }
 
 /// A worker that has not been started.
@@ -125,7 +144,11 @@ pub struct Workers {
 impl Workers {
     /// Starts the configured worker or, for a validator without one, the manifest's scorer.
     /// `program` is this binary, which runs built-in workers. `dir` is the worker's state directory.
-    pub(crate) fn start(
+    ///
+    /// # Errors
+    /// Fails if the settings name an unknown built-in worker, or if the manifest does and this node
+    /// is a validator without a configured worker.
+    pub fn start(
         worker: &Worker,
         manifest: &Manifest,
         setup: Setup<'_>,

@@ -9,7 +9,6 @@ pub(crate) const QUOTE_CHARS_MAX: usize = 200;
 
 /// The category of a submission's [`Failure`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Reason {
     /// The runner exited or returned an error before completing `hello`.
     LoadFailed,
@@ -63,7 +62,6 @@ impl Reason {
 /// A failure caused by the submission.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
-#[non_exhaustive]
 pub struct Failure {
     /// The kind of fault.
     pub reason: Reason,
@@ -88,7 +86,6 @@ impl Failure {
 
 /// A fault of this machine that prevents running any submission.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum MachineFault {
     /// There is no working sandbox.
     #[error("the sandbox does not work: {0}")]
@@ -100,7 +97,6 @@ pub enum MachineFault {
     #[error("the evaluation cannot use its files: {0}")]
     Io(String),
     /// The node has fewer cores than the competition gives each submission.
-    #[doc(hidden)]
     #[error("cannot give a submission its {0} cores: this process may use only {1}")]
     Cores(u16, usize),
 }

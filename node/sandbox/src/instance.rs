@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use ganglion_worker::internal::TrackHello;
 use ganglion_worker::protocol::{
     ANY_TASK, Forward, ForwardReply, Hello, INVALID_PARAMS, PROTOCOL, RpcError, read_reply,
 };
@@ -20,7 +19,6 @@ const RESUME_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The result of one task.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Answer {
     /// The JSON output, within the subnet's size limit, or a short printable error message.
     pub output: Result<Vec<u8>, String>,
@@ -103,14 +101,13 @@ impl Instance {
             max_input_bytes: Some(payloads.input),
             max_output_bytes: Some(payloads.output),
             max_line_bytes: Some(payloads.line()),
+            track,
+            is_first: false,
+            data: None,
         };
 
         let limit = self.subnet.load_time.unwrap_or(self.limits.time);
-        self.send(
-            "hello",
-            TrackHello { hello, track, is_first: false, data: None },
-            Instant::now() + limit,
-        );
+        self.send("hello", hello, Instant::now() + limit);
         let info = self.receive().await?.map_err(|error| error.message).and_then(|info| {
             serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
         });

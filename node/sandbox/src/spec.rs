@@ -7,7 +7,6 @@ use ganglion_worker::{PayloadLimits, WorkerSpec};
 
 /// This machine's settings for running submissions. Relative paths start at the working directory.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Settings {
     /// The runner's program and arguments.
     pub runner: Vec<String>,
@@ -22,7 +21,6 @@ pub struct Settings {
     pub scorer: Vec<String>,
     /// The confinement of the subnet's package, if any. The runner sees only files that the package
     /// may read.
-    #[doc(hidden)]
     pub confinement: Option<ganglion_worker::internal::Confinement>,
 }
 
@@ -42,7 +40,6 @@ pub struct Limits {
 
 /// The subnet's description, which the runner receives in `hello`.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Subnet {
     /// The subnet id in hex.
     pub id: String,
@@ -53,16 +50,12 @@ pub struct Subnet {
     /// Size limits of inputs and answers.
     pub payloads: PayloadLimits,
     /// Number of cores that the runner sees and can use, or 0 for all. Not part of `hello`.
-    #[doc(hidden)]
     pub cores: u16,
     /// The time limit for loading, which then does not count towards [`Limits::time`].
-    #[doc(hidden)]
     pub load_time: Option<Duration>,
     /// Whether runners may be paused, and so must be unable to send `SIGCONT`.
-    #[doc(hidden)]
     pub keep_loaded: bool,
     /// The submission's track, whose params `params` must include.
-    #[doc(hidden)]
     pub track: Option<String>,
 }
 
@@ -81,7 +74,6 @@ impl From<&WorkerSpec> for Subnet {
 
 /// A runner's peak measured resource usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Usage {
     /// Peak memory.
     pub memory_bytes: u64,

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_api::condition::{Connectivity, StatusReport, UnreachablePeer};
+use ganglion_api::condition::{Connectivity, UnreachablePeer};
+use ganglion_api::types::Status;
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Hotkey, Role};
 
@@ -19,11 +20,11 @@ pub fn connectivity(view: &View, network: &dyn Network) -> Connectivity {
     let circuits = listen.iter().filter_map(|address| address.strip_suffix("/p2p-circuit"));
     let relays: BTreeSet<&str> = circuits.filter_map(|relay| relay.rsplit('/').next()).collect();
     let failed = network.unconnectable();
-    let mut report = Connectivity::default();
-    report.confirmed = network.confirmed();
-    report.relays = relays.len();
-    report.unreachable = view.read(|now| counterparts(&now.state, &now.hotkey, &failed));
-    report
+    Connectivity {
+        confirmed: network.confirmed(),
+        relays: relays.len(),
+        unreachable: view.read(|now| counterparts(&now.state, &now.hotkey, &failed)),
+    }
 }
 
 /// Returns those of `hotkeys` with which `me` exchanges tasks, by uid.
@@ -36,12 +37,10 @@ fn counterparts(state: &State, me: &Hotkey, hotkeys: &[Hotkey]) -> Vec<Unreachab
         let is_counterpart = other.is_member() || (own.is_member() && other.role == Role::Miner);
         is_counterpart && hotkeys.contains(&other.hotkey)
     });
-    let listed = listed.map(|(uid, other)| {
-        let mut peer = UnreachablePeer::default();
-        peer.hotkey = other.hotkey.to_string();
-        peer.uid = uid.get();
-        peer.role = other.role.name().into();
-        peer
+    let listed = listed.map(|(uid, other)| UnreachablePeer {
+        hotkey: other.hotkey.to_string(),
+        uid: uid.get(),
+        role: other.role.name().into(),
     });
     listed.collect()
 }
@@ -57,9 +56,9 @@ pub fn record_connectivity(connectivity: &Connectivity) {
 
 /// Says how peers reach the node, or `None` for an older node.
 #[must_use]
-pub fn reached_text(report: &StatusReport) -> Option<String> {
+pub fn reached_text(report: &Status) -> Option<String> {
     let network = report.network.as_ref()?;
-    let direct = match (network.confirmed.as_slice(), report.status.reach.as_str()) {
+    let direct = match (network.confirmed.as_slice(), report.reach.as_str()) {
         ([], "public") => Some("directly".to_owned()),
         ([], _) => None,
         (addresses, _) => Some(format!("directly at {}", addresses.join(" and "))),
@@ -72,7 +71,7 @@ pub fn reached_text(report: &StatusReport) -> Option<String> {
     Some(match (direct, relayed) {
         (Some(direct), Some(relayed)) => format!("{direct}, and {relayed}"),
         (Some(only), None) | (None, Some(only)) => only,
-        (None, None) if report.status.is_hidden() => {
+        (None, None) if report.is_hidden() => {
             "not at all: the node is behind NAT and has no relay yet".into()
         }
         (None, None) => "unknown: no peer on the internet has tested it".into(),
@@ -81,7 +80,7 @@ pub fn reached_text(report: &StatusReport) -> Option<String> {
 
 /// Names the participants that the node cannot connect to, as `validator uid 1; miner uids 4, 7`.
 #[must_use]
-pub fn unreachable_text(report: &StatusReport) -> Option<String> {
+pub fn unreachable_text(report: &Status) -> Option<String> {
     let unreachable = &report.network.as_ref()?.unreachable;
     let of_role = |role: &str| {
         let peers = unreachable.iter().filter(|peer| peer.role == role);

@@ -22,13 +22,11 @@ pub use crate::rounds::dropped::on_answers_dropped;
 pub use crate::rounds::lagged::on_lagged;
 pub use crate::rounds::measured::{Measured, take_measured};
 pub use crate::rounds::own_scores::own_medians;
-pub use crate::signing::{on_signing_state, set_signing_reason, signing_state};
 pub use crate::telemetry::journal::logs_to_journal;
 
 /// Prizes in an escrow.
 pub mod prizes {
     pub use crate::metrics::prizes::prize_metrics;
-    pub use crate::prizes::headline::prize_list;
     pub use crate::prizes::key::{keep_referee_key, referee_key_copy};
     pub use crate::prizes::names::{Token, chain_text, round_tokens};
     pub use crate::prizes::notes::Notes;

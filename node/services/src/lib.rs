@@ -9,7 +9,6 @@ pub mod anchors;
 pub mod audit;
 pub mod clock;
 pub mod codes;
-mod compat;
 pub mod condition;
 mod connectivity;
 #[cfg(any(test, feature = "fixture"))]

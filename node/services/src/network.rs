@@ -57,7 +57,6 @@ pub trait Network: Send + Sync {
         String::new()
     }
     /// Returns the handle through which old history is fetched. Unsupported.
-    #[doc(hidden)]
     fn handle(&self) -> Option<&p2p::Handle> {
         None
     }

@@ -4,9 +4,6 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use ganglion_storage::Reader;
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Library;
-
 /// A cloneable handle to the current store's reader.
 #[derive(Clone, Debug)]
 pub struct SharedReader(Arc<RwLock<Option<Reader>>>);

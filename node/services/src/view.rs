@@ -42,7 +42,6 @@ pub struct View {
     pub(crate) suspicions: crate::rounds::ignored::Suspicions,
     pub(crate) outcomes: crate::outcomes::Outcomes,
     pub(crate) prizes: crate::prizes::Prizes,
-    pub(crate) signing_state: Arc<RwLock<Option<SigningState>>>,
     condition: Arc<RwLock<Condition>>,
     worker: Arc<OnceLock<WorkerHandle>>,
 }
@@ -69,7 +68,7 @@ pub struct Snapshot {
     /// Whether this node may sign agreement messages.
     pub signing: bool,
     /// The reason for the value of `signing`.
-    pub signing_reason: &'static str,
+    pub signing_state: SigningState,
     /// The highest epoch that a peer has reported, if it is ahead of this node.
     pub behind: Option<Epoch>,
     /// Sync progress, while the node is catching up.
@@ -151,7 +150,7 @@ impl View {
             deadline: None,
             round: None,
             signing: false,
-            signing_reason: SigningState::Starting.reason(),
+            signing_state: SigningState::Starting,
             behind: None,
             following: None,
             joining: None,
@@ -178,7 +177,6 @@ impl View {
             suspicions: crate::rounds::ignored::Suspicions::default(),
             outcomes: crate::outcomes::Outcomes::default(),
             prizes: crate::prizes::Prizes::default(),
-            signing_state: Arc::default(),
             condition: Arc::default(),
             worker: Arc::default(),
         }

@@ -1,7 +1,7 @@
 //! Refuses environment variables that were meant for the program, and would be ignored silently.
 
 use super::exit::Failure;
-use crate::config::all_settings;
+use crate::config::SETTINGS;
 use crate::diagnostics::Code;
 
 const PREFIX: &str = "GANGLION_";
@@ -19,7 +19,7 @@ fn meant(name: &str) -> Option<String> {
     let letters =
         |name: &str| Some(name.to_ascii_uppercase().strip_prefix(PREFIX)?.replace('_', ""));
     let given = letters(name)?;
-    let settings = all_settings().iter().map(|setting| setting.env.to_owned());
+    let settings = SETTINGS.iter().map(|setting| setting.env.to_owned());
     let real: Vec<_> = settings.chain(OF_COMMANDS.map(|name| format!("{PREFIX}{name}"))).collect();
     // Kubernetes sets `NAME_PORT` for each service, and no real variable ends like that.
     if name.ends_with("_PORT")
@@ -51,7 +51,7 @@ pub(super) fn refuse_misspelt() -> Result<(), Failure> {
 
 pub(super) fn require_utf8() -> Result<(), Failure> {
     let is_invalid = |name: &&str| std::env::var_os(name).is_some_and(|it| it.to_str().is_none());
-    let Some(name) = all_settings().iter().map(|setting| setting.env).find(is_invalid) else {
+    let Some(name) = SETTINGS.iter().map(|setting| setting.env).find(is_invalid) else {
         return Ok(());
     };
     Err(Failure::input(Code::SETTINGS, format!("environment {name}: the value is not valid UTF-8"))

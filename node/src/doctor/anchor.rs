@@ -21,7 +21,7 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         AnchorBackend::Embedded => {
             report.good("anchor", "epochs are anchored in this node's signed log")
         }
-        external => match chains::open_with(external, target.pair(), chains::Options::CHECK) {
+        external => match chains::open(external, target.pair(), chains::Options::CHECK) {
             Ok(chain) => check_chain(target, chain.as_ref(), report).await,
             Err(error) => report.error(Code::ANCHOR_KEY, format!("anchors: {error}")),
         },

@@ -281,9 +281,10 @@ async fn probe(target: &Target, address: &Address, endpoint: &Endpoint) -> Probe
     let settings = p2p::Config {
         bootnodes: vec![address.as_str().to_owned()],
         discover: false,
+        is_listed: false,
         ..p2p::Config::new(SigningKey::from_bytes(&secret), target.manifest.subnet_id())
     };
-    let (network, _events) = match p2p::internal::start_unlisted(settings).await {
+    let (network, _events) = match p2p::start(settings).await {
         Ok(started) => started,
         Err(error) => {
             return Probe::Unreachable(format!("cannot start the local network stack: {error}"));

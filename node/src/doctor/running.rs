@@ -1,6 +1,7 @@
 //! Checks of a running node, based on the status and readiness that its API reports.
 
-use ganglion_api::condition::{Notice, NoticeLevel, StatusReport};
+use ganglion_api::condition::{Notice, NoticeLevel};
+use ganglion_api::types::Status;
 use ganglion_p2p::Nat;
 use ganglion_services::internal::{reached_text, unreachable_text};
 
@@ -49,18 +50,18 @@ pub(super) fn node(target: &Target, report: &mut Report) -> bool {
     false
 }
 
-fn fetch_status(client: &Client) -> Result<(StatusReport, Ready), ApiError> {
+fn fetch_status(client: &Client) -> Result<(Status, Ready), ApiError> {
     Ok((client.get("/v1/status")?, client.readiness()?))
 }
 
 fn check_status(
     target: &Target,
-    now: &StatusReport,
+    now: &Status,
     ready: &Ready,
     lock_holder: Option<Option<u32>>,
     report: &mut Report,
 ) -> bool {
-    let status = &now.status;
+    let status = &now;
     let own = target.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey);
     let subnet = status.subnet == target.manifest.subnet_id().to_hex();
     let api = target.config.api;

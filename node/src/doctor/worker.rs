@@ -33,7 +33,8 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
     let pack = models::pack_of(&task.task_type, Some(&task.scorer));
     let is_validator = genesis_role(target) == Some(ganglion_types::Role::Validator);
     if let Some(server) = server_options(&target.config.serving) {
-        let command = server.command(&std::env::current_exe().unwrap_or_default(), &task.scorer);
+        let command =
+            server.command(&std::env::current_exe().unwrap_or_default(), &task.scorer, &[]);
         program(target, &command, report).await;
         if !is_validator && pack.is_some_and(models::Pack::has_probes) {
             let note = "`ganglion worker self-test` checks that this server would earn as a miner";

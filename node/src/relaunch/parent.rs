@@ -10,8 +10,8 @@ use ganglion_persist::restart;
 use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::{Body, Canonical as _, CutId, Item, Manifest, PeerRecord, Role, limits};
 
-use crate::api::condition::{MissingValidator, StatusReport};
-use crate::api::types::StageRows;
+use crate::api::condition::MissingValidator;
+use crate::api::types::{StageRows, Status};
 use crate::api::{Client, Ledger, reachable};
 use crate::config::Config;
 use crate::diagnostics::Code;
@@ -30,7 +30,7 @@ const PAGE_WAIT: Duration = Duration::from_secs(65);
 pub(crate) struct Parent {
     pub(crate) state: State,
     /// `None` for a stopped node.
-    status: Option<StatusReport>,
+    status: Option<Status>,
     /// The peers that a stopped node has stored.
     pub(crate) peers: Vec<PeerRecord>,
 }
@@ -94,7 +94,7 @@ impl Parent {
     }
 
     fn query(client: &Client, manifest: &Arc<Manifest>) -> Result<Self, Failure> {
-        let status: StatusReport = client.get("/v1/status")?;
+        let status: Status = client.get("/v1/status")?;
         let ledger: Ledger = client.get("/v1/ledger")?;
         let state = if ledger.epoch == 0 {
             // The stages route has no rows for genesis, so build that state from the manifest.
@@ -110,8 +110,7 @@ impl Parent {
             head.and_then(|head| State::from_rows(manifest.clone(), head, &rows).ok())
         };
         let state = state.filter(|state| {
-            state.root().to_hex() == ledger.state_root
-                && state.subnet().to_hex() == status.status.subnet
+            state.root().to_hex() == ledger.state_root && state.subnet().to_hex() == status.subnet
         });
         let state = state.ok_or_else(|| invalid_state(client))?;
         Ok(Self { state, status: Some(status), peers: Vec::new() })
@@ -126,7 +125,7 @@ impl Parent {
     pub(crate) fn liveness_evidence(&self) -> Option<String> {
         let epoch = self.state.epoch();
         let length = self.state.timing().epoch_ms;
-        if let Some(ahead) = self.status.as_ref().and_then(|report| report.status.behind) {
+        if let Some(ahead) = self.status.as_ref().and_then(|report| report.behind) {
             return Some(format!(
                 "this node is at epoch {epoch}, but a peer reports epoch {ahead}"
             ));
@@ -155,7 +154,7 @@ impl Parent {
     /// Returns warnings where the successor's excluded validators differ from those that this node
     /// sees offline.
     pub(crate) fn warnings(&self, successor: &Manifest) -> Vec<String> {
-        if self.status.as_ref().is_none_or(|report| report.status.peers == 0) {
+        if self.status.as_ref().is_none_or(|report| report.peers == 0) {
             let epoch = self.state.epoch();
             return vec![format!(
                 "this node is stopped or has no peers, so it cannot tell whether epoch {epoch} is \

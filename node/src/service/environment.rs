@@ -5,7 +5,7 @@ use ganglion_base::text::redact_command;
 use ganglion_config::internal::{is_variable_name, package_settings};
 use ganglion_project::internal::configures_workers;
 
-use crate::config::{Config, all_settings};
+use crate::config::{Config, SETTINGS};
 use crate::diagnostics::Code;
 use crate::last_run::{self, Variables};
 
@@ -64,7 +64,7 @@ impl Environment {
 fn may_be_secret(name: &str, value: &str) -> bool {
     let values = [value.to_owned()];
     let assignment = [format!("{name}={value}")];
-    match all_settings().iter().find(|setting| setting.env == name) {
+    match SETTINGS.iter().find(|setting| setting.env == name) {
         Some(setting) => setting.redact(&values) != values,
         // A proxy may be written without a scheme.
         None => value.contains('@') || redact_command(&assignment) != assignment,

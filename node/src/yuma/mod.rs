@@ -17,8 +17,6 @@ use ganglion_base::text;
 use ganglion_consensus::yuma::{self, EpochOutput};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Place;
 pub use check::{Difference, Report};
 pub use error::{Location, Rule, VectorError};
 
@@ -118,13 +116,12 @@ impl CaseRunner {
         set.apply(&mut self.state).map_err(|rule| self.rule_error(rule))?;
         let input = self.state.input().map_err(|rule| self.rule_error(rule))?;
         let (mode, stored) = self.state.consensus_mode();
-        let output =
-            yuma::run_with_mode(&input, mode, stored).map_err(|source| VectorError::Epoch {
-                place: self.place.clone(),
-                case: self.id.clone(),
-                step: self.step,
-                source,
-            })?;
+        let output = yuma::run(&input, mode, stored).map_err(|source| VectorError::Epoch {
+            place: self.place.clone(),
+            case: self.id.clone(),
+            step: self.step,
+            source,
+        })?;
         self.state.advance(&output);
         self.step += 1;
         Ok(output)

@@ -62,8 +62,8 @@ pub(crate) mod tests {
     fn full_burn_through_reserved_uid_does_not_count_as_first_weights() {
         for (uid, starts) in [(0, true), (59, false)] {
             let text = format!("weights.external = true\npayout.burn_uid = {uid}");
-            let (_, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
-            assert_eq!(parts.uids.burn_starts_count(uid), starts);
+            let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
+            assert_eq!(spec.uids.burn_starts_count(uid), starts);
         }
     }
 

@@ -90,6 +90,8 @@ impl Chain {
         let mut command: Vec<String> = line.split(' ').map(Into::into).collect();
         command.extend(["--state".into(), layout.chain_state().display().to_string()]);
         let service = ServiceSpec {
+            image: None,
+            entrypoint: None,
             name: NAME.into(),
             command,
             port: Some(own.port.map_or_else(|| Ports::default().take(), Ok)?),

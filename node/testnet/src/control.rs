@@ -45,6 +45,8 @@ pub enum Order {
         command: Vec<String>,
         /// The miner's name. Defaults to an unused name.
         name: Option<String>,
+        /// The miner's track.
+        track: Option<String>,
     },
     /// Shut down the testnet.
     Down,
@@ -130,14 +132,6 @@ impl Diagnose for ControlError {
 pub async fn give(
     layout: &Layout,
     order: &Order,
-    note: impl FnMut(&str),
-) -> Result<Value, ControlError> {
-    send(layout, order, note).await
-}
-
-pub(crate) async fn send(
-    layout: &Layout,
-    order: &impl Serialize,
     mut note: impl FnMut(&str),
 ) -> Result<Value, ControlError> {
     let dir = layout.dir().display().to_string();
@@ -182,8 +176,6 @@ pub fn listen(layout: &Layout) -> io::Result<UnixListener> {
 #[derive(Debug)]
 pub struct Orderer {
     stream: UnixStream,
-    /// The track of [`Order::AddMiner`].
-    pub(crate) track: Option<String>,
 }
 
 impl Orderer {
@@ -196,8 +188,7 @@ impl Orderer {
         let read =
             async { BufReader::new((&mut stream).take(64 << 10)).read_line(&mut line).await };
         tokio::time::timeout(REQUEST_TIMEOUT, read).await??;
-        let crate::internal::Request { order, track } = serde_json::from_str(&line)?;
-        Ok((Self { stream, track }, order))
+        Ok((Self { stream }, serde_json::from_str(&line)?))
     }
 
     /// Sends one response line. Write errors are ignored, so a command completes even if its client

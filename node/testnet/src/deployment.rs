@@ -25,7 +25,7 @@ use super::behaviour::Behaviour;
 use super::layout::{GITIGNORE, GITIGNORE_TEXT};
 use super::setup::{self, SetupError};
 use super::spec::competition::RUNNER_SETTING;
-use super::spec::{Entrants, Model, Role, Spec};
+use super::spec::{Model, Role, Spec};
 
 /// The bootnodes' peer port, matching the files in `deploy/`.
 pub(crate) const PORT: u16 = 7_800;
@@ -96,14 +96,6 @@ pub enum DeploymentError {
     },
 }
 
-/// Former name of [`DeploymentError`].
-#[deprecated(note = "renamed to `DeploymentError`")]
-pub use DeploymentError as HandoutError;
-
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Handout;
-pub use crate::compat::hand_out;
-
 impl From<FileError> for DeploymentError {
     fn from(error: FileError) -> Self {
         Self::Setup(error.into())
@@ -143,12 +135,11 @@ impl Diagnose for DeploymentError {
     }
 }
 
-/// Creates keys for every node, and writes the deployment bundle. `parts` specifies which uids are
-/// fixed or reserved.
-pub(crate) fn write(
-    bundle: &DeploymentBundle,
-    parts: &Entrants,
-) -> Result<Handed, DeploymentError> {
+/// Creates keys for every node, and writes the deployment bundle.
+///
+/// # Errors
+/// See [`DeploymentError`]. Input is validated as far as possible before any key is created.
+pub fn write(bundle: &DeploymentBundle) -> Result<Handed, DeploymentError> {
     let DeploymentBundle { spec, dir, genesis_ms, uid } = bundle;
     if let Some(node) = spec.nodes.iter().find(|node| node.behaviour != Behaviour::Honest) {
         return Err(DeploymentError::Dishonest {
@@ -172,10 +163,10 @@ pub(crate) fn write(
         if node.role == Role::Bootnode {
             bootnodes.push(dns_address(&node.name, &keys.hotkey));
         }
-        parts.tracks.place(&mut manifest, &node.name, keys.hotkey);
+        spec.tracks.place(&mut manifest, &node.name, keys.hotkey);
         manifest.participants.extend(keys.participant);
     }
-    manifest.participants = setup::arrange_by_uid(spec, parts, manifest.participants)?;
+    manifest.participants = setup::arrange_by_uid(spec, manifest.participants)?;
     manifest.genesis_time = *genesis_ms;
 
     let uid = owner(&dir, *uid)?;
@@ -292,7 +283,7 @@ mod tests {
     fn keys_match_the_manifest_and_bootnode_address() {
         let dir = tempfile::tempdir().unwrap();
         let bundle = bundle(dir.path(), "");
-        let written = hand_out(&bundle).unwrap();
+        let written = write(&bundle).unwrap();
         let manifest = manifest::load(&bundle.dir.join(MANIFEST_NAME)).unwrap();
         assert_eq!(manifest.subnet_id().to_hex(), written.subnet);
         assert_eq!(manifest.genesis_time, 1_900_000_000_000);
@@ -331,19 +322,19 @@ mod tests {
         let text = "[manifest.task]\ntype = 'echo'\n\
                     [[node]]\nname = 'v'\nrole = 'validator'\ncommand = ['python3', 'my $v.py']\n";
         let bundle = bundle(dir.path(), text);
-        hand_out(&bundle).unwrap();
+        write(&bundle).unwrap();
         let written = std::fs::read_to_string(bundle.dir.join("workers/v.env")).unwrap();
         assert_eq!(written, "GANGLION_WORKER_COMMAND=\"python3 'my \\$v.py'\"\n");
         let manifest = manifest::load(&bundle.dir.join(MANIFEST_NAME)).unwrap();
-        assert_eq!(manifest.task, ganglion_packs::default_task("echo"));
+        assert_eq!(manifest.task, ganglion_packs::default_task("echo", None));
     }
 
     #[test]
     fn keys_are_never_replaced() {
         let dir = tempfile::tempdir().unwrap();
         let bundle = bundle(dir.path(), "");
-        hand_out(&bundle).unwrap();
-        let again = hand_out(&bundle);
+        write(&bundle).unwrap();
+        let again = write(&bundle);
         assert_matches!(again, Err(DeploymentError::NotEmpty { .. }));
     }
 
@@ -352,7 +343,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let text = "[[node]]\nname = \"m\"\nrole = \"miner\"\nbehaviour = \"lazy\"\n";
         let bundle = bundle(dir.path(), text);
-        let refused = hand_out(&bundle);
+        let refused = write(&bundle);
         assert_matches!(refused, Err(DeploymentError::Dishonest { .. }));
         assert!(!bundle.dir.exists());
     }
@@ -361,7 +352,7 @@ mod tests {
     fn git_ignores_only_the_keys() {
         let dir = tempfile::tempdir().unwrap();
         let bundle = bundle(dir.path(), "");
-        write(&bundle, &Entrants::default()).unwrap();
+        write(&bundle).unwrap();
         let text = std::fs::read_to_string(bundle.dir.join("keys/.gitignore")).unwrap();
         assert_eq!(text, GITIGNORE_TEXT);
         assert!(!bundle.dir.join(GITIGNORE).exists());

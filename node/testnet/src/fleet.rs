@@ -190,16 +190,16 @@ impl Fleet {
         let mut stopped = Vec::new();
         self.processes().retain(|name, process| {
             let ended = process.ended();
-            stopped.extend(ended.map(|status| (name.clone(), process::how(status))));
+            stopped.extend(ended.map(|status| (name.clone(), status)));
             ended.is_none()
         });
         let mut seen = self.seen();
-        for (name, how) in &stopped {
+        for (name, status) in &stopped {
             if let Some(node) = seen.node_mut(name) {
-                node.end_life(Life::Ended { how: how.clone() });
+                node.end_life(Life::Ended { how: process::how(*status), code: status.code() });
             }
         }
-        stopped
+        stopped.into_iter().map(|(name, status)| (name, process::how(status))).collect()
     }
 
     /// Returns whether any node process is running.
@@ -257,7 +257,9 @@ impl Fleet {
             Order::Status => self.status(),
             Order::Stop { name, kill } => self.stop(&name, kill).await,
             Order::Start { name } => self.start(&name).await,
-            Order::AddMiner { command, name } => self.add_miner(&mut client, command, name).await,
+            Order::AddMiner { command, name, track } => {
+                self.add_miner(&mut client, command, name, track.as_deref()).await
+            }
             Order::Down => {
                 self.down.notify_one();
                 Ok(json!({"pid": std::process::id()}))
@@ -340,7 +342,7 @@ impl Fleet {
             if let Some(found) = condition(&self.seen()) {
                 return Ok(found);
             }
-            if let Life::Ended { how } = self.life(name)? {
+            if let Life::Ended { how, .. } = self.life(name)? {
                 return Err(failed(format!("{name} exited: {how}"), logs()));
             }
             if Instant::now() >= deadline {
@@ -361,6 +363,7 @@ impl Fleet {
         client: &mut Orderer,
         command: Vec<String>,
         name: Option<String>,
+        track: Option<&str>,
     ) -> Result<serde_json::Value, ControlError> {
         if command.is_empty() {
             return Err(refused(
@@ -377,8 +380,8 @@ impl Fleet {
         self.free_name(name.clone())?;
         let model = Model::Command(command);
         // Loading the model may take minutes, so the lock is taken afterwards.
-        let accuracy = self.check_miner(client, &model).await?;
-        Ok(self.join(client, name, model, accuracy).await?.to_json())
+        let accuracy = self.check_miner(client, &model, track).await?;
+        Ok(self.join(client, name, model, accuracy, track).await?.to_json())
     }
 
     /// Creates and starts a miner's node, and waits until it has a uid.
@@ -388,11 +391,12 @@ impl Fleet {
         name: Option<String>,
         model: Model,
         accuracy: Option<f64>,
+        track: Option<&str>,
     ) -> Result<AddedMiner, ControlError> {
         let change = self.changes.lock().await;
         let name = self.free_name(name)?;
         let record = self.add_node(&name, model)?;
-        ganglion_config::internal::intend_track(&self.layout.node(&name), client.track.as_deref())
+        ganglion_config::internal::intend_track(&self.layout.node(&name), track)
             .map_err(|error| failed(error.to_string(), None))?;
         if let Some(node) = self.seen().node_mut(&name) {
             node.accuracy = accuracy;
@@ -411,7 +415,7 @@ impl Fleet {
             rows.iter().find(|row| row.hotkey == record.hotkey).map(|row| row.uid)
         };
         let uid = self.wait_until(epoch * 10 + API_TIMEOUT, &name, live).await?;
-        if let Some(track) = &client.track {
+        if let Some(track) = track {
             self.set_track(&name, track).await?;
         }
         Ok(AddedMiner { record, uid, accuracy })
@@ -422,9 +426,10 @@ impl Fleet {
         &self,
         client: &mut Orderer,
         model: &Model,
+        track: Option<&str>,
     ) -> Result<Option<f64>, ControlError> {
         let mut launcher = self.launcher().map_err(|error| failed(error.to_string(), None))?;
-        launcher.track = self.find_track(client.track.as_deref()).await?;
+        launcher.track = self.find_track(track).await?;
         let broken = |error| {
             let reason = trial::reason(error);
             let hint = match launcher.pack() {

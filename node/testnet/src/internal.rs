@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use crate::control::{ControlError, Order};
-use crate::deployment::{DeploymentBundle, DeploymentError, Handed};
 pub use crate::export::{Export, Exported, Target};
 pub use crate::launched::{Launched, log_to, set_home};
 use crate::layout::Layout;
@@ -13,31 +11,30 @@ pub use crate::project::{line_up, runner_of, set_host, stand_in_of};
 pub use crate::report::file::{Format, ReportFile};
 use crate::screen::{Screen, Show};
 use crate::services::Services;
+use crate::spec::Spec;
 use crate::spec::processes::MAIN;
 pub use crate::spec::service::image_name;
-use crate::spec::{Entrants, Spec};
-pub use crate::summary::Summary;
 pub use crate::timeline::{Entry, Moment};
 pub use crate::tracks::tracks_table;
-use crate::up::{Options, UpError};
+use crate::up::UpError;
 
 /// Returns whether the testnet uses features that an export supports but a deployment bundle does
 /// not.
 #[must_use]
-pub fn needs_export(spec: &Spec, parts: &Entrants) -> bool {
-    parts.package.is_some() || !parts.entries.is_empty() || !spec.services.is_empty()
+pub fn needs_export(spec: &Spec) -> bool {
+    spec.package.is_some() || !spec.entries.is_empty() || !spec.services.is_empty()
 }
 
 /// Returns whether the testnet file has an `[[event]]`.
 #[must_use]
-pub const fn has_events(parts: &Entrants) -> bool {
-    !parts.events.is_empty()
+pub const fn has_events(spec: &Spec) -> bool {
+    !spec.events.is_empty()
 }
 
 /// Returns whether the testnet file has a `[chain]`.
 #[must_use]
-pub const fn has_chain(parts: &Entrants) -> bool {
-    parts.chain.is_some()
+pub const fn has_chain(spec: &Spec) -> bool {
+    spec.chain.is_some()
 }
 
 /// Returns whether any node runs a Bittensor neuron or a `[[node.process]]`.
@@ -50,30 +47,6 @@ pub fn has_neurons(spec: &Spec) -> bool {
 #[must_use]
 pub fn runs_neurons(layout: &Layout) -> bool {
     layout.aliases().exists()
-}
-
-/// Writes a deployment bundle, honouring the fixed and reserved uids in `parts`.
-///
-/// # Errors
-/// See [`DeploymentError`].
-pub fn write_bundle(
-    bundle: &DeploymentBundle,
-    parts: &Entrants,
-) -> Result<Handed, DeploymentError> {
-    crate::deployment::write(bundle, parts)
-}
-
-/// Runs a testnet until it ends or `stop` resolves. Returns a summary if [`Options::epochs`] is
-/// set.
-///
-/// # Errors
-/// See [`UpError`].
-pub async fn up(
-    options: Options,
-    parts: Entrants,
-    stop: impl Future<Output = &'static str>,
-) -> Result<Option<Summary>, UpError> {
-    Box::pin(crate::up::run(options, parts, stop)).await
 }
 
 /// Returns the URL of each node's subtensor endpoint, keyed by node name.
@@ -99,14 +72,14 @@ pub fn process_logs(layout: &Layout, node: &str) -> BTreeMap<String, PathBuf> {
 
 /// Returns the project directory that the testnet file names as its package.
 #[must_use]
-pub fn package_dir(parts: &Entrants) -> Option<PathBuf> {
-    parts.package.as_ref().map(|source| source.dir.clone())
+pub fn package_dir(spec: &Spec) -> Option<PathBuf> {
+    spec.package.as_ref().map(|source| source.dir.clone())
 }
 
 /// Returns the files that a miner submits.
 #[must_use]
-pub fn submission_of(parts: &Entrants, node: &str) -> Option<PathBuf> {
-    parts.entries.iter().find(|entry| entry.node == node).map(|entry| entry.path.clone())
+pub fn submission_of(spec: &Spec, node: &str) -> Option<PathBuf> {
+    spec.entries.iter().find(|entry| entry.node == node).map(|entry| entry.path.clone())
 }
 
 /// A submission of a testnet file that cannot be read.
@@ -122,8 +95,8 @@ pub struct MissingSubmission {
 
 /// Checks that a miner's submission exists, if it has one.
 #[must_use]
-pub fn missing_submission(spec: &Spec, parts: &Entrants, node: &str) -> Option<MissingSubmission> {
-    let path = submission_of(parts, node)?;
+pub fn missing_submission(spec: &Spec, node: &str) -> Option<MissingSubmission> {
+    let path = submission_of(spec, node)?;
     let error = path.metadata().err()?;
     let naming = spec.assertions.iter().find(|it| it.subject.node.as_deref() == Some(node));
     let assertion = naming.map(|it| format!(" and the [[assert]] {:?}", it.name));
@@ -143,28 +116,4 @@ pub fn missing_submission(spec: &Spec, parts: &Entrants, node: &str) -> Option<M
 /// Fails if a service does not become ready.
 pub async fn start_services(spec: &mut Spec, dir: &Layout) -> Result<impl Sized + use<>, UpError> {
     Services::start(spec, dir, &mut Screen::new(Show::Quiet)).await
-}
-
-/// A control command, with the field that the released [`Order`] cannot gain.
-#[derive(Debug, serde::Serialize, serde::Deserialize)]
-pub struct Request {
-    /// The command.
-    #[serde(flatten)]
-    pub order: Order,
-    /// The track of a miner that is added.
-    pub track: Option<String>,
-}
-
-impl Request {
-    /// Sends the command, and waits for its result.
-    ///
-    /// # Errors
-    /// See [`ControlError`].
-    pub async fn send(
-        &self,
-        layout: &Layout,
-        note: fn(&str),
-    ) -> Result<serde_json::Value, ControlError> {
-        crate::control::send(layout, self, note).await
-    }
 }

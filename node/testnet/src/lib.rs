@@ -20,7 +20,6 @@ pub mod assertions;
 pub mod behaviour;
 mod burn;
 mod chain;
-mod compat;
 pub mod control;
 pub mod deployment;
 mod events;
@@ -56,7 +55,6 @@ mod services;
 pub mod serving;
 pub mod setup;
 pub mod spec;
-mod summary;
 pub mod table;
 mod timeline;
 mod tracks;
@@ -64,6 +62,3 @@ pub mod trial;
 pub mod up;
 pub mod usage;
 pub mod verdict;
-
-#[deprecated(note = "renamed to `deployment`")]
-pub use deployment as handout;

@@ -1,16 +1,7 @@
-//! The state of a node's process as a type, and its form in the released [`NodeView`].
-//!
-//! The released [`Life`] cannot gain a variant or a field. A view therefore carries a pause as the
-//! text of its obstacle, and an exit code inside a description. Only this module reads those texts:
-//! other code uses [`NodeState`] and [`Life::exit_code`].
+//! What a node is doing, as the status table shows it.
 
 use crate::observe::{Life, NodeView};
 use crate::problems::NEURON_EXITED;
-
-/// The obstacle of a paused node.
-const PAUSED: &str = "paused";
-/// The start of the description of a process that exited with a code.
-const EXIT_CODE_PREFIX: &str = "exit code ";
 
 /// What a node is doing, as the status table shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +38,7 @@ impl NodeState {
             (Life::Ended { .. }, _) => Self::Ended,
             (Life::Stopped, _) if node.starts == 0 && !node.record.from_genesis => Self::JoinsLater,
             (Life::Stopped, _) => Self::Stopped,
-            (Life::Running, _) if node.is_paused() => Self::Paused,
+            (Life::Running, _) if node.is_paused => Self::Paused,
             (Life::Running, None) => Self::Starting,
             (Life::Running, Some(status)) if status.halted.is_some() => Self::Halted,
             (Life::Running, _) if has_exited => Self::NeuronEnded,
@@ -76,30 +67,4 @@ impl NodeState {
             Self::Slowed => "slowed",
         }
     }
-}
-
-impl NodeView {
-    /// Returns whether an event has frozen the node's process.
-    pub(crate) fn is_paused(&self) -> bool {
-        self.obstacle.as_deref() == Some(PAUSED)
-    }
-
-    pub(crate) fn set_paused(&mut self, is_paused: bool) {
-        self.obstacle = is_paused.then(|| PAUSED.into());
-        self.was_away = true;
-        self.status = None;
-    }
-}
-
-impl Life {
-    /// Returns the exit code of a process that exited on its own, unless a signal ended it.
-    pub(crate) fn exit_code(&self) -> Option<i32> {
-        let Self::Ended { how } = self else { return None };
-        how.strip_prefix(EXIT_CODE_PREFIX)?.parse().ok()
-    }
-}
-
-/// Describes an exit code for [`Life::Ended`].
-pub(crate) fn describe_exit_code(code: i32) -> String {
-    format!("{EXIT_CODE_PREFIX}{code}")
 }

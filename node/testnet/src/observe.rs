@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use ganglion_api::ApiToken;
 use ganglion_api::Client;
-use ganglion_api::condition::StatusReport;
 use ganglion_api::internal::TrackRow;
 use ganglion_api::rounds::Rounds;
 use ganglion_api::types::{
@@ -25,8 +24,6 @@ use super::setup::NodeRecord;
 use super::spec::Role;
 use super::tracks::{self, Pay};
 use super::usage::{self, Usage};
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Standing;
 
 /// Epochs per request, which is the API's maximum page size.
 const PAGE: u64 = 100;
@@ -45,6 +42,8 @@ pub enum Life {
     Ended {
         /// The exit status, such as `exit code 3`.
         how: String,
+        /// The exit code, unless a signal ended the process.
+        code: Option<i32>,
     },
 }
 
@@ -98,6 +97,9 @@ pub struct NodeView {
     /// The problem that prevents the node from working, as last reported.
     #[serde(default)]
     pub obstacle: Option<String>,
+    /// Whether an event has frozen the node's process.
+    #[serde(default)]
+    pub is_paused: bool,
 }
 
 impl NodeView {
@@ -120,6 +122,7 @@ impl NodeView {
             accuracy: None,
             problems: Vec::new(),
             obstacle: None,
+            is_paused: false,
         }
     }
 
@@ -153,9 +156,7 @@ impl NodeView {
     /// Records that the node's process has ended.
     pub fn end_life(&mut self, life: Life) {
         self.life = life;
-        if self.is_paused() {
-            self.obstacle = None;
-        }
+        self.is_paused = false;
         self.was_away = true;
         self.status = None;
         self.record.pid = None;
@@ -297,7 +298,8 @@ pub(crate) fn poll(question: &Question, extras: Extras, token: Option<ApiToken>)
     let mut reply = Reply::empty(question);
     let Ok(client) = Client::new(&question.api) else { return reply };
     let client = client.with_token(token);
-    let Ok(StatusReport { status, notices, .. }) = client.get("/v1/status") else { return reply };
+    let Ok(status) = client.get::<Status>("/v1/status") else { return reply };
+    let notices = status.notices.clone();
     reply.notices = notices.into_iter().map(|notice| notice.code).collect();
     if status.epoch >= question.from {
         let page = format!("/v1/epochs?from={}&limit={PAGE}", question.from);
@@ -377,7 +379,7 @@ impl Observation {
             detail_from,
             validator: node.record.role == Role::Validator,
         };
-        running.filter(|node| !node.is_paused()).map(question).collect()
+        running.filter(|node| !node.is_paused).map(question).collect()
     }
 
     /// Merges a node's reply into the observation.
@@ -385,7 +387,7 @@ impl Observation {
         let known = self.metagraph.as_ref().map_or(0, |metagraph| metagraph.epoch);
         let Some(node) = self.node_mut(&reply.name) else { return };
         // A poll may have begun before the node was restarted, stopped or paused.
-        if node.starts != reply.starts || node.life != Life::Running || node.is_paused() {
+        if node.starts != reply.starts || node.life != Life::Running || node.is_paused {
             return;
         }
 

@@ -221,7 +221,7 @@ mod tests {
 
     fn rounds(epochs: &[u64], template: &RoundReport) -> Rounds {
         let round = |epoch: &u64| RoundReport { epoch: *epoch, finished: true, ..template.clone() };
-        Rounds { problem: None, rounds: epochs.iter().map(round).collect() }
+        Rounds { rounds: epochs.iter().map(round).collect(), ..Rounds::default() }
     }
 
     #[test]

@@ -161,7 +161,7 @@ pub(crate) fn append_to(log: &Path) -> io::Result<File> {
 pub fn how(status: ExitStatus) -> String {
     use std::os::unix::process::ExitStatusExt as _;
     match (status.code(), status.signal()) {
-        (Some(code), _) => crate::node_state::describe_exit_code(code),
+        (Some(code), _) => format!("exit code {code}"),
         (None, Some(signal)) => format!("signal {signal}"),
         (None, None) => "for an unknown reason".into(),
     }

@@ -22,37 +22,37 @@ use crate::internal::submission_of;
 use crate::layout::Layout;
 use crate::screen::Screen;
 use crate::spec::competition::RUNNER_SETTING;
-use crate::spec::{Entrants, Model, Role, Spec};
+use crate::spec::{Model, Role, Spec};
 use crate::trial::Launcher;
 
 /// Returns the stand-in for test data in the file's project, if it has one.
 #[must_use]
-pub fn stand_in_of(parts: &Entrants) -> Option<TestData> {
-    let dir = &parts.package.as_ref()?.dir;
+pub fn stand_in_of(spec: &Spec) -> Option<TestData> {
+    let dir = &spec.package.as_ref()?.dir;
     let path = dir.join(Project::read(dir).ok()?.public_data?);
     Some(TestData::without_key(path))
 }
 
 /// Returns the project that the testnet installs. One with test data must be, to confine its miners.
-fn installed_dir(parts: &Entrants) -> Option<&Path> {
-    let source = parts.package.as_ref()?;
-    (source.install || stand_in_of(parts).is_some()).then_some(&source.dir)
+fn installed_dir(spec: &Spec) -> Option<&Path> {
+    let source = spec.package.as_ref()?;
+    (source.install || stand_in_of(spec).is_some()).then_some(&source.dir)
 }
 
 /// Gives a testnet this machine's settings.
 ///
 /// # Errors
 /// If one is invalid, or would have no effect.
-pub fn set_host(parts: &mut Entrants, args: &HostArgs, home: &Path) -> Result<(), Failure> {
+pub fn set_host(spec: &mut Spec, args: &HostArgs, home: &Path) -> Result<(), Failure> {
     let needs_install = args.test_data.is_some() || !args.package_paths.is_empty();
-    if needs_install && installed_dir(parts).is_none() {
+    if needs_install && installed_dir(spec).is_none() {
         let message = "--test-data and --package-path need a testnet that installs its package";
         return Err(Failure::input(Code::USAGE, message)
             .with_hint("Set package = \".\" and install = true above the file's first table."));
     }
     // Other files ignore the variables.
-    if installed_dir(parts).is_some() || args.sandbox_command.is_some() {
-        parts.host = Some(Host::resolve(args, home, None)?);
+    if installed_dir(spec).is_some() || args.sandbox_command.is_some() {
+        spec.host = Some(Host::resolve(args, home, None)?);
     }
     Ok(())
 }
@@ -88,12 +88,11 @@ impl Programs {
     /// Installs what the file asks for, and adds the nodes' settings for it to `spec`.
     pub(crate) async fn prepare(
         spec: &mut Spec,
-        parts: &Entrants,
         layout: &Layout,
         screen: &mut Screen,
     ) -> Result<Self, Failure> {
         let mut host =
-            parts.host.clone().unwrap_or_else(|| Host::without_node(Home::new(None).path()));
+            spec.host.clone().unwrap_or_else(|| Host::without_node(Home::new(None).path()));
         let mut programs = Self::default();
         programs.sandbox.runner = runner_of(spec);
         programs.sandbox.sandbox_command =
@@ -102,14 +101,14 @@ impl Programs {
             let line = Model::Command(programs.sandbox.sandbox_command.clone()).verbatim();
             spec.settings.push(("sandbox_command", line));
         }
-        let Some(first) = installed_dir(parts) else { return Ok(programs) };
+        let Some(first) = installed_dir(spec) else { return Ok(programs) };
 
         programs.data = host.data_for_play(&Project::read(first)?, screen)?;
         if programs.data.is_some() {
             host.hide(layout.dir());
         }
         let workspace = Workspace::of_author(&host.home, first)?;
-        let upgrades = parts.events.iter().filter_map(Event::package).map(PathBuf::as_path);
+        let upgrades = spec.events.iter().filter_map(Event::package).map(PathBuf::as_path);
         for dir in [first].into_iter().chain(upgrades) {
             let packed = Packed::of(dir)?;
             let installed = workspace.install_own(dir, &packed, &host, screen).await?;
@@ -190,13 +189,7 @@ impl Programs {
 
 /// Adds a file's honest miners to a local run of the project in `dir`. `ganglion` is this
 /// executable.
-pub fn line_up(
-    lineup: &mut Lineup<'_>,
-    spec: &Spec,
-    parts: &Entrants,
-    dir: &Path,
-    ganglion: &Path,
-) {
+pub fn line_up(lineup: &mut Lineup<'_>, spec: &Spec, dir: &Path, ganglion: &Path) {
     let installed = lineup.installed;
     let program = |model: &Model, track: Option<&str>, state: &Path| {
         let words = worker_command(spec, model, track, ganglion.into());
@@ -221,7 +214,7 @@ pub fn line_up(
     let state = lineup.state_of(WorkerRole::Miner);
     let miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
     for node in miners.filter(|node| node.behaviour == Behaviour::Honest) {
-        let entry = match (submission_of(parts, &node.name), &node.model, &packaged) {
+        let entry = match (submission_of(spec, &node.name), &node.model, &packaged) {
             (Some(path), ..) => Entry::Submission(path),
             (_, Some(Model::Command(own)), Some(it)) if *own == installed.project.miner => {
                 it.entry.clone()
@@ -230,7 +223,7 @@ pub fn line_up(
             _ => continue,
         };
 
-        let track = parts.tracks.of(&node.name).map(|track| track.name.clone());
+        let track = spec.tracks.of(&node.name).map(|track| track.name.clone());
         let is_main = packaged.iter().any(|player| player.entry == entry);
         match lineup.players.iter_mut().find(|it| it.entry == entry && it.track == track) {
             Some(same) => same.copies += 1,
@@ -265,5 +258,5 @@ fn worker_command(
 
     let mut launcher = Launcher::before_genesis(ganglion, spec.task.clone(), spec);
     launcher.server.url = own.map_or(url, |(_, url)| url.into());
-    launcher.server.command(&launcher.ganglion, &spec.task.scorer)
+    launcher.server.command(&launcher.ganglion, &spec.task.scorer, &[])
 }

@@ -6,17 +6,22 @@ mod html;
 mod junit;
 mod markup;
 mod text;
+mod work;
 
+use ganglion_api::internal::RankingTable;
 use ganglion_api::types::{Amount, EpochDetail, Offence};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::chart::Charts;
 pub(crate) use self::junit::Case;
 pub(crate) use self::text::row_cells;
-use super::measure::{self, Group, Outcome};
+use super::history::Halt;
+use super::measure::{self, Group, Outcome, RoundCount};
 use super::observe::{Life, NodeView, Observation};
 use super::problems::{self, NodeProblem};
+use super::rankings::TrackRanking;
 use super::spec::Role;
+use super::timeline::Entry;
 use super::usage::RoleUsage;
 use super::{load, table};
 
@@ -24,7 +29,7 @@ use super::{load, table};
 pub(crate) const FAILED: &str = "FAILED";
 
 /// The final report of a run, with schema `ganglion/testnet/1`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize)]
 pub struct Report {
     /// Always `ganglion/testnet/1`.
     pub schema: String,
@@ -57,8 +62,39 @@ pub struct Report {
     /// The load generator's report, if the file has a `[load]` table.
     pub load: Option<load::Report>,
     /// The causes of lost score and void rounds, and the warnings of subtensor endpoints.
-    #[serde(default)]
     pub problems: Vec<NodeProblem>,
+    /// The burned share of the miners' emission, 0 to 1, averaged over the epochs that count
+    /// towards `--epochs`.
+    pub burned: f64,
+    /// Start of the first epoch, in Unix milliseconds.
+    genesis_ms: u64,
+    /// The events in the order in which they began.
+    timeline: Vec<Entry>,
+    pub(crate) halts: Vec<Halt>,
+    pub(crate) rounds: RoundCount,
+    /// What the checks allowed for, if nodes lagged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) lag: Option<String>,
+    /// The tracks at the end of the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tracks: Vec<ganglion_api::internal::TrackRow>,
+    #[serde(skip)]
+    pub(crate) track_rows: Vec<Vec<String>>,
+    /// The leaderboards at the end of the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    leaderboards: Vec<TrackRanking>,
+    #[serde(skip)]
+    pub(crate) ranking_tables: Vec<(String, RankingTable)>,
+    /// The tracks that had no scores at the end of the run, for no reason that an event explains.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unscored_tracks: Vec<String>,
+    #[serde(skip)]
+    pub(crate) cases: Vec<Case>,
+    #[serde(skip)]
+    pub(crate) charts: Charts,
+    /// The time from genesis to the end of the run.
+    #[serde(skip)]
+    pub(crate) seconds: f64,
 }
 
 /// A proven equivocation: two conflicting signed messages.
@@ -238,9 +274,9 @@ impl Report {
             longest_gap_ms: longest_gap(seen, wanted),
             offences: offences(seen, wanted),
             state: state(seen),
-            usage: Vec::new(),
-            load: None,
             problems: problems::up_to(seen, wanted),
+            genesis_ms: seen.genesis_ms,
+            ..Self::default()
         }
     }
 }

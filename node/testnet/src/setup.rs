@@ -20,7 +20,7 @@ use zeroize::Zeroizing;
 use super::behaviour::Behaviour;
 use super::layout::Layout;
 use super::ports::Ports;
-use super::spec::{Entrants, Model, NodeSpec, Role, Settings, Spec, competition, marking};
+use super::spec::{Model, NodeSpec, Role, Settings, Spec, competition, marking};
 
 /// One node's entry in `testnet.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -327,11 +327,10 @@ pub(crate) fn keyless_miner() -> Result<GenesisParticipant, KeyError> {
 /// Orders the genesis participants by uid, filling reserved uids and gaps with keyless miners.
 pub(crate) fn arrange_by_uid(
     spec: &Spec,
-    parts: &Entrants,
     of_nodes: impl IntoIterator<Item = GenesisParticipant>,
 ) -> Result<Vec<GenesisParticipant>, SetupError> {
-    let mut nodes: BTreeMap<_, _> = parts.uids.of_nodes(spec).into_iter().zip(of_nodes).collect();
-    let reserved = parts.uids.reserved.iter().filter_map(|entry| entry.uid);
+    let mut nodes: BTreeMap<_, _> = spec.uids.of_nodes(spec).into_iter().zip(of_nodes).collect();
+    let reserved = spec.uids.reserved.iter().filter_map(|entry| entry.uid);
     let last = nodes.keys().copied().chain(reserved).chain(spec.external_burn_uid()).max();
     let all = (0..=last.unwrap_or(0)).map(|uid| nodes.remove(&uid).map_or_else(keyless_miner, Ok));
     Ok(all.collect::<Result<_, _>>()?)
@@ -484,9 +483,8 @@ pub fn write_node(
     let settings = settings.iter().filter(|(key, _)| applies(key));
     for (key, text) in settings {
         let text = text.replace("{name}", &node.name);
-        let is_list = settings::all_settings()
-            .iter()
-            .any(|setting| setting.many && setting.field.key == *key);
+        let is_list =
+            settings::SETTINGS.iter().any(|setting| setting.many && setting.field.key == *key);
         given.push((
             key,
             if is_list { text.split_terminator(',').map(Into::into).collect() } else { vec![text] },

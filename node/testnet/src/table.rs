@@ -408,6 +408,7 @@ pub(super) mod tests {
             slashed_rao: Amount(0),
             latency_ms: Some(420),
             missed: false,
+            ..EpochSummary::default()
         }
     }
 
@@ -435,7 +436,7 @@ pub(super) mod tests {
             "signing": true, "signing_reason": "", "peers": 1, "missed": 0, "behind": null,
             "stake_seen_rao": 0, "stake_total_rao": 0, "stake_to_halt_rao": 0,
             "stake_to_certify_rao": 0, "budget_rao": 100, "difficulty": 1, "task": "digits",
-            "worker": "ready", "halted": null,
+            "worker": "ready", "halted": null, "current": true,
         }))
         .unwrap()
     }
@@ -518,6 +519,7 @@ pub(super) mod tests {
             epoch: 1,
             cut: String::new(),
             rows: vec![row(0, "v1", 0, 65_535), row(1, "m1", 65_535, 0)],
+            ..Metagraph::default()
         });
         seen.epochs.insert(
             1,

@@ -80,7 +80,7 @@ impl Launcher {
                 .map_err(|error| WorkerError::NotReady { reason: error.to_string() })?,
             Model::Command(words) => words.clone(),
             Model::Url { url, .. } => ServerOptions { url: url.clone(), ..self.server.clone() }
-                .command(&self.ganglion, &self.task.scorer),
+                .command(&self.ganglion, &self.task.scorer, &[]),
         };
         // A worker that has state in `dev` and on its node must not lack it here.
         let scratch = self.programs.is_installed().then(tempfile::tempdir).transpose();

@@ -1,7 +1,7 @@
 //! Decides from the observation of a run whether it passed. No I/O.
 //!
 //! A track that is never scored is only a warning, because a new check could fail files that pass
-//! with released versions.
+//! with 0.7.0.
 
 mod lag;
 mod scenario;
@@ -14,8 +14,6 @@ pub(crate) use self::lag::Allowance;
 use super::behaviour::Behaviour;
 use super::observe::{Life, Observation};
 use super::spec::{Model, Role};
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Held;
 
 /// Miners whose accuracies differ by at most this much may be ranked in either order.
 const ACCURACY_TOLERANCE: f64 = 0.03;
@@ -167,19 +165,9 @@ impl Evidence {
         evidence
     }
 
-    /// Returns a message for each failed check, naming the epoch and node concerned.
-    #[must_use]
-    pub fn failures(&self) -> Vec<String> {
-        self.failures_with(&BTreeMap::new(), &Allowance::default())
-    }
-
-    /// Returns the failures of a run whose emission may change through halvings or revisions.
-    /// `budgets` overrides [`Self::budget_rao`] for the epochs that it lists.
-    pub(crate) fn failures_with(
-        &self,
-        budgets: &BTreeMap<u64, u64>,
-        lag: &Allowance,
-    ) -> Vec<String> {
+    /// Returns a message for each failed check, naming the epoch and node concerned. `budgets`
+    /// overrides [`Self::budget_rao`] for the epochs whose emission a halving or revision changed.
+    pub(crate) fn failures(&self, budgets: &BTreeMap<u64, u64>, lag: &Allowance) -> Vec<String> {
         let mut failures = Vec::new();
         self.check_certified(&mut failures);
         self.check_missed(&mut failures);
@@ -201,8 +189,8 @@ impl Evidence {
         for node in &self.nodes {
             match &node.life {
                 Life::Stopped => continue,
-                life if node.damaged.is_some() && life.exit_code() == Some(DIVERGED) => continue,
-                Life::Ended { how } => {
+                Life::Ended { code: Some(DIVERGED), .. } if node.damaged.is_some() => continue,
+                Life::Ended { how, .. } => {
                     failures.push(format!("{} exited unexpectedly: {how}", node.name));
                     continue;
                 }
@@ -423,7 +411,7 @@ mod tests {
 
     #[test]
     fn healthy_run_passes() {
-        assert_eq!(passing_run().failures(), [""; 0]);
+        assert_eq!(passing_run().failures(&BTreeMap::new(), &Allowance::default()), [""; 0]);
     }
 
     #[test]
@@ -431,26 +419,32 @@ mod tests {
         let mut run = passing_run();
         run.nodes[0].life = Life::Stopped;
         run.nodes[0].held.truncate(2);
-        assert_eq!(run.failures(), [""; 0]);
+        assert_eq!(run.failures(&BTreeMap::new(), &Allowance::default()), [""; 0]);
         run.nodes[0].life = Life::Running;
-        assert_eq!(run.failures().len(), 1);
+        assert_eq!(run.failures(&BTreeMap::new(), &Allowance::default()).len(), 1);
     }
 
     #[test]
     fn damaged_node_must_exit_with_the_divergence_code() {
         let mut run = passing_run();
         run.nodes[1].damaged = Some((4, false));
-        let [failure] = &run.failures()[..] else { panic!("{:?}", run.failures()) };
+        let [failure] = &run.failures(&BTreeMap::new(), &Allowance::default())[..] else {
+            panic!("{:?}", run.failures(&BTreeMap::new(), &Allowance::default()))
+        };
         assert!(failure.starts_with("state damage went undetected: the state of v1"), "{failure}");
-        run.nodes[1].life = Life::Ended { how: "exit code 4".into() };
+        run.nodes[1].life = Life::Ended { how: "exit code 4".into(), code: Some(4) };
         run.nodes[1].held.truncate(3);
-        assert_eq!(run.failures(), [""; 0]);
-        run.nodes[1].life = Life::Ended { how: "exit code 3".into() };
-        assert_eq!(run.failures().len(), 1);
+        assert_eq!(run.failures(&BTreeMap::new(), &Allowance::default()), [""; 0]);
+        run.nodes[1].life = Life::Ended { how: "exit code 3".into(), code: Some(3) };
+        assert_eq!(run.failures(&BTreeMap::new(), &Allowance::default()).len(), 1);
         // After a repair and restart, the node must have every epoch.
         run.nodes[1].life = Life::Running;
         run.nodes[1].damaged = Some((4, true));
-        assert!(run.failures()[0].contains("v1 lacks 4"), "{:?}", run.failures());
+        assert!(
+            run.failures(&BTreeMap::new(), &Allowance::default())[0].contains("v1 lacks 4"),
+            "{:?}",
+            run.failures(&BTreeMap::new(), &Allowance::default())
+        );
     }
 
     #[test]
@@ -460,7 +454,7 @@ mod tests {
             ("v2 lacks 8", |run| drop(run.nodes[2].held.pop())),
             ("v2 lacks 3", |run| drop(run.nodes[2].held.remove(2))),
             ("v1 exited unexpectedly: exit code 3", |run| {
-                run.nodes[1].life = Life::Ended { how: "exit code 3".into() };
+                run.nodes[1].life = Life::Ended { how: "exit code 3".into(), code: Some(3) };
             }),
             ("missed epoch: v1 had no certificate of epoch 5", |run| {
                 run.nodes[1].missed.insert(5);
@@ -495,7 +489,7 @@ mod tests {
         for (part, corrupt) in cases {
             let mut run = passing_run();
             corrupt(&mut run);
-            let failures = run.failures();
+            let failures = run.failures(&BTreeMap::new(), &Allowance::default());
             assert!(
                 failures.iter().any(|failure| failure.contains(part)),
                 "{failures:?} lack {part:?}"
@@ -507,14 +501,22 @@ mod tests {
     fn ranking_ignores_near_ties_late_joiners_and_learners() {
         let mut run = passing_run();
         run.miners[1].accuracy = Some(0.955);
-        assert_eq!(run.failures(), [""; 0], "within three points");
+        assert_eq!(
+            run.failures(&BTreeMap::new(), &Allowance::default()),
+            [""; 0],
+            "within three points"
+        );
         run.miners[1].accuracy = Some(0.97);
-        assert_eq!(run.failures().len(), 1, "more than three points apart");
+        assert_eq!(
+            run.failures(&BTreeMap::new(), &Allowance::default()).len(),
+            1,
+            "more than three points apart"
+        );
         run.miners[1].throughout = false;
-        assert_eq!(run.failures(), [""; 0]);
+        assert_eq!(run.failures(&BTreeMap::new(), &Allowance::default()), [""; 0]);
         run.miners[1].throughout = true;
         run.miners[1].model = Some(Model::Builtin(LEARNER.into()));
-        assert_eq!(run.failures(), [""; 0]);
+        assert_eq!(run.failures(&BTreeMap::new(), &Allowance::default()), [""; 0]);
     }
 
     #[test]
@@ -523,7 +525,7 @@ mod tests {
         run.miners[1].accuracy = Some(0.97);
         let failures = |lost| {
             let lag = Allowance::of_one(&run.miners[1].name, lost, 32);
-            run.failures_with(&BTreeMap::new(), &lag)
+            run.failures(&BTreeMap::new(), &lag)
         };
         assert!(failures(0)[0].starts_with("incentives do not follow accuracy"));
         assert_eq!(failures(4), [""; 0]);
@@ -536,12 +538,12 @@ mod tests {
         run.budget_rao = 50;
         let budgets = (1..=7).map(|epoch| (epoch, 100)).chain([(8, 50)]).collect();
         assert!(
-            run.failures_with(&budgets, &Allowance::default())[0]
+            run.failures(&budgets, &Allowance::default())[0]
                 .ends_with("epoch 8 paid 100 of 50 rao")
         );
         for node in &mut run.nodes {
             node.held[7].emitted_rao = 50;
         }
-        assert_eq!(run.failures_with(&budgets, &Allowance::default()), [""; 0]);
+        assert_eq!(run.failures(&budgets, &Allowance::default()), [""; 0]);
     }
 }

@@ -11,7 +11,7 @@ use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports};
 use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::Submission;
 use ganglion_types::internal::Rules;
-use ganglion_types::{Competition, Digest, ExtensionOp, Manifest, PayoutRules, Uid};
+use ganglion_types::{Competition, Digest, Manifest, Operation, PayoutRules, Uid};
 use tokio::runtime::Runtime;
 use tokio::task::block_in_place;
 
@@ -45,11 +45,11 @@ pub(crate) fn queued_with(version: Rules, change: fn(&mut Manifest)) -> Arc<Worl
         (extensions.rules, extensions.records_per_uid) = (version, 1);
         change(manifest);
     });
-    send(&world, 2, ExtensionOp::SetRecord { name: "name".into(), value: b"Ada".into() });
+    send(&world, 2, Operation::SetRecord { name: "name".into(), value: b"Ada".into() });
     world.close();
     for number in [2, 3] {
         let commitment = Digest::new([number; 32]);
-        send(&world, number, ExtensionOp::Submit { commitment, size: SIZE, pow_nonce: 0 });
+        send(&world, number, Operation::Submit { commitment, size: SIZE, pow_nonce: 0 });
     }
     world.close();
     Arc::new(world.eager())
@@ -277,7 +277,7 @@ fn the_reminder_of_a_prize_is_the_last_line_of_submit() {
     let account = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8";
     // The prize ends in the year 2286.
     let prize = format!("1 {account} {account},{account},7200,0,1,9999999998,9999999999,600,1");
-    send(&world, 0, ExtensionOp::SetRecord { name: "referee".into(), value: prize.into() });
+    send(&world, 0, Operation::SetRecord { name: "referee".into(), value: prize.into() });
     decide(&world, 3, &[800_000]);
 
     let output = as_miner(&world, &["submit", "new.py", "--no-wait"], |_| ());

@@ -2,11 +2,11 @@
 
 use ganglion_api::shares::Shares;
 use ganglion_base::units::show_time;
-use ganglion_types::{ExtensionOp, Operation, PayoutRules, Rao, Role, Signature, Uid, op, sign};
+use ganglion_types::{Operation, PayoutRules, Rao, Role, Signature, Uid, op, sign};
 use serde_json::Value;
 
 use crate::http::get;
-use crate::leaderboard::{send, send_operation, weigh};
+use crate::leaderboard::{send, weigh};
 use crate::marking::assert_shows;
 use crate::support::run::{CommandOutput, Ganglion};
 use crate::support::world::{World, coldkey, hot, hotkey};
@@ -66,7 +66,7 @@ fn consent(world: &World, owner: u8, key: u8) -> Signature {
 }
 
 fn set_name(world: &World, number: u8, name: &str) {
-    send(world, number, ExtensionOp::SetRecord { name: "name".into(), value: name.into() });
+    send(world, number, Operation::SetRecord { name: "name".into(), value: name.into() });
 }
 
 /// Builds a subnet with 13 epochs. Coldkey 2 leads in epochs 2 to 6 and rotates its hotkey; coldkey
@@ -90,7 +90,7 @@ fn eventful() -> World {
     world.submit(world.operation(2, 0, rotate));
     weigh(&world, 2, &second);
     weigh(&world, 2, &third);
-    send_operation(&world, 20, Operation::Deregister);
+    send(&world, 20, Operation::Deregister);
     weigh(&world, 1, &third);
     let register = Operation::BurnRegister {
         hotkey: hotkey(21),

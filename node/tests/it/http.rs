@@ -13,6 +13,7 @@ use ganglion::api::{ApiError, Client};
 use ganglion::diagnostics::{Code, Diagnose as _};
 use ganglion::http::{ApiToken, WorkerHealth};
 use ganglion::view::ScoreView;
+use ganglion_subnet::internal::SigningState;
 use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao, ids::hex};
 use ganglion_watchdog::WATCHDOG;
 use serde_json::{Value, json};
@@ -290,7 +291,7 @@ fn readiness_lists_reasons_with_hints() {
 
     world.view.update(|view| {
         view.signing = true;
-        view.signing_reason = "signing";
+        view.signing_state = SigningState::Active;
     });
     let healthy = ready(200);
     assert_eq!(healthy.warnings.len(), 1, "{healthy:?}");

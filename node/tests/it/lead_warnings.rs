@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use ganglion::keys::KeyKind;
-use ganglion_api::internal::OpForecast;
-use ganglion_api::types::SubmitOp;
+use ganglion_api::types::{OpCheck, SubmitOp};
 use ganglion_types::ids::hex;
 use ganglion_types::internal::{Rules, Track, Tracks};
-use ganglion_types::{Canonical as _, Epoch, ExtensionOp, Operation};
+use ganglion_types::{Canonical as _, Epoch, Operation};
 
 use crate::certified_scores::{MinerNode, decide, queued_with};
 use crate::leaderboard::{board, send};
@@ -118,7 +117,7 @@ fn the_warning_names_an_escrow_and_says_when_nothing_is_unsettled() {
         format!("1 {account} {account},{account},72000000000,0,1,9999999998,9999999999,600,1");
     for number in 0..2 {
         let value = prize.clone().into();
-        send(&world, number, ExtensionOp::SetRecord { name: "referee".into(), value });
+        send(&world, number, Operation::SetRecord { name: "referee".into(), value });
     }
     world.close();
     let warning = || node.run(&words("deregister --hotkey m --dry-run")).err;
@@ -168,9 +167,9 @@ fn a_revision_of_tracks_restarts_only_the_track_whose_params_change() {
         let mut tracks = tracks();
         change(&mut tracks);
         let effective = world.view.state().next_epoch();
-        let revision = Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks });
+        let revision = Operation::ReviseTracks { effective, tracks };
         let request = SubmitOp { item: hex(&world.operation(0, 0, revision).to_bytes()) };
-        let found: OpForecast = world.client().post("/v1/ops/check", &request, None).unwrap();
+        let found: OpCheck = world.client().post("/v1/ops/check", &request, None).unwrap();
         let leads = found.revision_risks.into_iter().flat_map(|risks| risks.restarts_trials);
         Vec::from_iter(leads.filter_map(|lead| lead.track))
     };
@@ -189,10 +188,10 @@ fn proposer_and_voter_learn_that_a_revision_ends_a_lead() {
     let mut tracks = tracks();
     (tracks.0[0].share, tracks.0[1].share) = (0, 1_000_000);
     let effective = Epoch::new(world.view.state().epoch().get() + 1_000);
-    let retirement = Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks });
+    let retirement = Operation::ReviseTracks { effective, tracks };
     let item = world.operation(1, 0, retirement);
     let request = SubmitOp { item: hex(&item.to_bytes()) };
-    let found: OpForecast = world.client().post("/v1/ops/check", &request, None).unwrap();
+    let found: OpCheck = world.client().post("/v1/ops/check", &request, None).unwrap();
     assert_eq!(found.revision_risks.unwrap().ends_leads[0].leader_uid, Some(2));
 
     world.submit(item);

@@ -1,11 +1,12 @@
 //! The leader rule, the burn and the queue in the API, the CLI and the metrics, over the real ledger.
 
 use ganglion::api::Explanation;
-use ganglion::api::competition::{EpochListEntry, Leaderboard, MetagraphReport, PayoutsReport};
-use ganglion::api::types::Metagraph;
+use ganglion::api::competition::Leaderboard;
+use ganglion::api::history::Payouts;
+use ganglion::api::types::{EpochSummary, Metagraph};
 use ganglion_api::internal::{EntryId, Medians};
 use ganglion_types::{
-    Body, Competition, Digest, Epoch, ExtensionOp, Item, Operation, PayoutRules, RegistryOp, Sheet,
+    Body, Competition, Digest, Epoch, Item, Operation, PayoutRules, RegistryOp, Sheet,
     WeightCommit, WeightReveal, seed,
 };
 
@@ -45,11 +46,7 @@ pub(crate) fn challenged() -> World {
     world
 }
 
-pub(crate) fn send(world: &World, number: u8, extension: ExtensionOp) {
-    send_operation(world, number, Operation::Extension(extension));
-}
-
-pub(crate) fn send_operation(world: &World, number: u8, operation: Operation) {
+pub(crate) fn send(world: &World, number: u8, operation: Operation) {
     let state = world.view.state();
     let op = RegistryOp {
         signer: *hotkey(number).as_bytes(),
@@ -138,14 +135,13 @@ fn the_leader_and_its_challenger_are_shown_everywhere() {
 #[test]
 fn payments_and_burned_pay_add_up_to_the_emission() {
     let world = challenged();
-    let listed: Vec<EpochListEntry> = world.client().get("/v1/epochs?from=1").unwrap();
+    let listed: Vec<EpochSummary> = world.client().get("/v1/epochs?from=1").unwrap();
     let mut all_burned = 0;
     for entry in &listed {
-        let epoch = entry.summary.epoch;
-        let report: PayoutsReport =
-            world.client().get(&format!("/v1/epochs/{epoch}/payouts")).unwrap();
+        let epoch = entry.epoch;
+        let report: Payouts = world.client().get(&format!("/v1/epochs/{epoch}/payouts")).unwrap();
         assert_eq!(report.payout, entry.payout);
-        let (burned, parts) = (report.payout.burned_pay_rao.unwrap().0, report.payouts);
+        let (burned, parts) = (report.payout.burned_pay_rao.unwrap().0, report);
         let paid = parts.owner_rao.0 + parts.miners_rao.0 + parts.validators_rao.0;
         assert_eq!((paid + burned, parts.burned_rao.0), (parts.emitted_rao.0, burned));
         let expected = if epoch < 3 { 0 } else { 3 * burned };
@@ -184,7 +180,7 @@ fn explains_incentive_without_pay() {
 fn a_burn_without_the_leader_rule_has_no_standings() {
     let world = generate_epochs(|rules| (rules.leader, rules.burn) = (false, 500_000));
     weigh(&world, 1, &FIRST);
-    let report: MetagraphReport = world.client().get("/v1/metagraph").unwrap();
+    let report: Metagraph = world.client().get("/v1/metagraph").unwrap();
     assert!(report.payout.standings.is_none() && report.payout.burned_pay_rao.is_some());
     assert_shows(&explanation(&world, 1).rows[2].text, &["of the miner rewards", "burned a share"]);
     assert_shows(
@@ -198,7 +194,7 @@ fn omits_leader_gauges_without_leader_and_escapes_names() {
     let world = generate_epochs(|_| {});
     assert_eq!(gauges(&world), ["hold_epochs 3", "own_leading 0"]);
     let value = format!("Ada\u{1b}[2J\n{}", "x".repeat(400)).into_bytes();
-    send(&world, 2, ExtensionOp::SetRecord { name: "name".into(), value });
+    send(&world, 2, Operation::SetRecord { name: "name".into(), value });
     weigh(&world, 1, &FIRST);
     let name = board(&world).challengers[0].name.clone().unwrap();
     assert!(
@@ -247,7 +243,7 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
     });
     for number in 2..5 {
         let commitment = Digest::new([number; 32]);
-        send(&world, number, ExtensionOp::Submit { commitment, size: 2_048, pow_nonce: 0 });
+        send(&world, number, Operation::Submit { commitment, size: 2_048, pow_nonce: 0 });
     }
     world.close();
     let queue = board(&world)
@@ -308,7 +304,7 @@ fn assert_reported_scores(world: &World) {
     let result =
         ganglion_consensus::ledger::execute(&state, state.chain().time + 1, &[]).unwrap().result;
     let track = ganglion_consensus::internal::TrackState::default_of(&state);
-    let board = Leaderboard::with_reports(&state, track, &result, &reported);
+    let board = Leaderboard::new(&state, track, &result, &reported);
     let scores = board.leader.unwrap().scores.unwrap();
     assert_eq!((scores.lead_ppm, scores.certified), (Some(13_800_000), false));
     assert_eq!(board.score_to_beat.unwrap().score_ppm, 504_975);

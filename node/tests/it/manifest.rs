@@ -430,20 +430,16 @@ fn the_consensus_mode_and_the_registry_limit_are_optional_and_shown() {
 fn manifest_spec_lists_every_field() {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/spec/manifest.md");
     let page = fs::read_to_string(page).unwrap();
-    use ganglion::manifest::fields;
+    use ganglion::manifest::{extensions, fields};
     let fields = fields::TOP
         .iter()
-        .chain(&fields::PHASES)
-        .chain(&fields::TASK)
+        .chain(fields::TASK)
         .chain(&fields::TASK_LIMITS)
-        .chain(&fields::HYPERPARAMETERS)
-        .chain(&fields::MARKING)
-        .chain([&ganglion::manifest::extensions::fields::EXCUSE_UNANSWERED])
-        .chain(ganglion::manifest::extensions::fields::TABLES.into_iter().flat_map(|table| table.1))
-        .chain(&fields::REGISTRY)
-        .chain([&fields::LIQUID_ALPHA_CONSENSUS_MODE, &fields::REGISTRY_MAX_UIDS])
-        .chain(&fields::PARTICIPANT)
-        .chain(&fields::ACCOUNT);
+        .chain([&extensions::fields::SHARES, &extensions::fields::EXTERNAL])
+        .chain(fields::REGISTRY)
+        .chain([&fields::REGISTRY_MAX_UIDS])
+        .chain(fields::PARTICIPANT)
+        .chain(fields::ACCOUNT);
     let mut missing = String::new();
     let declared = ganglion_types::internal::DECLARATIONS.iter();
     let declared = declared.filter(|entry| !entry.key.starts_with("share_"));

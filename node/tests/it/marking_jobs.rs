@@ -6,10 +6,10 @@ use std::sync::mpsc::Receiver;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, DriverMessage};
+use ganglion::driver::{Arrived, Driver};
 use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_services::clock::Clock;
@@ -57,7 +57,7 @@ done"#;
 
 struct Validator {
     work: mpsc::Sender<Job>,
-    inputs: Receiver<DriverMessage>,
+    inputs: Receiver<Arrived>,
     view: View,
     _dir: tempfile::TempDir,
 }
@@ -75,8 +75,14 @@ impl Validator {
         let network = idle_network(config).await;
         let dir = tempfile::tempdir().expect("a directory");
         let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
-        let workers =
-            Workers::new(&worker, &manifest, role, program, dir.path()).expect("a known worker");
+        let workers = Workers::start(
+            &worker,
+            &manifest,
+            Setup::at_genesis(&manifest, role),
+            program,
+            dir.path(),
+        )
+        .expect("a known worker");
         let state = State::genesis(Arc::new(manifest)).expect("a valid manifest");
         let view = View::new(world::hotkey(0), state.clone());
         view.rounds().open(Round::new(&state, role));
@@ -114,12 +120,9 @@ impl Validator {
     }
 
     async fn scores(&self, job: Job) -> Vec<Vec<Option<i64>>> {
-        let mut input = self.run(job).await;
-        // The unmeasured tasks come first, if there are any.
-        if matches!(input, Input::Extension(_)) {
-            input = next_input(&self.inputs).await;
-        }
-        let Input::Scored { scores, .. } = input else { panic!("no scores: {input:?}") };
+        let input = self.run(job).await;
+        let Input::Scored { result, .. } = input else { panic!("no scores: {input:?}") };
+        let scores = result.scores();
         scores.into_iter().map(|(_, scores)| scores).collect()
     }
 

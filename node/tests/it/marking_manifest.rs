@@ -59,7 +59,7 @@ fn a_bad_table_gets_the_field_the_rule_and_a_hint() {
 #[test]
 fn show_warns_when_marking_cannot_work() {
     fn chat(manifest: &mut Manifest, scorer: &str) {
-        manifest.task = ganglion::models::default_task_with("chat", Some(scorer));
+        manifest.task = ganglion::models::default_task("chat", Some(scorer));
     }
     type Change = fn(&mut Manifest);
     let whale: Change = |manifest| manifest.participants[1].stake = Rao::new(37 * Rao::PER_UNIT);

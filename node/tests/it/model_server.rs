@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 
 use axum::extract::{Json, State};
 use axum::http::{StatusCode, Uri};
-use ganglion::models::{ServerOptions, default_task_with};
+use ganglion::models::{ServerOptions, default_task};
 use ganglion::worker::{Answer, MadeTask, Role, Scored, WorkerHandle, WorkerState};
 use ganglion::workers::worker_spec;
 use ganglion_watchdog::WATCHDOG;
@@ -104,12 +104,10 @@ pub(crate) async fn serve(is_llama: bool) -> (String, Arc<Model>) {
 }
 
 fn worker(url: &str, role: Role, task: &str, hotkey: &str) -> WorkerHandle {
-    let (task, server) = (
-        default_task_with(task, None),
-        ServerOptions { url: url.into(), ..ServerOptions::default() },
-    );
+    let (task, server) =
+        (default_task(task, None), ServerOptions { url: url.into(), ..ServerOptions::default() });
     let mut spec = worker_spec(
-        server.command(Path::new(env!("CARGO_BIN_EXE_ganglion")), &task.scorer),
+        server.command(Path::new(env!("CARGO_BIN_EXE_ganglion")), &task.scorer, &[]),
         role,
         "00",
         &task,
@@ -124,13 +122,10 @@ async fn score(scorer: &WorkerHandle, task: &MadeTask, outputs: Vec<Vec<u8>>) ->
         (uid.to_string(), Answer { uid, output: Some(output), latency_ms: 1, error: None })
     };
     scorer
-        .score_until(
-            task.clone(),
-            (0..).zip(outputs).map(answer).collect(),
-            Instant::now() + WATCHDOG,
-        )
+        .assess(task.clone(), (0..).zip(outputs).map(answer).collect(), Instant::now() + WATCHDOG)
         .await
         .unwrap()
+        .0
 }
 
 async fn mine(miner: &WorkerHandle, task: &MadeTask) -> Vec<u8> {

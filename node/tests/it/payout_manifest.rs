@@ -121,8 +121,7 @@ fn new_launches_what_a_testnet_file_tested() {
         (manifest::parse("a.toml", &output.out).unwrap(), output.err)
     };
     let file = ganglion.path("demo/testnet.toml");
-    let (spec, _) =
-        ganglion_testnet::spec::Spec::load_with_entrants(Some(&file), &Default::default()).unwrap();
+    let spec = ganglion_testnet::spec::Spec::load(Some(&file), &Default::default()).unwrap();
     let tested = ganglion_testnet::setup::base_manifest(&spec).unwrap();
     let taken = |manifest: &Manifest| {
         let Extensions { rules, payout, competition, .. } = manifest.hyperparameters.extensions;

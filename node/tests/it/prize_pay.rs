@@ -8,7 +8,7 @@ use axum::routing::get;
 use ganglion_api::internal::{PrizePay, PrizePayReport};
 use ganglion_chain::internal::prize::{Account, Holdings, Note, Payee, Summary, Terms};
 use ganglion_services::internal::prizes::{Refereed, kept_notes, refereed};
-use ganglion_types::ExtensionOp;
+use ganglion_types::Operation;
 use ganglion_types::internal::Rules;
 use serde_json::Value;
 use tokio::runtime::Runtime;
@@ -35,7 +35,7 @@ fn during_a_trial() -> Arc<World> {
 /// Lets a validator, which has half of the stake, report the prize.
 fn report(world: &World, validator: u8) {
     let value = format!("8453 {TOKEN} {PRIZE},{TOKEN},{SECONDS},0,0,{SECONDS},{SECONDS},600,1");
-    send(world, validator, ExtensionOp::SetRecord { name: "referee".into(), value: value.into() });
+    send(world, validator, Operation::SetRecord { name: "referee".into(), value: value.into() });
     world.close();
 }
 
@@ -220,7 +220,7 @@ fn the_route_needs_exactly_one_miner() {
 fn a_prize_that_a_minority_reports_as_ended_is_still_called_unconfirmed() {
     let world = during_a_trial();
     let value = format!("8453 {TOKEN} {PRIZE},{TOKEN},1000000,0,0,60,60,60,1");
-    send(&world, 0, ExtensionOp::SetRecord { name: "referee".into(), value: value.into() });
+    send(&world, 0, Operation::SetRecord { name: "referee".into(), value: value.into() });
     world.close();
     assert_shows(&wallet(&world, 2), &["UNCONFIRMED", "until over half of the stake reports it"]);
 }

@@ -26,10 +26,12 @@ pub(crate) fn ranked(
 ) -> Ranking {
     let mut reports = TrackReports::default();
     for (epoch, score, version) in stored {
-        let mut point = ProgressPoint::default();
-        point.epoch = *epoch;
-        point.score_ppm = *score;
-        point.task_version = (*version).into();
+        let point = ProgressPoint {
+            epoch: *epoch,
+            score_ppm: *score,
+            task_version: (*version).into(),
+            ..ProgressPoint::default()
+        };
         reports.task_version = (*version).into();
         reports.history.push(point);
     }

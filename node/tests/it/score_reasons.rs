@@ -8,7 +8,7 @@ use ganglion::config::Worker;
 use ganglion::driver::Driver;
 use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_services::rounds::Round;
@@ -38,7 +38,8 @@ async fn each_miner_gets_its_own_reason_and_none_quotes_the_scorers_error() {
     let worker = Worker::Command(["/bin/sh", "-c", WORKER].map(str::to_owned).into());
     let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
     let workers =
-        Workers::new(&worker, &manifest, role, program, dir.path()).expect("a known worker");
+        Workers::start(&worker, &manifest, Setup::at_genesis(&manifest, role), program, dir.path())
+            .expect("a known worker");
     let state = State::genesis(Arc::new(manifest)).expect("a valid manifest");
     let view = View::new(hotkey(0), state.clone());
     view.rounds().open(Round::new(&state, role));
@@ -60,7 +61,7 @@ async fn each_miner_gets_its_own_reason_and_none_quotes_the_scorers_error() {
         next_input(&inputs).await;
     }
 
-    let round = view.rounds().reports_with_scores(1).remove(0);
+    let round = view.rounds().reports(1).remove(0);
     let reasons = round.miner_reasons.iter().flat_map(|miner| {
         miner.reasons.iter().map(|reason| (miner.uid, reason.text.as_str(), reason.count))
     });
@@ -75,7 +76,7 @@ async fn each_miner_gets_its_own_reason_and_none_quotes_the_scorers_error() {
         (6, "the output is not JSON", 1),
     ];
     assert_eq!(reasons.collect::<Vec<_>>(), expected);
-    assert!(round.report.problems[0].message.contains("KeyError: hidden"), "{round:?}");
+    assert!(round.problems[0].message.contains("KeyError: hidden"), "{round:?}");
 }
 
 #[test]

@@ -1,13 +1,16 @@
 //! Tracks in the API, the inspecting commands and the metrics, over the real ledger.
 
 use ganglion::api::Explanation;
-use ganglion::api::competition::{Leaderboard, MetagraphReport, PayoutsReport};
+use ganglion::api::competition::Leaderboard;
+use ganglion::api::history::Payouts;
+use ganglion::api::types::Metagraph;
 use ganglion_api::history::ParticipantHistory;
-use ganglion_api::internal::{RevisionsReport, TracksReport};
+use ganglion_api::internal::TracksReport;
 use ganglion_api::shares::{MinerShare, Shares};
+use ganglion_api::types::Revisions;
 use ganglion_consensus::internal::tracks;
 use ganglion_types::internal::{Rules, Track, TrackId};
-use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, ParamValue, PayoutRules};
+use ganglion_types::{Epoch, Manifest, Operation, ParamValue, PayoutRules};
 
 use crate::leaderboard::{send, weigh};
 use crate::marking::{assert_shows, screen};
@@ -112,16 +115,16 @@ fn pay_and_ranks_follow_the_tracks() {
     assert_eq!(per_mille(&shares.shares), [(2, 525), (3, 175), (4, 75), (5, 225)]);
     assert_eq!(shares.incentives, shares.shares);
 
-    let report: PayoutsReport = client.get("/v1/epochs/2/payouts").unwrap();
+    let report: Payouts = client.get("/v1/epochs/2/payouts").unwrap();
     let paid: u64 = report.tracks.iter().map(|track| track.paid_rao.0).sum();
-    assert_eq!(paid, report.payouts.miners_rao.0);
+    assert_eq!(paid, report.miners_rao.0);
 
     let small = client.get::<TracksReport>("/v1/tracks").unwrap().tracks.remove(1);
     assert_eq!((small.uids, small.paid_rao), (vec![4, 5], Some(report.tracks[1].paid_rao)));
     assert_eq!(small.rule.params["size"], 3);
 
-    let graph: MetagraphReport = client.get("/v1/metagraph").unwrap();
-    let ranks: Vec<_> = graph.metagraph.rows[2..].iter().map(|row| row.rank).collect();
+    let graph: Metagraph = client.get("/v1/metagraph").unwrap();
+    let ranks: Vec<_> = graph.rows[2..].iter().map(|row| row.rank).collect();
     assert_eq!(ranks, [Some(1), Some(2), Some(2), Some(1), None]);
     let history: ParticipantHistory = client.get("/v1/participants/4/history").unwrap();
     assert_eq!(history.points.last().unwrap().rank, Some(2));
@@ -155,7 +158,7 @@ fn a_miner_learns_why_it_earns_nothing() {
         world.client().get::<Shares>("/v1/shares").unwrap().burned_ppb.abs_diff(300_000_000) < 100
     );
 
-    send(&world, 2, ExtensionOp::SetTrack { track: "small".into() });
+    send(&world, 2, Operation::SetTrack { track: "small".into() });
     weigh(&world, 1, &WEIGHTS);
     assert_shows(&status_of(&world, 2), &["rank 3 of 3", "just joined"]);
     assert_shows(&explanation(&world, 6, 2), &["has since left the track"]);
@@ -212,13 +215,13 @@ fn a_proposal_lists_its_changes_of_tracks() {
     tracks.0.push(Track { name: "new".into(), share: 400_000, ..Track::default() });
 
     let effective = Epoch::new(state.hyperparameters().revision_delay + 10);
-    let revision = Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks });
+    let revision = Operation::ReviseTracks { effective, tracks };
     world.submit(world.operation(0, 0, revision));
     world.close();
 
-    let report: RevisionsReport = world.client().get("/v1/revisions").unwrap();
+    let report: Revisions = world.client().get("/v1/revisions").unwrap();
     let proposed = &report.proposed_tracks[0];
-    assert_eq!((proposed.id, proposed.tracks.len()), (report.pending.revisions[0].id, 4));
+    assert_eq!((proposed.id, proposed.tracks.len()), (report.revisions[0].id, 4));
     assert_eq!(
         proposed.changes,
         [

@@ -2,11 +2,10 @@
 
 use ganglion::api::Explanation;
 use ganglion::api::account_history::{AccountHistory, Earnings};
-use ganglion::api::competition::{EpochListEntry, EpochReport};
 use ganglion::api::history::EpochCut;
-use ganglion::api::types::{Amount, Metagraph};
+use ganglion::api::types::{Amount, EpochDetail, EpochSummary, Metagraph};
 use ganglion_types::op::consent_hash;
-use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, Rao, RegistryOp, Role, sign};
+use ganglion_types::{Body, Epoch, Item, Operation, Rao, RegistryOp, Role, sign};
 
 use crate::http::{get, refusal, subnet_with_history};
 use crate::support::run::{CommandOutput, Ganglion};
@@ -25,19 +24,16 @@ fn run(world: &World, args: &[&str]) -> CommandOutput {
 #[test]
 fn an_epoch_without_its_result_is_gone_and_keeps_its_cut() {
     let world = subnet_with_history();
-    let complete: EpochReport = read(&world, "/v1/epochs/2");
+    let complete: EpochDetail = read(&world, "/v1/epochs/2");
     world.prune_results(3);
     for route in ["", "/payouts", "/explain"] {
         refusal(get(&world, &format!("/v1/epochs/2{route}")), 410, "gone");
     }
     let cut: EpochCut = read(&world, "/v1/epochs/2/cut");
-    assert_eq!(
-        (&cut.cut, cut.signed_by),
-        (&complete.detail.summary.cut, complete.detail.signed_by)
-    );
+    assert_eq!((&cut.cut, cut.signed_by), (&complete.summary.cut, complete.signed_by));
     for (query, expected) in [("", &[3, 0][..]), ("?from=1", &[3]), ("?from=0&limit=2", &[0, 3])] {
-        let listed: Vec<EpochListEntry> = read(&world, &format!("/v1/epochs{query}"));
-        let epochs: Vec<u64> = listed.iter().map(|entry| entry.summary.epoch).collect();
+        let listed: Vec<EpochSummary> = read(&world, &format!("/v1/epochs{query}"));
+        let epochs: Vec<u64> = listed.iter().map(|entry| entry.epoch).collect();
         assert_eq!(epochs, expected, "{query}");
     }
     let shown = run(&world, &["epoch", "show", "2"]).out;
@@ -65,7 +61,7 @@ fn weights_that_counted_and_cannot_be_found_are_named() {
         world.close();
     }
     let unknown = |epoch: u64| {
-        read::<EpochReport>(&world, &format!("/v1/epochs/{epoch}")).gaps.weights_unknown
+        read::<EpochDetail>(&world, &format!("/v1/epochs/{epoch}")).summary.gaps.weights_unknown
     };
     assert_eq!((unknown(60), unknown(70)), (vec![], vec![1]));
     let shown = run(&world, &["weights", "--uid", "1"]).out;
@@ -96,8 +92,8 @@ fn epoch_reports_historical_signing_stake() {
     let amount = Rao::new(2 * UNIT);
     world.submit(world.operation(1, 0, Operation::Stake { hotkey: hotkey(1), amount }));
     (0..3).for_each(|_| _ = world.close());
-    let listed: Vec<EpochListEntry> = read(&world, "/v1/epochs?from=1");
-    let signed = [0, 5].map(|at| listed[at].summary.signed_rao);
+    let listed: Vec<EpochSummary> = read(&world, "/v1/epochs?from=1");
+    let signed = [0, 5].map(|at| listed[at].signed_rao);
     assert_eq!(signed, [Amount(100 * UNIT), Amount(102 * UNIT)]);
 }
 
@@ -200,7 +196,7 @@ fn display_name_is_escaped_and_follows_hotkey() {
         manifest.hyperparameters.extensions.records_per_uid = 4;
     });
     let value = "Ada\u{1b}[2J\u{202e}\n".into();
-    let operation = Operation::Extension(ExtensionOp::SetRecord { name: "name".into(), value });
+    let operation = Operation::SetRecord { name: "name".into(), value };
     let signer = *hotkey(1).as_bytes();
     let op = RegistryOp { signer, nonce: 0, valid_until: Epoch::new(9), operation };
     world.submit(Item::sign(world.manifest.subnet_id(), Body::RegistryOp(op), &hot(1)));

@@ -1,6 +1,5 @@
 //! A validator's worker that sets its own weights: in a node's jobs, and in `worker check`.
 
-use std::assert_matches;
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -8,16 +7,17 @@ use std::sync::mpsc::Receiver;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, DriverMessage};
+use ganglion::driver::{Arrived, Driver};
 use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_api::rounds::RoundReport;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_services::rounds::Round;
+use ganglion_subnet::internal::scoring::Weighing;
 use ganglion_subnet::supplied::VALUE_MAX;
-use ganglion_subnet::{Caller, Input, InputExtension, Job, JobId, Response};
+use ganglion_subnet::{Caller, Input, Job, JobId, Response};
 use ganglion_types::{Digest, Hotkey, Hyperparameters, Marking, Payload, PayoutRules, Role, Uid};
 use ganglion_watchdog::WATCHDOG_MS;
 use serde_json::{Value, json};
@@ -35,7 +35,7 @@ const SEED: Digest = Digest::new([5; 32]);
 /// Uid 0 of a subnet with the validators 0 and 1, and the miners 2 to 4.
 struct Validator {
     work: mpsc::Sender<Job>,
-    inputs: Receiver<DriverMessage>,
+    inputs: Receiver<Arrived>,
     view: View,
     dir: tempfile::TempDir,
 }
@@ -52,8 +52,14 @@ impl Validator {
         let command = ["/bin/sh", "-c", WORKER, "sh", calls, features, result].map(str::to_owned);
         let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
         let worker = Worker::Command(command.into());
-        let workers =
-            Workers::new(&worker, &manifest, role, program, dir.path()).expect("a known worker");
+        let workers = Workers::start(
+            &worker,
+            &manifest,
+            Setup::at_genesis(&manifest, role),
+            program,
+            dir.path(),
+        )
+        .expect("a known worker");
         let state = State::genesis(Arc::new(manifest)).expect("a valid manifest");
         let view = View::new(hotkey(0), state.clone());
         view.rounds().open(Round::new(&state, role));
@@ -78,9 +84,9 @@ impl Validator {
         }
     }
 
-    /// Runs a round with these answers, in which `weigh` returns `result`. Returns the first input
-    /// that the job sends back.
-    async fn round(&self, answers: &[(u8, &str)], result: &str) -> Input {
+    /// Runs a round with these answers, in which `weigh` returns `result`. Returns what the
+    /// participant learns of that.
+    async fn round(&self, answers: &[(u8, &str)], result: &str) -> Option<Weighing> {
         fs::write(self.dir.path().join("result"), result).expect("writes");
         assert_eq!(self.make().await, 1);
         let response = |(uid, answer): &(u8, &str)| Response {
@@ -90,16 +96,19 @@ impl Validator {
             latency_ms: 1,
         };
         let responses = answers.iter().map(response).collect();
-        self.run(Job::Score { job: SCORED, made: MADE, responses, deadline_ms: WATCHDOG_MS }).await
+        let job = Job::Score { job: SCORED, made: MADE, responses, deadline_ms: WATCHDOG_MS };
+        match self.run(job).await {
+            Input::Scored { job: SCORED, result } => result.weighing,
+            other => panic!("{other:?}"),
+        }
     }
 
     async fn weighed(&self, answers: &[(u8, &str)], result: &Value) -> Option<Vec<(Hotkey, u64)>> {
-        let first = self.round(answers, &result.to_string()).await;
-        let Input::Extension(InputExtension::Weighed { job: SCORED, values }) = first else {
-            panic!("{first:?}")
-        };
-        assert_matches!(self.next().await, Input::Scored { job: SCORED, .. });
-        values
+        match self.round(answers, &result.to_string()).await {
+            Some(Weighing::New(values)) => Some(values),
+            Some(Weighing::Renewed) => None,
+            other => panic!("{other:?}"),
+        }
     }
 
     /// Returns the parameters of each call of a method.
@@ -129,7 +138,7 @@ fn marking() -> Hyperparameters {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn weigh_gets_every_miner_and_its_scaled_result_precedes_the_scores() {
+async fn weigh_gets_every_miner_and_its_scaled_result_comes_with_the_scores() {
     let (mut rules, mut payout) = (Hyperparameters::default(), PayoutRules::OFF);
     payout.burn_uid = Some(Uid::new(1));
     rules.extensions.payout = Some(payout);
@@ -154,8 +163,8 @@ async fn a_worker_that_fails_on_every_answer_does_not_renew_its_weights() {
     let validator = Validator::start(r#"["weigh"]"#, Hyperparameters::default()).await;
     let kept = json!({"weights": null});
     assert_eq!(validator.weighed(&[(2, "7")], &kept).await, None, "a deferred score");
-    let first = validator.round(&[(2, r#""raise""#)], &kept.to_string()).await;
-    assert_matches!(first, Input::Extension(InputExtension::WeighFailed { .. }));
+    let weighing = validator.round(&[(2, r#""raise""#)], &kept.to_string()).await;
+    assert_eq!(weighing, Some(Weighing::Failed));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -176,9 +185,9 @@ async fn a_refused_result_sets_no_weights_and_the_report_names_the_cause() {
         (String::new(), "too few entries: 1, and min_allowed_weights requires 2"),
     ] {
         let validator = Validator::start(r#"["weigh"]"#, rules).await;
-        let first = validator.round(&[], &format!(r#"{{"weights":{{"{good}":1{entry}}}}}"#)).await;
-        assert_matches!(first, Input::Extension(InputExtension::WeighFailed { job: SCORED }));
-        assert_matches!(validator.next().await, Input::Scored { job: SCORED, .. });
+        let weighing =
+            validator.round(&[], &format!(r#"{{"weights":{{"{good}":1{entry}}}}}"#)).await;
+        assert_eq!(weighing, Some(Weighing::Failed));
         validator.assert_scorer_failed(cause);
     }
 }
@@ -186,7 +195,7 @@ async fn a_refused_result_sets_no_weights_and_the_report_names_the_cause() {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_call_of_a_round_has_its_epoch_and_weigh_needs_the_feature() {
     let validator = Validator::start("[]", marking()).await;
-    assert_matches!(validator.round(&[(2, "0.5")], "").await, Input::Scored { .. });
+    assert_eq!(validator.round(&[(2, "0.5")], "").await, None);
     let (job, deadline_ms) = (JobId(3), WATCHDOG_MS);
     let redraw = Job::Redraw { job, seed: SEED, round: 0, count: 1, as_bundle: false, deadline_ms };
     validator.run(redraw).await;

@@ -6,10 +6,10 @@ use std::sync::mpsc::Receiver;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, DriverMessage};
+use ganglion::driver::{Arrived, Driver, DriverMessage};
 use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::{self as p2p, Event, Handle};
 use ganglion_subnet::{Input, Job, JobId, Response};
@@ -90,7 +90,7 @@ async fn miner(subnet: SubnetId, number: u8, serving: Serving) -> String {
 
 struct Validator {
     work: mpsc::Sender<Job>,
-    inputs: Receiver<DriverMessage>,
+    inputs: Receiver<Arrived>,
     _dir: tempfile::TempDir,
 }
 
@@ -106,8 +106,13 @@ impl Validator {
         let network = connect(manifest.subnet_id(), miners).await;
         let dir = tempfile::tempdir().expect("a directory");
         let worker = Worker::Command(["/bin/sh", "-c", SCORER].map(str::to_owned).into());
-        let workers =
-            Workers::new(&worker, &manifest, Some(Role::Validator), dir.path(), dir.path());
+        let workers = Workers::start(
+            &worker,
+            &manifest,
+            Setup::at_genesis(&manifest, Some(Role::Validator)),
+            dir.path(),
+            dir.path(),
+        );
         let view = View::new(
             world::hotkey(0),
             State::genesis(Arc::new(manifest)).expect("a valid manifest"),
@@ -124,7 +129,9 @@ impl Validator {
 
     async fn run(&self, job: Job) -> Input {
         self.work.send(job).await.expect("the job is queued");
-        match tokio::task::block_in_place(|| self.inputs.recv_timeout(WATCHDOG)) {
+        match tokio::task::block_in_place(|| self.inputs.recv_timeout(WATCHDOG))
+            .map(|arrived| arrived.message)
+        {
             Ok(DriverMessage::Input(input)) => input,
             other => panic!("{other:?}"),
         }
@@ -139,7 +146,8 @@ impl Validator {
         };
         let responses = (1..).zip(outputs).map(response).collect();
         let job = Job::Score { job: JobId(9), made: MADE, responses, deadline_ms: 50_000 };
-        let Input::Scored { scores, .. } = self.run(job).await else { panic!("no scores") };
+        let Input::Scored { result, .. } = self.run(job).await else { panic!("no scores") };
+        let scores = result.scores();
         scores.into_iter().map(|(_, scores)| scores).collect()
     }
 }

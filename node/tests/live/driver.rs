@@ -44,7 +44,8 @@ async fn view_reports_stalled_driver() {
     let host = NodeHost::new(Parts { store, rest });
     assert_eq!(view.still(), Duration::ZERO, "the driver has not started");
     let (driver, inputs) = Driver::channel();
-    let running = std::thread::spawn(move || driver::run(participant, host, &inputs, clock).1);
+    let running =
+        std::thread::spawn(move || driver::run(participant, host, &inputs, clock, &false.into()).1);
 
     // Holding the view's lock blocks the driver.
     let still = || view.still() > Duration::from_secs(2);

@@ -7,10 +7,10 @@ use std::sync::mpsc::Receiver;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, DriverMessage};
+use ganglion::driver::{Arrived, Driver, DriverMessage};
 use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::{self as p2p, Event, Handle};
 use ganglion_subnet::{Input, Job, JobId, Response};
@@ -59,8 +59,10 @@ async fn connect_slow_miner(subnet: SubnetId) -> (Handle, Arc<AtomicUsize>) {
 }
 
 /// Receives the next input for the participant.
-fn next_input(inputs: &Receiver<DriverMessage>) -> Input {
-    match tokio::task::block_in_place(|| inputs.recv_timeout(WATCHDOG)) {
+fn next_input(inputs: &Receiver<Arrived>) -> Input {
+    match tokio::task::block_in_place(|| inputs.recv_timeout(WATCHDOG))
+        .map(|arrived| arrived.message)
+    {
         Ok(DriverMessage::Input(input)) => input,
         other => panic!("{other:?}"),
     }
@@ -73,8 +75,14 @@ async fn slow_miner_does_not_affect_other_scores() {
     let dir = tempfile::tempdir().expect("a directory");
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_ganglion"));
     let role = Some(Role::Validator);
-    let workers =
-        Workers::new(&Worker::Auto, &manifest, role, program, dir.path()).expect("a known worker");
+    let workers = Workers::start(
+        &Worker::Auto,
+        &manifest,
+        Setup::at_genesis(&manifest, role),
+        program,
+        dir.path(),
+    )
+    .expect("a known worker");
     let state = State::genesis(Arc::new(manifest)).expect("a manifest");
     let (driver, inputs) = Driver::channel();
     let (work, queue) = mpsc::channel(4);
@@ -101,7 +109,8 @@ async fn slow_miner_does_not_affect_other_scores() {
     let deadline_ms = 8_000;
     let score = Job::Score { job: JobId(2), made: job, responses, deadline_ms };
     work.send(score).await.expect("the job is queued");
-    let Input::Scored { scores, .. } = next_input(&inputs) else { panic!("no scores") };
+    let Input::Scored { result, .. } = next_input(&inputs) else { panic!("no scores") };
+    let scores = result.scores();
     let (miner, given) = scores.last().expect("the round counts");
     assert_eq!(*miner, world::hotkey(1));
     assert!(given[0].is_some(), "{scores:?}");

@@ -8,8 +8,8 @@ use ganglion::http::WorkerHealth;
 use ganglion_config::wallet::{self, Sr25519Key};
 use ganglion_types::ids::hex;
 use ganglion_types::{
-    Body, Canonical as _, Coldkey, Digest, ExtensionOp, ExternalMember, ExternalRegistry, Item,
-    Operation, Rao, RegistryOp, RegistrySource, Role, SubnetId, Uid,
+    Body, Canonical as _, Coldkey, Digest, ExternalMember, ExternalRegistry, Item, Operation, Rao,
+    RegistryOp, RegistrySource, Role, SubnetId, Uid,
 };
 use serde_json::{Value, json};
 
@@ -134,7 +134,7 @@ fn a_replayed_or_foreign_link_is_refused() {
     let wallet = new_wallet(&home);
     let for_subnet = |subnet: SubnetId| {
         let link = wallet.sign_link(&subnet, &hotkey(0), false, world.view.state().next_epoch());
-        signed(&world, 0, Operation::Extension(ExtensionOp::Link(link)))
+        signed(&world, 0, Operation::Link(link))
     };
     let post = |item: &Item| {
         let body = SubmitOp { item: hex(&item.to_bytes()) };

@@ -15,8 +15,8 @@ use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_types::internal::Rules;
 use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedRow};
 use ganglion_types::{
-    Digest, Epoch, ExtensionOp, Hyperparameters, Manifest, Operation, ParamValue, Rao,
-    RegistrySource, Role, TaskParams, Uid,
+    Digest, Epoch, Hyperparameters, Manifest, Operation, ParamValue, Rao, RegistrySource, Role,
+    TaskParams, Uid,
 };
 
 use crate::support::process::{Node, free_port};
@@ -99,7 +99,7 @@ fn the_report_says_that_an_upgrade_stays_in_force() {
     manifest.task.params = Some(params("first"));
     let operations = [
         (1, Operation::ReviseTaskParams { effective: Epoch::GENESIS, params: params("second") }),
-        (4, Operation::Extension(ExtensionOp::Revoke { revision: 1 })),
+        (4, Operation::Revoke { revision: 1 }),
     ];
 
     let home = Ganglion::new();

@@ -6,15 +6,15 @@ use std::sync::mpsc::Receiver;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, DriverMessage};
+use ganglion::driver::{Arrived, Driver, DriverMessage};
 use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_services::internal::assign_worker;
 use ganglion_services::rounds::Round;
-use ganglion_subnet::{Caller, Input, InputExtension, Job, JobId, Response};
+use ganglion_subnet::{Caller, Input, Job, JobId, Response};
 use ganglion_types::internal::{Track, TrackId, Tracks};
 use ganglion_types::{
     Digest, Hyperparameters, Manifest, ParamValue, Payload, Role, TaskParams, Uid,
@@ -23,7 +23,7 @@ use ganglion_watchdog::{WATCHDOG_MS, pace_clock};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use crate::support::jobs::{idle_network, next_input};
+use crate::support::jobs::{idle_network, is_remark, next_input};
 use crate::support::run::Ganglion;
 use crate::support::world::{self, hotkey};
 
@@ -52,8 +52,8 @@ fn manifest(mode_of_a: &str) -> Manifest {
 
 struct Node {
     work: mpsc::Sender<Job>,
-    inputs: Receiver<DriverMessage>,
-    extensions: Vec<InputExtension>,
+    inputs: Receiver<Arrived>,
+    remarks: Vec<Input>,
     view: View,
     _dir: tempfile::TempDir,
 }
@@ -66,7 +66,14 @@ impl Node {
         let dir = tempfile::tempdir().unwrap();
         let worker = Worker::Command(["/bin/sh", "-c", WORKER].map(str::to_owned).into());
         let role = Some(if uid == 0 { Role::Validator } else { Role::Miner });
-        let workers = Workers::new(&worker, &manifest, role, Path::new(""), dir.path()).unwrap();
+        let workers = Workers::start(
+            &worker,
+            &manifest,
+            Setup::at_genesis(&manifest, role),
+            Path::new(""),
+            dir.path(),
+        )
+        .unwrap();
         let state = State::genesis(Arc::new(manifest)).unwrap();
         assign_worker(workers.running().unwrap(), &state, Some(Uid::new(uid.into())));
 
@@ -76,14 +83,14 @@ impl Node {
         let (work, queue) = mpsc::channel(8);
         let blobs = Blobs::spooled_in(dir.path());
         tokio::spawn(jobs::run(queue, workers, driver, network, blobs, view.clone()));
-        Self { work, inputs, extensions: Vec::new(), view, _dir: dir }
+        Self { work, inputs, remarks: Vec::new(), view, _dir: dir }
     }
 
     async fn run(&mut self, job: Job) -> Input {
         self.work.send(job).await.unwrap();
         loop {
             match next_input(&self.inputs).await {
-                Input::Extension(input) => self.extensions.push(input),
+                input if is_remark(&input) => self.remarks.push(input),
                 input => return input,
             }
         }
@@ -96,7 +103,8 @@ impl Node {
     }
 
     async fn scores(&mut self, job: Job) -> [Option<i64>; 4] {
-        let Input::Scored { scores, .. } = self.run(job).await else { panic!("no scores") };
+        let Input::Scored { result, .. } = self.run(job).await else { panic!("no scores") };
+        let scores = result.scores();
         [1, 2, 3, 4].map(|uid| scores.iter().find(|(miner, _)| *miner == hotkey(uid))?.1[0])
     }
 
@@ -182,8 +190,8 @@ async fn a_track_without_tasks_is_skipped_and_the_other_has_its_round() {
 
         let problems = validator.problems();
         assert!(problems.starts_with("track a: ") && problems.contains(reason), "{problems}");
-        let [InputExtension::TracksSkipped { tracks }] = &validator.extensions[..] else {
-            panic!("{:?}", validator.extensions)
+        let [Input::TracksSkipped(tracks)] = &validator.remarks[..] else {
+            panic!("{:?}", validator.remarks)
         };
         assert_eq!(*tracks, [TrackId::FIRST]);
 
@@ -215,9 +223,7 @@ async fn a_scorer_that_fails_on_a_whole_track_voids_only_that_and_bars_nobody() 
 
         assert!(parsed(&validator.make().await)["b"].is_string());
         assert_eq!(validator.score([bad, bad, "ok", "ok"], 8_000).await, [None, None, HALF, HALF]);
-        assert!(
-            !validator.extensions.iter().any(|sent| matches!(sent, InputExtension::RoundExcused))
-        );
+        assert!(!validator.remarks.iter().any(|sent| matches!(sent, Input::RoundExcused)));
     }
 }
 

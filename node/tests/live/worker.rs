@@ -16,7 +16,7 @@ use ganglion::worker::{
     Answer, Caller, Feedback, FieldRow, Limits, Role, SCORE_ONE, WorkerError, WorkerHandle,
     WorkerSpec, WorkerState,
 };
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_types::Hyperparameters;
 use ganglion_watchdog::{WATCHDOG, WATCHDOG_MS, skip, until};
 use tokio::time::timeout;
@@ -197,7 +197,7 @@ async fn learner_improves_with_feedback_and_survives_restart() {
     let handle = WorkerHandle::spawn(spec.clone());
     let first = accuracy_probe(&handle, 1, SEED).await.expect("measures").ratio();
     for _ in 0..6 {
-        handle.feedback(losing_feedback()).await.expect("learns");
+        handle.feedback(losing_feedback(), None).await.expect("learns");
     }
     let learned = accuracy_probe(&handle, 1, SEED).await.expect("measures").ratio();
     assert!(first < 0.65 && learned > first + 0.2, "{first} to {learned}");
@@ -205,7 +205,7 @@ async fn learner_improves_with_feedback_and_survives_restart() {
 
     spec.env.push((digits::learner::FROZEN_ENV.into(), "1".into()));
     let frozen = WorkerHandle::spawn(spec);
-    frozen.feedback(losing_feedback()).await.expect("the worker ignores the call");
+    frozen.feedback(losing_feedback(), None).await.expect("the worker ignores the call");
     let measured = accuracy_probe(&frozen, 1, SEED).await.expect("measures").ratio();
     assert!((measured - learned).abs() < 1e-9, "the state was saved, and frozen: {measured}");
 }
@@ -344,7 +344,7 @@ async fn external_calls_leave_capacity_for_rounds() {
         done"#;
     let handle = WorkerHandle::spawn(script(4, body));
     handle.ready(WATCHDOG).await.expect("the worker sends its hello");
-    let external = (0..20).map(|_| handle.forward_outside(b"1".to_vec(), None, WATCHDOG));
+    let external = (0..20).map(|_| handle.forward_streamed(b"1".to_vec(), None, WATCHDOG, None));
     let external = join_all(external);
     tokio::select! {
         // Poll the external calls first, so that they are queued before the round's call.
@@ -466,7 +466,7 @@ async fn feedback_and_health_are_optional() {
     };
     let handle =
         WorkerHandle::spawn(script(1, &format!("{}\n{}\nread -r line", refuse(2), refuse(3))));
-    handle.feedback(losing_feedback()).await.expect("the worker may ignore the call");
+    handle.feedback(losing_feedback(), None).await.expect("the worker may ignore the call");
     assert!(handle.health().await.expect("the worker still responds").ok);
 }
 
@@ -562,7 +562,7 @@ async fn the_python_example_is_a_good_miner() {
     let accuracy = accuracy_probe(&handle, 1, SEED).await.expect("measures");
     assert_eq!(accuracy.unanswered, 0, "{:?}", accuracy.first_error);
     assert!(accuracy.ratio() > 0.88, "{accuracy}");
-    handle.feedback(losing_feedback()).await.expect("the worker may ignore the call");
+    handle.feedback(losing_feedback(), None).await.expect("the worker may ignore the call");
     assert!(handle.health().await.expect("the worker is running").ok);
 }
 
@@ -578,7 +578,15 @@ fn default_limits_are_the_published_ones() {
 async fn scorer_starts_on_first_use() {
     let manifest = world::manifest(&[10], 1, Hyperparameters::default());
     let dir = tempfile::tempdir().expect("a directory");
-    let start = |worker, role| Workers::new(&worker, &manifest, role, ganglion(), dir.path());
+    let start = |worker, role| {
+        Workers::start(
+            &worker,
+            &manifest,
+            Setup::at_genesis(&manifest, role),
+            ganglion(),
+            dir.path(),
+        )
+    };
     let workers = start(Auto, None).expect("a known scorer");
     assert!(workers.running().is_none());
     let scorer = workers.scorer().expect("the scorer starts on first use");

@@ -62,7 +62,7 @@ fn corrupt_validator_exits_and_rejoins_after_rebuild() {
     let file = ganglion.file("t.toml", FILE, 0o644);
     let mut testnet = Testnet::up(&ganglion, &[&file]);
     let stopped = |observation: &Observation| match &observation.node("damaged")?.life {
-        Life::Ended { how } => Some((how.clone(), observation.newest())),
+        Life::Ended { how, .. } => Some((how.clone(), observation.newest())),
         _ => None,
     };
     let (how, newest) = testnet.until("it stops", stopped);

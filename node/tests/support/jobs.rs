@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 use std::sync::mpsc::Receiver;
 
-use ganglion::driver::DriverMessage;
+use ganglion::driver::{Arrived, DriverMessage};
 use ganglion_p2p as p2p;
 use ganglion_subnet::Input;
 use ganglion_watchdog::until;
@@ -21,14 +21,19 @@ pub(crate) async fn idle_network(config: p2p::Config) -> p2p::Handle {
 }
 
 /// Waits for what a job sends to the driver.
-pub(crate) async fn next_input(inputs: &Receiver<DriverMessage>) -> Input {
+pub(crate) async fn next_input(inputs: &Receiver<Arrived>) -> Input {
     let mut message = None;
     until("the result of a job", || {
-        message = inputs.try_recv().ok();
+        message = inputs.try_recv().map(|arrived| arrived.message).ok();
         message.is_some()
     })
     .await;
 
     let Some(DriverMessage::Input(input)) = message else { panic!("{message:?}") };
     input
+}
+
+/// Whether a job sends this input ahead of its result.
+pub(crate) const fn is_remark(input: &Input) -> bool {
+    matches!(input, Input::RoundExcused | Input::TracksExcused(_) | Input::TracksSkipped(_))
 }

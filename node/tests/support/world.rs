@@ -18,6 +18,7 @@ use ganglion::http::{
 };
 use ganglion::shared_reader::SharedReader;
 use ganglion::view::View;
+use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::{Participant, State};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{StateChange, Store};
@@ -266,17 +267,19 @@ impl AskMiners for Miners {
 
     fn ask(
         &self,
+        _: Option<String>,
         input: Vec<u8>,
         miners: u16,
         timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
+    ) -> BoxFuture<'_, Result<TaskAnswers, NoAnswer>> {
         Box::pin(async move {
             if self.hold.load(Ordering::SeqCst) {
                 self.waiting.notify_one();
                 self.go.notified().await;
             }
             if self.silent.load(Ordering::SeqCst) {
-                return Err(format!("none of {miners} miners answered within {timeout:?}"));
+                let message = format!("none of {miners} miners answered within {timeout:?}");
+                return Err(NoAnswer::new(NoAnswerCause::Timeout, message));
             }
             assert!(serde_json::from_slice::<serde_json::Value>(&input).is_ok());
             let answer = |uid: u16| TaskAnswer {
@@ -411,9 +414,12 @@ impl World {
         let address = bound.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel::<()>();
         let extra = http::Router::new().route("/extra", axum::routing::get(async || "\"extra\""));
-        let served = runtime.spawn(http::serve_with(bound, context.clone(), extra, async {
-            let _ = stopped.await;
-        }));
+        let served = runtime.spawn(http::Server::new(context.clone()).with_routes(extra).serve(
+            bound,
+            async {
+                let _ = stopped.await;
+            },
+        ));
         let (stop, served, runtime) = (Some(stop), Some(served), Some(runtime));
         Self { chain, view, miners, worker, address, manifest, context, stop, served, runtime }
     }
@@ -489,7 +495,7 @@ impl World {
         let runtime = self.runtime.as_ref().unwrap();
         let bound = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();
         let address = bound.local_addr().unwrap();
-        runtime.spawn(http::serve(bound, self.context.clone(), std::future::pending()));
+        runtime.spawn(http::Server::new(self.context.clone()).serve(bound, std::future::pending()));
         address
     }
 

@@ -49,14 +49,12 @@ impl std::fmt::Debug for TestData {
 
 impl WorkerHandle {
     /// Returns whether the latest process got a private test set, which no text may quote.
-    #[doc(hidden)]
     pub fn withholds_texts(&self) -> bool {
         self.link().status().withholds_texts
     }
 
     /// Returns whether a process of any track has been given a private test set, or asks for error
     /// codes in a competition. Its errors, and those of submissions, may then quote private inputs.
-    #[doc(hidden)]
     pub fn has_private_errors(&self, is_competition: bool) -> bool {
         let is_private = self.link().status().had_private_data;
         is_private

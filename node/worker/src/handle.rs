@@ -128,7 +128,6 @@ impl WorkerHandle {
     }
 
     /// Starts one process for each of `tracks`. `spec` provides the defaults of both arguments.
-    #[doc(hidden)]
     pub fn spawn_tracks(spec: WorkerSpec, launch: Option<Launch>, tracks: &[TrackSetup]) -> Self {
         let command = Launch::Run(Arc::new(Program::new(spec.command.clone())));
         let (launch, launched) = watch::channel(launch.unwrap_or(command));
@@ -238,7 +237,6 @@ impl WorkerHandle {
 
     /// Recovers the worker after calls that blocked or crashed it. Restarts it if they outlast its
     /// startup time, and skips the backoff after a crash.
-    #[doc(hidden)]
     pub async fn unblock(self) {
         let due = Instant::now() + self.link().isolation().startup.max(Duration::from_millis(500));
         let mut poll = tokio::time::interval(Duration::from_millis(10));
@@ -252,19 +250,16 @@ impl WorkerHandle {
     }
 
     /// Returns how long the worker last took to load.
-    #[doc(hidden)]
     pub fn startup_time(&self) -> Duration {
         self.link().isolation().startup
     }
 
     /// Returns whether a round's call is still in flight after its deadline.
-    #[doc(hidden)]
     pub fn has_overdue_call(&self) -> bool {
         self.link().status().round_due.is_some_and(|due| due <= Instant::now())
     }
 
     /// Kills the worker, and returns once its next start has begun.
-    #[doc(hidden)]
     pub async fn restart(&self) {
         let mut state = self.state();
         state.mark_unchanged();
@@ -454,7 +449,7 @@ impl WorkerHandle {
     ///
     /// # Errors
     /// Any [`WorkerError`].
-    pub async fn feedback_with_scores(
+    pub async fn feedback(
         &self,
         mut feedback: Feedback,
         latest_scores: Option<Value>,

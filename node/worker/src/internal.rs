@@ -5,7 +5,7 @@ pub use crate::confinement::{
 };
 pub use crate::data::TestData;
 pub use crate::environment::{EPISODES, Environment, Transition};
-pub use crate::handle::tracks::{TrackHello, TrackSetup, track_input};
+pub use crate::handle::tracks::{TrackSetup, track_input};
 pub use crate::means::{Means, MissingValues};
 pub use crate::measures::{AnswerMetrics, Better, METRICS_MAX, Measure};
 pub use crate::python::{

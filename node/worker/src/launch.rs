@@ -8,7 +8,6 @@ use crate::process::Link;
 
 /// A program that runs as a worker.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Program {
     /// Program and arguments.
     pub command: Vec<String>,
@@ -19,7 +18,6 @@ pub struct Program {
     /// Distinguishes programs that have the same command.
     pub version: String,
     /// The test set that the program gets as a validator.
-    #[doc(hidden)]
     pub data: Option<crate::internal::TestData>,
 }
 
@@ -34,7 +32,6 @@ impl Program {
 /// The program for a worker's supervisor to run, or a message for the operator on why there is
 /// none.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Launch {
     /// Run this program.
     Run(Arc<Program>),

@@ -17,7 +17,6 @@
 //! lines by [`PayloadLimits`], one line and 64 KiB of unread output, 8 KiB of unread stderr.
 
 mod child;
-mod compat;
 pub mod concurrent;
 mod confinement;
 mod data;

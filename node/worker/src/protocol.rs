@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
-use crate::internal::TrackHello;
 pub use crate::probes::{MakeProbe, Probe, ProbeVerdict, ScoreProbe};
 pub use crate::weights::{Weigh, WeighedMiner};
 
@@ -142,7 +141,7 @@ impl RpcError {
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 pub(crate) enum Request {
-    Hello(TrackHello),
+    Hello(Hello),
     Forward(Forward),
     Configure {
         params: Option<serde_json::Value>,
@@ -236,6 +235,15 @@ pub struct Hello {
     /// Maximum size of one protocol line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_line_bytes: Option<usize>,
+    /// The track that the process serves.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub track: Option<String>,
+    /// For a validator: whether that is the subnet's oldest track, which continues its former task.
+    #[serde(default, rename = "first_track", skip_serializing_if = "std::ops::Not::not")]
+    pub is_first: bool,
+    /// For a validator: the path of its test set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data: Option<PathBuf>,
 }
 
 /// The optional features that a worker lists in its reply to `hello`.
@@ -528,8 +536,11 @@ mod tests {
             max_input_bytes: None,
             max_output_bytes: None,
             max_line_bytes: None,
+            track: None,
+            is_first: false,
+            data: None,
         };
-        let hello = Request::Hello(TrackHello { hello, track: None, is_first: false, data: None });
+        let hello = Request::Hello(hello);
         let line = RequestLine {
             jsonrpc: "2.0",
             id: 7,

@@ -62,7 +62,6 @@ impl WorkerHandle {
     ///
     /// # Errors
     /// Any [`WorkerError`] but `Busy`.
-    #[doc(hidden)]
     pub async fn assess(
         &self,
         task: MadeTask,

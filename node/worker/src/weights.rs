@@ -15,7 +15,6 @@ const QUOTE_CHARS_MAX: usize = 64;
 
 /// A miner in a [`Weigh`].
 #[derive(Clone, Debug, PartialEq, Serialize)]
-#[non_exhaustive]
 pub struct WeighedMiner {
     /// The miner's uid.
     pub uid: u16,
@@ -36,7 +35,6 @@ impl WeighedMiner {
 
 /// `weigh`: give the miners their weights, after a round is scored.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Weigh {
     /// All miners, by uid.
     pub miners: Vec<WeighedMiner>,

@@ -11,7 +11,7 @@ use ganglion_watchdog::WATCHDOG;
 use crate::support::{Node, config, hotkey};
 
 async fn faulty(config: Config, faults: NetworkFaults) -> (Node, FaultControl) {
-    let (handle, events, control) = start_with_faults(config, false, faults).await.unwrap();
+    let (handle, events, control) = start_with_faults(config, faults).await.unwrap();
     (Node { handle, events }, control)
 }
 

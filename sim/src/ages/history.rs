@@ -10,7 +10,7 @@ use ganglion_types::internal::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::sign::{hotkey_of, sign, tagged_hash};
 use ganglion_types::{
-    Body, Coldkey, Digest, ExtensionOp, GenesisParticipant, Item, Operation, Rao, RegistryOp, Role,
+    Body, Coldkey, Digest, GenesisParticipant, Item, Operation, Rao, RegistryOp, Role,
 };
 
 use super::{Failure, require};
@@ -61,8 +61,8 @@ impl History {
         rules.extensions.rewards.era_epochs = 8;
         let start = State::genesis(Arc::new(manifest)).map_err(|all| format!("{all:?}"))?;
         let mut history = Self { start: Arc::new(start), commits: Vec::new(), hotkeys, coldkeys };
-        let restake = ExtensionOp::Restake { hotkey: hotkey_of(&history.hotkeys[0]), on: true };
-        let item = history.operation(0, Operation::Extension(restake));
+        let restake = Operation::Restake { hotkey: hotkey_of(&history.hotkeys[0]), on: true };
+        let item = history.operation(0, restake);
         history.close(vec![item])?;
         Ok(history)
     }

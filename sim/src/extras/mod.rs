@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::{RelaunchError, State, execute};
+use ganglion_subnet::Input;
 use ganglion_subnet::supplied::Supplied;
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{
-    Change, Epoch, ExtensionOp, Hotkey, Operation, ParamValue, Parameter, Role, TaskParams, sign,
+    Change, Epoch, Hotkey, Operation, ParamValue, Parameter, Role, TaskParams, sign,
 };
 
 pub(crate) use self::wallets::link_valid_until;
@@ -89,8 +89,8 @@ impl Simulation {
             _ => "none".into(),
         };
         let value = (0..length).map(word).collect::<Vec<_>>().join(" ").into_bytes();
-        let record = ExtensionOp::SetRecord { name: "gateways".into(), value };
-        vec![(random.index(self.plan.validators.len()), Operation::Extension(record))]
+        let record = Operation::SetRecord { name: "gateways".into(), value };
+        vec![(random.index(self.plan.validators.len()), record)]
     }
 
     /// Proposes making the leader the burn uid, or approves a pending revision.
@@ -150,7 +150,7 @@ impl Simulation {
         let vector = Vector { values: by_membership, epochs: first..=last };
         self.checkers.supplied.given(*node.hotkey.as_bytes(), vector);
         let vector = Supplied::new(values, Epoch::new(last));
-        self.feed(at, Input::Extension(InputExtension::Supply(vector)));
+        self.feed(at, Input::Supply(vector));
     }
 
     /// Derives a successor of an honest node's state, and checks it. The run itself is not affected.

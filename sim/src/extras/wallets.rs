@@ -2,7 +2,7 @@
 
 use ganglion_consensus::ledger::State;
 use ganglion_types::link::LinkOp;
-use ganglion_types::{Epoch, ExtensionOp, Hotkey, Operation, Signature, sign};
+use ganglion_types::{Epoch, Hotkey, Operation, Signature, sign};
 use schnorrkel::{ExpansionMode, Keypair, MiniSecretKey};
 
 use super::Operations;
@@ -69,6 +69,6 @@ impl Simulation {
         let signature = wallet(number + u64::from(is_forged))
             .sign(schnorrkel::context::attach_rng(transcript, Zeros));
         let link = LinkOp::new(linked, revoke, Signature::new(signature.to_bytes()));
-        vec![(signer, Operation::Extension(ExtensionOp::Link(link)))]
+        vec![(signer, Operation::Link(link))]
     }
 }

@@ -1,6 +1,6 @@
 //! The location of each injected bug, and the report that it is modelled on.
 
-use super::{Bug, known};
+use super::{Bug, known, rules};
 
 /// The location and provenance of an injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,7 +19,10 @@ type Entry = (&'static str, &'static str);
 
 /// Returns the location and provenance of a bug.
 #[must_use]
-pub const fn origin(bug: Bug) -> Origin {
+pub fn origin(bug: Bug) -> Origin {
+    if let Some((place, _)) = rules::entry(bug) {
+        return Origin { place, source: OWN, seed: known::of_bug(bug) };
+    }
     let (place, source) = match bug {
         Bug::SimpleMajority
         | Bug::QuorumTwoThirds
@@ -68,6 +71,8 @@ pub const fn origin(bug: Bug) -> Origin {
         | Bug::UnstableOrder
         | Bug::ShownEarly => ledger(bug),
         _ => following(bug),
+        // A test fails for a bug that neither table has.
+        _ => ("", OWN),
     };
     Origin { place, source, seed: known::of_bug(bug) }
 }

@@ -1,12 +1,12 @@
 //! Shows that the simulator finds bugs: known bugs are injected into the production code one at a
 //! time, and simulations run until a checker reports a violation. See `docs/TESTING.md`.
 
-mod any;
 #[allow(clippy::match_same_arms, reason = "one line for each bug")]
 mod catalogue;
 #[allow(clippy::match_same_arms, clippy::too_many_lines, reason = "one line for each bug")]
 mod known;
 mod rules;
+mod suiting;
 mod table;
 
 use std::ops::Range;
@@ -15,9 +15,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use ganglion_types::injected;
 
-pub use any::AnyBug;
 pub use catalogue::{Origin, origin};
-pub use ganglion_types::injected::{Bug, RuleBug, choose};
+pub use ganglion_types::injected::{Bug, choose};
+pub use suiting::suits;
 pub use table::{json, known_seeds, show};
 
 use crate::checkers::Violation;
@@ -26,9 +26,9 @@ use crate::{remember, run};
 
 /// The result of the search for one bug.
 #[derive(Clone, Debug)]
-pub struct Hunt<B = Bug> {
+pub struct Hunt {
     /// The injected bug.
-    pub bug: B,
+    pub bug: Bug,
     /// The number of seeds tried, including the one that exposed the bug.
     pub seeds: u64,
     /// The seed that exposed the bug, and the violation that was reported.
@@ -53,17 +53,16 @@ pub fn named(name: &str) -> Option<Bug> {
 /// Runs seeds with an injected bug on `jobs` threads until one exposes it. Reports the lowest such
 /// seed, regardless of which thread finishes first.
 #[must_use]
-pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<B> {
-    let any: AnyBug = bug.into();
-    let suits = |seed: &u64| any.suits(&Plan::pinned(*seed));
+pub fn hunt(bug: Bug, seeds: &Seeds, jobs: usize) -> Hunt {
+    let is_suited = |seed: &u64| suits(bug, &Plan::pinned(*seed));
     if seeds.known_first {
-        let seed = any.origin().seed;
-        if let Some(violation) = on_a_thread(any, seed) {
+        let seed = origin(bug).seed;
+        if let Some(violation) = on_a_thread(bug, seed) {
             return Hunt { bug, seeds: 1, found: Some((seed, violation)) };
         }
     }
 
-    let needs_tracks = any.name().starts_with("track-");
+    let needs_tracks = bug.name().starts_with("track-");
     let range = if needs_tracks { with_tracks(seeds.range.clone()) } else { seeds.range.clone() };
     let next = AtomicU64::new(range.start);
     let first = AtomicU64::new(u64::MAX);
@@ -76,8 +75,8 @@ pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<
                     if seed >= range.end || seed > first.load(Ordering::Relaxed) {
                         return;
                     }
-                    if suits(&seed)
-                        && let Some(violation) = simulate(any, seed)
+                    if is_suited(&seed)
+                        && let Some(violation) = simulate(bug, seed)
                     {
                         first.fetch_min(seed, Ordering::Relaxed);
                         if let Ok(mut found) = found.lock() {
@@ -92,36 +91,36 @@ pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<
     found.sort_by_key(|(seed, _)| *seed);
     let found = found.into_iter().next();
     let end = found.as_ref().map_or(range.end, |(seed, _)| seed + 1);
-    let tried = (range.start..end).filter(suits).count() as u64 + u64::from(seeds.known_first);
+    let tried = (range.start..end).filter(is_suited).count() as u64 + u64::from(seeds.known_first);
     Hunt { bug, seeds: tried, found }
 }
 
-fn on_a_thread(bug: AnyBug, seed: u64) -> Option<Violation> {
+fn on_a_thread(bug: Bug, seed: u64) -> Option<Violation> {
     let thread = std::thread::spawn(move || simulate(bug, seed));
     thread.join().ok().flatten()
 }
 
 /// Runs one seed with an injected bug, and returns its first violation.
-fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
+fn simulate(bug: Bug, seed: u64) -> Option<Violation> {
     remember();
     ganglion_types::memo::forget();
-    bug.choose();
-    let violation = if matches!(bug, AnyBug::Rule(bug) if rules::OF_STRATEGIES.contains(&bug)) {
+    choose(Some(bug));
+    let violation = if rules::OF_STRATEGIES.contains(&bug) {
         crate::leader::strategies::check(seed)
             .err()
             .map(|facts| Violation { checker: "strategies", facts })
-    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_PROMISES.contains(&bug)) {
+    } else if rules::OF_PROMISES.contains(&bug) {
         let facts = crate::leader::promises::check(seed).err();
         facts.map(|facts| Violation { checker: "promises", facts })
-    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_RULES_5.contains(&bug)) {
+    } else if rules::OF_RULES_5.contains(&bug) {
         let facts = crate::leader::promises::check_rules_5(seed).err();
         facts.map(|facts| Violation { checker: "promises", facts })
-    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_PRIZES.contains(&bug)) {
+    } else if rules::OF_PRIZES.contains(&bug) {
         let facts = crate::leader::strategies::check_rules_5(seed).err();
         facts.map(|facts| Violation { checker: "strategies", facts })
-    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_SCORING.contains(&bug)) {
+    } else if rules::OF_SCORING.contains(&bug) {
         crate::scoring::check(seed).err().map(|facts| Violation { checker: "scoring", facts })
-    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_LAG.contains(&bug)) {
+    } else if rules::OF_LAG.contains(&bug) {
         crate::lag::check(seed).err().map(|facts| Violation { checker: "lag", facts })
     } else {
         run(Plan::pinned(seed), false).violations.into_iter().next()

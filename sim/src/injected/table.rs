@@ -4,17 +4,17 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::{AnyBug, Hunt};
+use super::{Bug, Hunt, origin};
 
 /// Formats the results as a Markdown table with one row per bug, followed by a summary.
 #[must_use]
-pub fn show<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
+pub fn show(hunts: &[Hunt]) -> String {
     let mut text = String::from(
         "| bug | behaviour and location | found by | seeds | source |\n|---|---|---|---|---|\n",
     );
     for hunt in hunts {
-        let bug: AnyBug = hunt.bug.into();
-        let from = bug.origin();
+        let bug = hunt.bug;
+        let from = origin(bug);
         let (by, seeds) = match &hunt.found {
             Some((_, violation)) => (violation.checker, hunt.seeds.to_string()),
             None => ("NOT FOUND", format!("{} tried", hunt.seeds)),
@@ -43,10 +43,10 @@ pub fn show<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
 
 /// Formats the results as a JSON array with one object per bug.
 #[must_use]
-pub fn json<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
+pub fn json(hunts: &[Hunt]) -> String {
     let rows = hunts.iter().map(|hunt| {
-        let bug: AnyBug = hunt.bug.into();
-        let from = bug.origin();
+        let bug = hunt.bug;
+        let from = origin(bug);
         let found = hunt.found.as_ref();
         json!({
             "bug": bug.name(),
@@ -63,31 +63,21 @@ pub fn json<B: Into<AnyBug> + Copy>(hunts: &[Hunt<B>]) -> String {
 
 /// Generates `known.rs` with the seeds that these searches found. Other bugs keep their seeds.
 #[must_use]
-pub fn known_seeds(hunts: &[Hunt<AnyBug>]) -> String {
-    let mut core = String::new();
-    let mut rules = String::new();
-    for bug in AnyBug::all() {
+pub fn known_seeds(hunts: &[Hunt]) -> String {
+    let mut arms = String::new();
+    for &bug in Bug::ALL {
         let found = hunts.iter().find(|hunt| hunt.bug == bug).and_then(|hunt| hunt.found.as_ref());
-        let seed = found.map_or(bug.origin().seed, |(seed, _)| *seed);
-        let _ = match bug {
-            AnyBug::Core(bug) => writeln!(core, "        Bug::{bug:?} => {seed},"),
-            AnyBug::Rule(bug) => writeln!(rules, "        RuleBug::{bug:?} => {seed},"),
-        };
+        let seed = found.map_or(origin(bug).seed, |(seed, _)| *seed);
+        let _ = writeln!(arms, "        Bug::{bug:?} => {seed},");
     }
     format!(
         "//! A seed that finds each bug. `ganglion-sim --planted all --known --save FILE` writes this file.
 
-use super::{{Bug, RuleBug}};
+use super::Bug;
 
 pub(super) const fn of_bug(bug: Bug) -> u64 {{
     match bug {{
-{core}    }}
-}}
-
-pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {{
-    match bug {{
-{rules}        _ => 0,
-    }}
+{arms}    }}
 }}
 "
     )

@@ -5,12 +5,10 @@
 
 mod duels;
 mod live;
-#[doc(hidden)]
 pub mod promises;
 mod queue;
 mod report;
 mod scores;
-#[doc(hidden)]
 pub mod strategies;
 pub(crate) mod subnet;
 mod trials;
@@ -28,7 +26,6 @@ pub use self::report::{Figures, Outcome, Report, Spread};
 /// otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Scenario {
     /// Live miners: the incumbent itself, on one hotkey
     Best,
@@ -163,7 +160,6 @@ pub enum Scenario {
 /// The leader rule's margin, and whether a cartel of validators reports false scores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Setting {
     /// The default rule and honest validators
     Default,
@@ -196,7 +192,6 @@ impl Setting {
 
 /// The options of `ganglion-sim leader`, which runs each scenario in each setting.
 #[derive(Clone, Debug, clap::Parser, serde::Serialize)]
-#[non_exhaustive]
 pub struct Options {
     /// Scenarios to run [default: all]
     #[arg(long, value_enum, value_delimiter = ',')]
@@ -233,10 +228,11 @@ pub struct Options {
 impl Options {
     /// Returns the rules for a subnet with live miners.
     fn extensions(&self, setting: Setting) -> Extensions {
-        let mut extensions = Extensions::default();
-        extensions.rules = Rules::from_number(self.rules.into()).unwrap_or(Rules::V2);
-        extensions.payout = Some(setting.rules());
-        extensions
+        Extensions {
+            rules: Rules::from_number(self.rules.into()).unwrap_or(Rules::V2),
+            payout: Some(setting.rules()),
+            ..Extensions::default()
+        }
     }
 
     /// Returns the rules for a competition whose submissions need only trivial proof of work.

@@ -157,8 +157,7 @@ struct Contest {
 
 impl Contest {
     fn new(rules: Rules, hold: u16, seed: u64) -> Result<Self, String> {
-        let mut extensions = Extensions::default();
-        extensions.rules = rules;
+        let mut extensions = Extensions { rules, ..Extensions::default() };
         extensions.payout.insert(PayoutRules::LEADER).hold = hold;
         extensions.competition.insert(Competition::DEFAULT).work = 1;
         let name = "only".into();

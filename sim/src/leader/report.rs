@@ -18,7 +18,6 @@ const EPOCHS_TO_PROVE_MAX: u64 = 384;
 
 /// The median and the maximum of some numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
-#[non_exhaustive]
 pub struct Spread {
     /// The upper median.
     pub median: u64,
@@ -36,10 +35,8 @@ impl Spread {
 /// The measurements of one scenario.
 #[derive(Clone, Debug, PartialEq, serde::Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Figures {
     /// The pay of the measured group of live miners, called the party.
-    #[non_exhaustive]
     Pay {
         /// The party's share of Yuma's incentive, which it would be paid without the leader rule.
         without_rule: f64,
@@ -55,7 +52,6 @@ pub enum Figures {
         changes: u64,
     },
     /// The results of one challenging submission.
-    #[non_exhaustive]
     Trials {
         /// The number of runs.
         runs: u64,
@@ -71,7 +67,6 @@ pub enum Figures {
         refused: u64,
     },
     /// The waiting times of submissions that were all queued in one epoch.
-    #[non_exhaustive]
     Queue {
         /// Submissions whose trial began.
         tried: u64,
@@ -85,7 +80,6 @@ pub enum Figures {
         changes: u64,
     },
     /// One submission's trial against the leader.
-    #[non_exhaustive]
     Duel {
         /// The number of runs.
         runs: u64,
@@ -98,7 +92,6 @@ pub enum Figures {
 
 /// The runs of one scenario in one setting.
 #[derive(Clone, Debug, serde::Serialize)]
-#[non_exhaustive]
 pub struct Outcome {
     /// The scenario that was run.
     pub scenario: Scenario,
@@ -181,7 +174,6 @@ impl Outcome {
 
 /// The result of `ganglion-sim leader`.
 #[derive(Clone, Debug, serde::Serialize)]
-#[non_exhaustive]
 pub struct Report {
     /// The options of the measurement.
     pub options: Options,

@@ -8,9 +8,9 @@ use ganglion_consensus::ledger::{EpochResult, Outcome, State, execute};
 use ganglion_types::internal::{Track, TrackId, Tracks};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
-    Body, CutId, Digest, ExtensionOp, Extensions, GenesisParticipant, Hyperparameters, Item,
-    Manifest, Operation, Phases, Rao, RegistryOp, Role, Sheet, TaskSpec, Uid, WeightCommit,
-    WeightReveal, seed,
+    Body, CutId, Digest, Extensions, GenesisParticipant, Hyperparameters, Item, Manifest,
+    Operation, Phases, Rao, RegistryOp, Role, Sheet, TaskSpec, Uid, WeightCommit, WeightReveal,
+    seed,
 };
 
 use super::scores::{Means, TASKS};
@@ -126,10 +126,7 @@ impl Subnet {
         );
         let difficulty = self.state.submission_difficulty().unwrap_or(1);
         let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap_or(0);
-        self.operate(
-            uid,
-            Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce }),
-        );
+        self.operate(uid, Operation::Submit { commitment, size, pow_nonce });
     }
 
     /// Executes the next cut. Each validator commits to its weights, unless they are empty, and

@@ -2,7 +2,7 @@
 //! fields.
 
 use ganglion_subnet::Channel;
-use ganglion_subnet::hidden::LOCAL_SEALED;
+use ganglion_subnet::commit_reveal::LOCAL_SEALED;
 use ganglion_types::marking::{Lines, NO_SCORE, TOP_SCORE};
 use ganglion_types::{
     Body, Canonical as _, Digest, Epoch, Item, Sheet, TaskSeed, Uid, WeightCommit, WeightReveal,

@@ -8,8 +8,8 @@ use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
 use ganglion_storage::internal::{LOCAL_LOG, open_history_on};
 use ganglion_storage::{AdoptError, SigningHistory};
+use ganglion_subnet::Input;
 use ganglion_subnet::internal::{is_mute, resume_mark};
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::proto::{request::Request, response::Response};
 use ganglion_types::{Epoch, Hotkey};
 
@@ -395,7 +395,7 @@ impl Simulation {
         if let Some(runner) = &mut self.nodes[at].runner
             && runner.host_mut().writer.save_local(key, &mark).is_ok()
         {
-            self.feed(at, Input::Extension(InputExtension::Resume(Epoch::new(epoch))));
+            self.feed(at, Input::Resume(Epoch::new(epoch)));
         }
     }
 }

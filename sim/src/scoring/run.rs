@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::{ResultRow, State};
-use ganglion_subnet::{Channel, Input, InputExtension, Job, Ticket};
+use ganglion_subnet::{Channel, Input, Job, Ticket};
 use ganglion_types::op::consent_hash;
 use ganglion_types::{
     Body, Canonical as _, Change, Epoch, Hotkey, Item, Operation, Parameter, Rao, RegistryOp, Role,
@@ -130,7 +130,7 @@ impl<'a> Run<'a> {
         if let Some(job) = job {
             if matches!(job, Job::MakeTasks { .. }) && self.hosts[at].is_excused() {
                 self.history.excused.insert((at, epoch));
-                inputs.push(Input::Extension(InputExtension::RoundExcused));
+                inputs.push(Input::RoundExcused);
             }
             self.hosts[at].work(job, state);
         }

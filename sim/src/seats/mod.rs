@@ -5,7 +5,7 @@ mod scenarios;
 
 use ganglion_consensus::ledger::State;
 use ganglion_storage::faulty::Crash;
-use ganglion_types::{Change, ExtensionOp, Hotkey, Operation, Parameter, Rao, sign};
+use ganglion_types::{Change, Hotkey, Operation, Parameter, Rao, sign};
 
 pub use self::scenarios::{Options, Report, measure};
 use crate::genesis::{hotkey, owner};
@@ -67,16 +67,15 @@ impl Simulation {
         let newcomer = newcomer.map(|position| sign::hotkey_of(&hotkey(position)));
         let is_joined = |key: &Hotkey| self.node_of(key).is_some_and(|node| node.signing);
         let newcomer = newcomer.filter(|key| state.uid_of(key).is_some() && is_joined(key));
-        let extension = Operation::Extension;
         match (self.random.below(10), newcomer) {
             (0, _) => self.approvals(state).unwrap_or_else(|| self.absence_revision(state)),
             (1 | 2, _) if self.nodes[at].is_honest() => {
                 let hotkey = self.hotkey(at);
                 let on = self.random.permille(700);
-                vec![(at, extension(ExtensionOp::Restake { hotkey, on }))]
+                vec![(at, Operation::Restake { hotkey, on })]
             }
             (3..=5, Some(hotkey)) if state.hyperparameters().extensions.committee.approval => {
-                let admit = |at| (at, extension(ExtensionOp::Admit { hotkey }));
+                let admit = |at| (at, Operation::Admit { hotkey });
                 // Only some voters approve each time, so that approvals accumulate over several
                 // cuts.
                 let mut approvals = Vec::new();

@@ -15,7 +15,6 @@ const CARTEL_PERIODS: u64 = 3;
 
 /// The options of `ganglion-sim seats`.
 #[derive(Clone, Debug, clap::Args)]
-#[non_exhaustive]
 pub struct Options {
     /// Epochs without a heartbeat after which a validator loses its seat
     #[arg(long, value_name = "N", default_value_t = CommitteeRules::NEW.absence_epochs)]
@@ -31,7 +30,6 @@ impl Default for Options {
 
 /// The results of both scenarios.
 #[derive(Clone, Debug, Default, Serialize)]
-#[non_exhaustive]
 pub struct Report {
     /// Epochs without a heartbeat after which a validator loses its seat.
     pub absence_epochs: u32,

@@ -2,9 +2,8 @@
 
 use ganglion_types::package::PackageId;
 use ganglion_types::{
-    Body, Change, Digest, Epoch, ExtensionOp, ExternalMember, ExternalRegistry, Hotkey, Item,
-    Operation, ParamValue, Parameter, PayoutRules, Rao, RegistryOp, RegistrySource, TaskParams,
-    Uid,
+    Body, Change, Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Item, Operation,
+    ParamValue, Parameter, PayoutRules, Rao, RegistryOp, RegistrySource, TaskParams, Uid,
 };
 
 use super::subnet::{FOUNDERS, STAKE, STRANGER, Subnet, coldkey, hotkey, manifest};
@@ -78,7 +77,7 @@ fn adopt(subnet: &mut Subnet, height: u64, miner: Hotkey) -> Result<(), String> 
 
 fn vote_by_hotkey(subnet: &mut Subnet, number: u64, operation: Operation) {
     let nonce = subnet.state.participant(Uid::new(number as u16)).map_or(0, |member| member.nonce);
-    let operation = Operation::Extension(ExtensionOp::ByHotkey(Box::new(operation)));
+    let operation = Operation::ByHotkey(Box::new(operation));
     subnet.add(subnet.item(*hotkey(number).as_bytes(), nonce, operation));
 }
 

@@ -5,28 +5,27 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use ganglion_sim::injected::{
-    AnyBug, Bug, RuleBug, Seeds, choose, hunt, json, known_seeds, named, show,
+    Bug, Seeds, choose, hunt, json, known_seeds, named, origin, show, suits,
 };
 use ganglion_sim::plan::{EPOCHS, Mode, Plan};
+use ganglion_sim::report::Contests;
 use ganglion_sim::{remember, run_twice};
 
 #[test]
 fn every_bug_has_a_unique_name_a_file_and_a_source() {
-    let names: BTreeSet<&str> = AnyBug::all().map(AnyBug::name).collect();
-    assert_eq!(names.len(), Bug::ALL.len() + RuleBug::ALL.len());
+    let names: BTreeSet<&str> = Bug::ALL.iter().map(|bug| bug.name()).collect();
+    assert_eq!(names.len(), Bug::ALL.len());
     assert_eq!(named("lock-ignored"), Some(Bug::LockIgnored));
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    for bug in AnyBug::all() {
-        let from = bug.origin();
+    for &bug in Bug::ALL {
+        let from = origin(bug);
         let name = bug.name();
         assert!(!from.source.is_empty() && bug.what().ends_with('.'), "{name}");
         let plan = Plan::pinned(from.seed);
-        assert!(bug.suits(&plan), "the seed of {name} lacks what the bug needs");
-        let variant = format!("{bug:?}");
-        let variant = variant.split(['(', ')']).nth(1).unwrap();
+        assert!(suits(bug, &plan), "the seed of {name} lacks what the bug needs");
         let place = from.place.split(',').next().unwrap_or_default();
         let text = std::fs::read_to_string(root.join(place)).unwrap_or_default();
-        assert!(text.contains(&format!("Bug::{variant}")), "{name} is not in {place}");
+        assert!(text.contains(&format!("Bug::{bug:?}")), "{name} is not in {place}");
     }
 }
 
@@ -40,7 +39,8 @@ fn seeds_pass_without_an_injected_bug() {
     remember();
     choose(None);
     for seed in 0..2 {
-        let (plan, outcome, same) = run_twice(seed, Mode::Bounded, EPOCHS);
+        let (plan, outcome, same) =
+            run_twice(Plan::draw(seed, Mode::Bounded, EPOCHS), &mut Contests::default());
         assert!(outcome.violations.is_empty() && same, "{plan}\n{:?}", outcome.violations);
     }
 }
@@ -56,7 +56,7 @@ fn injected_bugs_are_detected_and_reported() {
 
 #[test]
 fn each_bug_in_scoring_breaks_its_own_invariant() {
-    let bugs = [RuleBug::CrashForgotten, RuleBug::MinersVoidRounds, RuleBug::StaleWeightsRenewed];
+    let bugs = [Bug::CrashForgotten, Bug::MinersVoidRounds, Bug::StaleWeightsRenewed];
     for (number, bug) in (1..).zip(bugs) {
         let (seed, violation) =
             hunt(bug, &Seeds { range: 0..40, known_first: true }, 1).found.unwrap();

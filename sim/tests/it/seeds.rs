@@ -1,13 +1,15 @@
 //! A few simulation runs of each kind. The `slow` tests run more; use the simulator binary for
 //! hundreds.
 
-use ganglion_sim::plan::{EPOCHS, Mode};
+use ganglion_sim::plan::{EPOCHS, Mode, Plan};
+use ganglion_sim::report::Contests;
 use ganglion_sim::{remember, run_twice};
 
 fn assert_seeds_pass(seeds: impl Iterator<Item = u64>) {
     remember();
     for seed in seeds {
-        let (plan, outcome, same) = run_twice(seed, Mode::Bounded, EPOCHS);
+        let (plan, outcome, same) =
+            run_twice(Plan::draw(seed, Mode::Bounded, EPOCHS), &mut Contests::default());
         assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
         assert!(same, "two runs of one seed have different traces: {plan}");
         assert!(outcome.beyond || outcome.epochs >= EPOCHS, "{} epochs: {plan}", outcome.epochs);
@@ -28,7 +30,8 @@ fn equivocation_forks_implicate_more_than_a_third() {
     remember();
     let mut forks = 0;
     for seed in if crate::SLOW { 0..10 } else { 3..4 } {
-        let (plan, outcome, same) = run_twice(seed, Mode::Equivocators, EPOCHS);
+        let (plan, outcome, same) =
+            run_twice(Plan::draw(seed, Mode::Equivocators, EPOCHS), &mut Contests::default());
         assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
         assert!(same, "{plan}");
         if let Some(fork) = outcome.fork {
@@ -49,7 +52,8 @@ fn amnesia_forks_implicate_nobody() {
     let few: &[u64] = &[0, 1, 5];
     let count = if crate::SLOW { 20 } else { 0 };
     for seed in few.iter().copied().chain(6..count) {
-        let (plan, outcome, same) = run_twice(seed, Mode::Amnesia, EPOCHS);
+        let (plan, outcome, same) =
+            run_twice(Plan::draw(seed, Mode::Amnesia, EPOCHS), &mut Contests::default());
         assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
         assert!(same, "{plan}");
         if let Some(fork) = outcome.fork {

@@ -2,13 +2,13 @@
 
 use ganglion_sim::plan::{Plan, TRACK_SEEDS};
 use ganglion_sim::report::Contests;
-use ganglion_sim::{remember, run_once_counting};
+use ganglion_sim::{remember, run_once};
 
 fn assert_passes_with(seed: u64, events: &[&str]) {
     remember();
     let plan = Plan::pinned(TRACK_SEEDS.start + seed);
     let mut contests = Contests::default();
-    let outcome = run_once_counting(plan.clone(), &mut contests);
+    let outcome = run_once(plan.clone(), &mut contests);
     assert!(
         outcome.violations.is_empty() && outcome.progressed,
         "{plan}\n{:?}",

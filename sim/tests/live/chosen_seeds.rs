@@ -2,13 +2,13 @@
 
 use ganglion_sim::plan::{Begin, EPOCHS, Format, Mode, Plan, Trick, Weather};
 use ganglion_sim::report::Contests;
-use ganglion_sim::{remember, run_plan_twice, run_plan_twice_counting};
+use ganglion_sim::{remember, run_twice};
 
 #[test]
 fn in_round_format_2_bundles_are_fetched_or_fail_and_task_params_are_revised() {
     remember();
     let plan = Plan::draw_with_format(4, Mode::Bounded, EPOCHS, Some(Format::Two));
-    let (plan, outcome, same) = run_plan_twice(plan);
+    let (plan, outcome, same) = run_twice(plan, &mut Contests::default());
     assert!(outcome.violations.is_empty() && same, "{plan}\n{:?}", outcome.violations);
     let counts = outcome.counts;
     for ending in ["tasks fetched", "answers fetched", "withheld", "late"] {
@@ -20,7 +20,7 @@ fn in_round_format_2_bundles_are_fetched_or_fail_and_task_params_are_revised() {
 pub(crate) fn contests_of(plan: Plan) -> Contests {
     remember();
     let mut contests = Contests::default();
-    let (plan, outcome, same) = run_plan_twice_counting(plan, &mut contests);
+    let (plan, outcome, same) = run_twice(plan, &mut contests);
     assert!(outcome.violations.is_empty() && same, "{plan}\n{:?}", outcome.violations);
     contests
 }
@@ -46,7 +46,7 @@ fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
 #[test]
 fn nodes_join_from_snapshots_despite_byzantine_peers() {
     remember();
-    let (plan, outcome, _) = run_plan_twice(Plan::pinned(7));
+    let (plan, outcome, _) = run_twice(Plan::pinned(7), &mut Contests::default());
     assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
     assert!(outcome.counts.joined > 0, "no node joined: {plan}");
 }

@@ -9,9 +9,8 @@ use ganglion_types::internal::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::sign::{hotkey_of, sign, tagged_hash};
 use ganglion_types::{
-    Body, Coldkey, CutId, Digest, Epoch, ExtensionOp, GenesisParticipant, Hyperparameters, Item,
-    ItemId, Manifest, Operation, Phases, Rao, RegistryOp, Role, TaskSpec, WeightCommit,
-    WeightReveal, seed,
+    Body, Coldkey, CutId, Digest, Epoch, GenesisParticipant, Hyperparameters, Item, ItemId,
+    Manifest, Operation, Phases, Rao, RegistryOp, Role, TaskSpec, WeightCommit, WeightReveal, seed,
 };
 
 /// Epochs after which a validator registers a new seed chain.
@@ -165,7 +164,7 @@ impl Validator {
         let coldkey = Coldkey::new(owner.verifying_key().to_bytes());
         let from = hotkey_of(&self.key);
         let operation = if is_start {
-            Operation::Extension(ExtensionOp::Restake { hotkey: from, on: true })
+            Operation::Restake { hotkey: from, on: true }
         } else {
             let next =
                 SigningKey::from_bytes(derive("hot", self.uid.into(), epoch.get()).as_bytes());

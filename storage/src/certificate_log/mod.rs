@@ -408,7 +408,7 @@ impl CertificateLog {
     fn sync_active_file(&self) -> Result<(), StoreError> {
         let path = path_of(&self.shared.dir, self.active.header.ordinal);
         inject!(Bug::CertificateNotSynced, return Ok(()));
-        inject!(RuleBug::GroupNotSynced, {
+        inject!(Bug::GroupNotSynced, {
             if self.pending.len() > 1 {
                 return Ok(());
             }

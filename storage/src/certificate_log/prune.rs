@@ -93,7 +93,7 @@ pub fn prune_log(reader: &Reader, before: u64) -> Result<usize, StoreError> {
 }
 
 fn write_marker(disk: &dyn Disk, path: &Path, marker: &[u8]) -> io::Result<()> {
-    inject!(RuleBug::PrunedWithoutMarker, return Ok(()));
+    inject!(Bug::PrunedWithoutMarker, return Ok(()));
     write_atomic(disk, path, marker, |_| Ok(())).map(drop)
 }
 

@@ -101,7 +101,7 @@ impl ResultWriter {
         let Some(active) = &mut self.active else { return Ok(()) };
         let disk = &self.files.0.disk;
         let dir = &self.files.0.dir;
-        inject!(RuleBug::ResultsNotSynced, active.is_synced = true);
+        inject!(Bug::ResultsNotSynced, active.is_synced = true);
         if !active.is_synced {
             active.file.sync_data().map_err(StoreError::io(&self.files.path(active.first)))?;
         }

@@ -353,8 +353,8 @@ fn results_can_be_pruned_and_cuts_stay() {
     let (mut store, _) = open(&disk);
     let reader = store.reader().clone();
     assert_eq!(reader.result(1, 4).unwrap(), Some(model::result(1, 4)));
-    assert_eq!(store.prune_results(2).unwrap(), 6);
-    assert_eq!(store.prune_results(2).unwrap(), 0);
+    assert_eq!(store.prune_history(2).unwrap(), 1 + 6);
+    assert_eq!(store.prune_history(2).unwrap(), 0);
     assert_eq!(reader.results(1).unwrap(), Some(Vec::new()));
     assert_eq!(reader.results(2).unwrap().unwrap().len(), 6);
     assert_eq!(reader.results(3).unwrap(), None);

@@ -57,7 +57,7 @@ fn assert_poisoned(store: &mut Store) {
         store.put_peer([1; 32], 1, b"peer").err(),
         store.remove_peer(&[1; 32]).err(),
         store.prune(1).err(),
-        store.prune_results(1).err(),
+        store.prune_history(1).err(),
         store.flush().err(),
     ];
     for (call, refusal) in refusals.iter().enumerate() {

@@ -74,14 +74,14 @@ impl Guard {
 
     fn is_before_checkpoint(&self, ctx: &Context) -> bool {
         let is_before = ctx.closing() <= self.settled();
-        inject!(RuleBug::SyncIgnoresCheckpoint, return false);
+        inject!(Bug::SyncIgnoresCheckpoint, return false);
         is_before
     }
 
     fn was_absent(&self, ctx: &Context) -> bool {
         let epochs = ctx.state().hyperparameters().unbonding_epochs.max(ABSENCE_MIN);
         let absence = ctx.now().wall.saturating_sub(self.current_at.max(ctx.last_time()));
-        inject!(RuleBug::SyncUncompared, return false);
+        inject!(Bug::SyncUncompared, return false);
         self.is_enabled
             && ctx.now().mono >= self.level_until
             && absence > epochs.saturating_mul(ctx.schedule().epoch)

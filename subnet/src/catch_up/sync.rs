@@ -29,9 +29,6 @@ use crate::context::{Context, RequestKind};
 use crate::effect::{Disagreement, Report, Stranded, SyncProgress, Timer};
 use crate::exchange::arrival::{decode_epoch, defined_epoch};
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::Sync;
-
 /// The sync state: the epochs that each peer claims, and the peers that are being asked for them.
 #[derive(Clone, Debug, Default)]
 pub struct SyncState {

@@ -29,7 +29,7 @@ pub(crate) fn expiry(ctx: &Context, timer: EngineTimer, after: Duration) -> u64 
         TimerKind::Propose | TimerKind::Prevote => SYNCS_PER_WAIT,
         TimerKind::Precommit | TimerKind::Rebroadcast => 0,
     };
-    inject!(RuleBug::TimeoutsIgnoreDisk, syncs = 0);
+    inject!(Bug::TimeoutsIgnoreDisk, syncs = 0);
     let extra = ctx.slow_sync_ms().saturating_mul(syncs).min(LONGEST_WAIT_MS);
     let after = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
     ctx.now().mono.saturating_add(after).saturating_add(extra)

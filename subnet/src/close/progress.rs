@@ -11,7 +11,6 @@ use crate::effect::Phase;
 /// The progress of closing the open epoch, according to the messages that a participant has
 /// received.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct ClosingProgress {
     /// The furthest step that each member has signed: 0 for its list, then two for each round, the
     /// prevote and the precommit. Members that signed nothing are left out.
@@ -21,10 +20,8 @@ pub struct ClosingProgress {
     /// Whether the participant is applying fetched epochs and has no open window.
     pub catching_up: bool,
     /// Whether the participant skips votes and some lists, so that it cannot tell who delays the epoch.
-    #[doc(hidden)]
     pub is_lean: bool,
     /// The validators whose tasks say that their `weigh` works, but has no vector yet.
-    #[doc(hidden)]
     pub deferring: Vec<Hotkey>,
 }
 

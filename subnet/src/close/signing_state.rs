@@ -23,25 +23,15 @@ pub enum SigningState {
     StartedEmpty,
     /// A peer has proved that the open epoch is already certified.
     EpochCertified,
+    /// An epoch has two certified cuts.
+    Frozen,
+    /// The node waits until it can write again.
+    Suspended,
     /// Slashing protection allows signing.
     Active,
 }
 
 impl SigningState {
-    pub(crate) const ALL: [Self; 11] = [
-        Self::Starting,
-        Self::Probing,
-        Self::Listening,
-        Self::TakingOver,
-        Self::KeyInUse,
-        Self::RecordLost,
-        Self::BehindRecord,
-        Self::Restored,
-        Self::StartedEmpty,
-        Self::EpochCertified,
-        Self::Active,
-    ];
-
     /// Whether the node does not sign because its key may already have signed in the open epoch.
     #[must_use]
     pub const fn is_mute(self) -> bool {
@@ -95,6 +85,8 @@ impl SigningState {
                 "a peer has proved the open epoch certified: this validator signs once it has \
                  synced past it. If it cannot sync, run `ganglion join` with a fresh invitation"
             }
+            Self::Frozen => "frozen: two certified cuts of one epoch",
+            Self::Suspended => "the disk rejects writes",
             Self::Active => "signing",
         }
     }

@@ -37,8 +37,7 @@ use super::signing_state::SigningState;
 use super::takeover::{KeyUse, Overdue, Takeover};
 use crate::catch_up::vouching::{Doubt, Vouching};
 use crate::context::Context;
-use crate::effect::{Effect, Halt, Timer};
-use crate::event::Event;
+use crate::effect::{Effect, Halt, Report, Timer};
 
 /// How long a validator that is a quorum by itself waits for a peer after a start. Peers redial it
 /// within 30 s. The wait must end, because a subnet may have no other node, and registering one needs
@@ -246,7 +245,7 @@ impl SlashingProtection {
 
     /// Lets this node sign in `epoch` although its record of that epoch is lost.
     pub(crate) fn resume(&mut self, ctx: &mut Context, epoch: Epoch) {
-        inject!(RuleBug::ResumeIgnored, return);
+        inject!(Bug::ResumeIgnored, return);
         self.resumed = Some(epoch);
         if self.is_resumed(ctx) && matches!(self.voting, Voting::Mute(_)) {
             self.listen(ctx, true);
@@ -399,7 +398,7 @@ impl SlashingProtection {
     }
 
     fn report(&self, ctx: &mut Context) {
-        ctx.report_event(Event::Signing { active: self.may_sign(ctx), state: self.state(ctx) });
+        ctx.report(Report::Signing { active: self.may_sign(ctx), state: self.state(ctx) });
     }
 
     fn state(&self, ctx: &Context) -> SigningState {
@@ -529,8 +528,8 @@ impl SlashingProtection {
             Voting::Probing | Voting::Listening { unsure: true } => {
                 // A second list is no offence, but a second vote could be slashed.
                 let may_resume = message == Unlogged::List;
-                inject!(RuleBug::OwnListMutes, may_resume = false);
-                inject!(RuleBug::OwnVoteOverlooked, may_resume = true);
+                inject!(Bug::OwnListMutes, may_resume = false);
+                inject!(Bug::OwnVoteOverlooked, may_resume = true);
                 if may_resume {
                     // A second process with this key would vote soon after its list.
                     return self.listen(ctx, true);

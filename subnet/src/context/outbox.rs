@@ -2,61 +2,52 @@
 
 use super::Context;
 use crate::effect::{Effect, Halt, Report, Timer};
-use crate::event::{Event, Output};
 
-/// The effects and events of the current step, in the order in which the runner performs them.
+/// The effects of the current step, in the order in which the runner performs them.
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
-    outputs: Vec<Output>,
-    /// If the node stops during a step, the number of that step's outputs that are still performed.
+    effects: Vec<Effect>,
+    /// If the node stops during a step, the number of that step's effects that are still performed.
     limit: Option<usize>,
     halted: bool,
 }
 
 impl Context {
     pub(crate) fn send(&mut self, effect: Effect) {
-        self.outbox.outputs.push(Output::Effect(effect));
+        self.outbox.effects.push(effect);
     }
 
     /// Queues an effect before all others of this step.
     pub(crate) fn send_first(&mut self, effect: Effect) {
-        self.outbox.outputs.insert(0, Output::Effect(effect));
+        self.outbox.effects.insert(0, effect);
     }
 
     /// Runs `queue`, and moves the effects that it adds before all others of this step.
     pub(crate) fn prioritize(&mut self, queue: impl FnOnce(&mut Self)) {
-        let earlier = self.outbox.outputs.len();
+        let earlier = self.outbox.effects.len();
         queue(self);
-        let added = self.outbox.outputs.len().saturating_sub(earlier);
-        self.outbox.outputs.rotate_right(added);
+        let added = self.outbox.effects.len().saturating_sub(earlier);
+        self.outbox.effects.rotate_right(added);
     }
 
     /// Runs `queue`, and moves the effects that it adds before the epoch that this step stores last.
     pub(crate) fn before_commit(&mut self, queue: impl FnOnce(&mut Self)) {
-        let earlier = self.outbox.outputs.len();
-        let commit = self
-            .outbox
-            .outputs
-            .iter()
-            .rposition(|it| matches!(it, Output::Effect(Effect::Commit(_))));
+        let earlier = self.outbox.effects.len();
+        let commit = self.outbox.effects.iter().rposition(|it| matches!(it, Effect::Commit(_)));
         queue(self);
-        let added = self.outbox.outputs.len().saturating_sub(earlier);
-        if let Some(moved) = commit.and_then(|at| self.outbox.outputs.get_mut(at..)) {
+        let added = self.outbox.effects.len().saturating_sub(earlier);
+        if let Some(moved) = commit.and_then(|at| self.outbox.effects.get_mut(at..)) {
             moved.rotate_right(added);
         }
     }
 
     /// Whether this step makes a signature durable before it sends it.
     pub(crate) fn is_syncing_a_signature(&self) -> bool {
-        self.outbox.outputs.iter().any(|it| matches!(it, Output::Effect(Effect::Sync(_))))
+        self.outbox.effects.iter().any(|it| matches!(it, Effect::Sync(_)))
     }
 
     pub(crate) fn report(&mut self, report: Report) {
         self.send(Effect::Report(report));
-    }
-
-    pub(crate) fn report_event(&mut self, event: Event) {
-        self.outbox.outputs.push(Output::Event(event));
     }
 
     pub(crate) fn set_timer(&mut self, timer: Timer, at: u64) {
@@ -74,15 +65,15 @@ impl Context {
 
     /// Limits this step to the effects queued so far.
     pub(crate) const fn discard_later_effects(&mut self) {
-        self.outbox.limit = Some(self.outbox.outputs.len());
+        self.outbox.limit = Some(self.outbox.effects.len());
     }
 
-    /// Takes the outputs of this step, discarding those queued after the participant stopped.
-    pub(crate) fn take_outputs(&mut self) -> Vec<Output> {
-        let mut outputs = std::mem::take(&mut self.outbox.outputs);
+    /// Takes the effects of this step, discarding those queued after the participant stopped.
+    pub(crate) fn take_effects(&mut self) -> Vec<Effect> {
+        let mut effects = std::mem::take(&mut self.outbox.effects);
         if let Some(count) = self.outbox.limit.take() {
-            outputs.truncate(count);
+            effects.truncate(count);
         }
-        outputs
+        effects
     }
 }

@@ -52,7 +52,7 @@ impl Context {
     /// Whether this node has lost so much of the window that miners are not to blame for missing
     /// answers.
     pub(crate) fn has_lagged(&self) -> bool {
-        inject!(RuleBug::LagCharged, return false);
+        inject!(Bug::LagCharged, return false);
         let Timing { stalls, early_ms, .. } = &self.timing;
         let mut lag = stalls.since(self.window_start());
         lag.disk_ms = stalls.disk_ms_since(self.window_start());
@@ -82,7 +82,7 @@ impl Context {
             return arrived;
         }
         inject!(
-            RuleBug::WindowOpensLate,
+            Bug::WindowOpensLate,
             return self.now().mono.saturating_add(self.slow_sync_ms().saturating_mul(2))
         );
 

@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use ganglion_types::bucket::TokenBucket;
 use ganglion_types::{
-    Body, Canonical as _, DecodeError, ExtensionOp, Hotkey, Item, Kind, Manifest, Operation,
-    Payload, RegistryOp, SubnetId, TaskSpec, limits,
+    Body, Canonical as _, DecodeError, Hotkey, Item, Kind, Manifest, Operation, Payload,
+    RegistryOp, SubnetId, TaskSpec, limits,
 };
 
 use crate::effect::Verdict;
@@ -160,13 +160,10 @@ pub const fn size_limit(item: &Item) -> usize {
     let Body::RegistryOp(op) = item.body() else { return usual };
     match op.operation.inner() {
         Operation::ProvideRegistry { .. } => limits::REGISTRY_ITEM_BYTES,
-        Operation::ReviseTaskParams { .. }
-        | Operation::Extension(ExtensionOp::ReviseTracks { .. }) => {
+        Operation::ReviseTaskParams { .. } | Operation::ReviseTracks { .. } => {
             usual.saturating_add(limits::TASK_PARAMS_BYTES)
         }
-        Operation::Extension(ExtensionOp::ReviseTask { .. }) => {
-            usual.saturating_add(2 * limits::TASK_PARAMS_BYTES)
-        }
+        Operation::ReviseTask { .. } => usual.saturating_add(2 * limits::TASK_PARAMS_BYTES),
         _ => usual,
     }
 }

@@ -245,7 +245,7 @@ impl Pool {
         let Some(account) = account_of(item) else { return holdings.rank_by_stake(item) };
         let queue = self.queues.get(&account);
         let position = queue.map_or(0, |queue| queue.range(..(nonce(item), item.id())).count());
-        inject!(RuleBug::RichestFirst, position = 0);
+        inject!(Bug::RichestFirst, position = 0);
         let Holdings { turns, drawn, .. } = holdings;
         Rank {
             position: Reverse(position),

@@ -45,13 +45,12 @@ use crate::close::progress::ClosingProgress;
 use crate::close::voting::{Recovered, SlashingProtection};
 use crate::context::Context;
 use crate::effect::{Effect, Timer, Verdict};
-use crate::event::Output;
 use crate::exchange::arrival::Inbox;
 use crate::exchange::early::EarlyBuffer;
 use crate::exchange::objects::LocalObjects;
 use crate::exchange::pool::Pool;
 use crate::exchange::reconciliation::Differences;
-use crate::input::{Input, InputExtension};
+use crate::input::Input;
 use crate::round::Validator;
 use crate::round::miner::{self, Miner};
 use crate::round::tasks::Round;
@@ -202,18 +201,13 @@ impl Participant {
 
     /// Processes one input and returns the effects to perform, in order.
     pub fn step(&mut self, now: Now, input: Input) -> Vec<Effect> {
-        self.step_with_events(now, input).into_iter().map(Effect::from).collect()
-    }
-
-    /// Like [`Self::step`], but leaves the events typed.
-    pub(crate) fn step_with_events(&mut self, now: Now, input: Input) -> Vec<Output> {
         if self.ctx.is_halted() {
             return Vec::new();
         }
         self.ctx.set_now(now);
         if self.divergence.is_stopping() {
             self.step_stopping(input);
-            return self.ctx.take_outputs();
+            return self.ctx.take_effects();
         }
         if let Some(decision) = self.close.postponed.take() {
             self.decided(decision);
@@ -225,7 +219,7 @@ impl Participant {
         }
         self.update_lean();
         self.ctx.reserve_ahead();
-        self.ctx.take_outputs()
+        self.ctx.take_effects()
     }
 
     pub(crate) const fn context(&mut self) -> &mut Context {
@@ -267,24 +261,27 @@ impl Participant {
             Input::Fetched { job, outputs } => {
                 self.as_validator(|role, env| role.on_fetched(env, job, outputs))
             }
-            Input::Scored { job, scores } => {
-                self.as_validator(|role, env| role.on_released_scores(env, job, &scores))
+            Input::Scored { job, result } => {
+                self.as_validator(|role, env| role.on_scored(env, job, *result))
             }
             Input::Redrawn { job, inputs } => {
                 self.as_validator(|role, env| role.marking().on_redrawn(env, job, &inputs))
             }
-            Input::ServiceFactors { job, factors } => {
-                self.as_validator(|role, env| role.on_released_factors(env, job, factors))
-            }
             Input::Submit { ticket, bytes } => self.on_submit(ticket, &bytes),
             Input::Oldest(epoch) => self.ctx.set_oldest(epoch),
             Input::Forked(fork) => self.divergence.on_forked(&mut self.ctx, *fork),
-            Input::Extension(InputExtension::Resume(epoch)) => {
+            Input::Resume(epoch) => {
                 self.signing.resume(&mut self.ctx, epoch);
             }
-            Input::Extension(InputExtension::Guide(guidance)) => self.on_guidance(guidance),
-            Input::Extension(InputExtension::Routes(routes)) => self.ctx.set_routes(routes),
-            Input::Extension(input) => self.as_validator(|role, env| role.on_extension(env, input)),
+            Input::Guide(guidance) => self.on_guidance(guidance),
+            Input::Routes(routes) => self.ctx.set_routes(routes),
+            Input::Supply(vector) => self.as_validator(|role, env| role.on_supplied(env, vector)),
+            Input::Abstain => self.as_validator(|role, _| role.abstain()),
+            Input::RoundExcused => self.as_validator(|role, env| role.excuse_round(env.ctx, None)),
+            Input::TracksExcused(tracks) => {
+                self.as_validator(|role, env| role.excuse_round(env.ctx, Some(&tracks)));
+            }
+            Input::TracksSkipped(tracks) => self.as_validator(|role, _| role.skip_tracks(tracks)),
         }
     }
 

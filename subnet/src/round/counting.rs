@@ -57,9 +57,9 @@ impl Validator {
     pub(super) fn admit_round(&mut self, env: &RoundEnv<'_>, asked: &[Hotkey]) -> bool {
         let mut miners = asked.iter().copied();
         let is_heard = |miner: &Hotkey| env.round.absence(miner).is_none();
-        inject!(RuleBug::MinersVoidRounds, return self.scores.counts(miners.filter(is_heard)));
+        inject!(Bug::MinersVoidRounds, return self.scores.counts(miners.filter(is_heard)));
         inject!(
-            RuleBug::WithheldBundleVoids,
+            Bug::WithheldBundleVoids,
             return miners
                 .all(|miner| env.round.absence(&miner) != Some(crate::Absence::NotFetched))
         );

@@ -29,12 +29,12 @@ use crate::context::Context;
 impl Validator {
     /// Whether the averages are too old to be signed again.
     pub(super) fn is_stale(&self, state: &State) -> bool {
-        inject!(RuleBug::StaleWeightsRenewed, return false);
+        inject!(Bug::StaleWeightsRenewed, return false);
         age(state, self.scores.scored_at()) > state.hyperparameters().activity_cutoff
     }
 
     /// Puts off by one epoch the expiry of the averages, and of a vector from `weigh`.
-    pub(super) fn excuse_round(&mut self, ctx: &mut Context, only: Option<&[TrackId]>) {
+    pub(crate) fn excuse_round(&mut self, ctx: &mut Context, only: Option<&[TrackId]>) {
         self.scores.note_unanswered(ctx.closing());
         self.current.is_excused = true;
         if !ctx.is_competition() {

@@ -8,7 +8,7 @@
 //! absent validator loses its permit, so every rule about members follows without a special case.
 
 use ganglion_consensus::ledger::HEARTBEAT_EPOCHS;
-use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, RegistryOp};
+use ganglion_types::{Body, Epoch, Item, Operation, RegistryOp};
 
 use super::RoundEnv;
 use crate::input::Channel;
@@ -33,7 +33,7 @@ pub(super) fn send_heartbeat(env: &mut RoundEnv<'_>) {
         signer,
         nonce: 0,
         valid_until: Epoch::new(env.ctx.closing().get().saturating_add(ahead)),
-        operation: Operation::Extension(ExtensionOp::Heartbeat),
+        operation: Operation::Heartbeat,
     };
     if let Some(item) = env.publish(Channel::Ops, Body::RegistryOp(op)) {
         env.pool_own(item, "heartbeat");

@@ -14,8 +14,7 @@ use super::event::RoundEvent;
 use super::tasks::ROUND;
 use crate::behaviour::is_lazy;
 use crate::context::Context;
-use crate::effect::{Effect, Timer};
-use crate::event::Event;
+use crate::effect::{Effect, Report, Timer};
 use crate::input::{Caller, Channel, Job, JobId};
 
 /// The miner role. Its answers are recorded in the shared [`Round`](super::tasks::Round).
@@ -171,7 +170,7 @@ fn commit_answers(env: &mut RoundEnv<'_>) {
     let committee = env.ctx.committee();
     let dropped = env.round.fit_answers(|validator| committee.stake_of(validator).unwrap_or(0));
     if dropped > 0 {
-        env.ctx.report_event(Event::AnswersDropped(dropped));
+        env.ctx.report(Report::AnswersDropped(dropped));
     }
 
     let Some(root) = env.round.commit(&signer) else { return };

@@ -25,7 +25,6 @@ mod evaluation;
 pub mod event;
 pub(crate) mod expiry;
 mod heartbeat;
-mod inputs;
 mod lagging;
 pub(crate) mod marking;
 pub(crate) mod miner;
@@ -56,7 +55,6 @@ use self::event::{RoundEvent, VoidReason};
 use self::heartbeat::send_heartbeat;
 use self::marking::MarkingRound;
 use self::scores::Scores;
-use self::scoring::PartialResult;
 use self::seed_chain::SeedChains;
 use self::supplied::Supplied;
 use self::validator::report_no_tasks;
@@ -108,8 +106,6 @@ struct CurrentRound {
     waits_until: u64,
     /// The tracks for which the worker made no tasks.
     skipped: Vec<TrackId>,
-    /// The released inputs that have come ahead of the scores.
-    partial_result: PartialResult,
     /// Whether this epoch does not age the scores.
     is_excused: bool,
     /// Whether an excuse, or the date of an evaluation, has yet to be stored.

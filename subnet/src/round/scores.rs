@@ -68,7 +68,6 @@ impl Scores {
     }
 
     /// Like [`Scores::fold`] for the leader, whose outage of under `hold` rounds may be excused.
-    #[doc(hidden)]
     pub fn fold_leader(&mut self, hotkey: Hotkey, score: i64, alpha: u32, hold: u16) -> u64 {
         let score = u64::try_from(score).unwrap_or(0);
         let entry = self.averages.entry(hotkey).or_default();

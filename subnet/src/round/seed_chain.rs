@@ -5,7 +5,7 @@
 
 use ganglion_consensus::ledger::Participant as Member;
 use ganglion_types::seed::{self, CHAIN_LENGTH, Chain, GAP_MAX, PERIOD};
-use ganglion_types::{Body, Digest, ExtensionOp, Item, Operation, RegistryOp, Role};
+use ganglion_types::{Body, Digest, Item, Operation, RegistryOp, Role};
 
 use super::RoundEnv;
 use crate::context::Context;
@@ -173,10 +173,6 @@ impl SeedChains {
 
 fn has_next_nonce(item: &Item, member: &Member) -> bool {
     let Body::RegistryOp(op) = item.body() else { return false };
-    matches!(
-        op.operation,
-        Operation::Serve { .. }
-            | Operation::Deregister
-            | Operation::Extension(ExtensionOp::ByHotkey(_))
-    ) && (op.signer, op.nonce) == (*member.hotkey.as_bytes(), member.nonce)
+    matches!(op.operation, Operation::Serve { .. } | Operation::Deregister | Operation::ByHotkey(_))
+        && (op.signer, op.nonce) == (*member.hotkey.as_bytes(), member.nonce)
 }

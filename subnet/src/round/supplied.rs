@@ -17,7 +17,6 @@ use super::weight_source::counts_every_vector;
 use super::{RoundEnv, Validator, WorkerMode};
 use crate::context::Context;
 use crate::effect::{Effect, Report};
-use crate::input::JobId;
 
 /// The key of the local value that stores the supplied vector. The value is empty if there is no
 /// vector.
@@ -28,7 +27,6 @@ pub const VALUE_MAX: u64 = average::ONE;
 /// A weight vector computed by the subnet's own code. It is keyed by hotkey, so that a reused uid
 /// inherits nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Supplied {
     /// The value for each hotkey, at most [`VALUE_MAX`]. An entry follows its participant to a new
     /// hotkey.
@@ -104,9 +102,16 @@ impl Validator {
         }
     }
 
-    /// Takes the result of the scorer's `weigh`. Marking and competitions have no use for it.
-    pub(super) fn on_weighed(&mut self, env: &mut RoundEnv<'_>, job: JobId, weighing: Weighing) {
-        if env.round.scoring != Some(job) || env.ctx.is_competition() || env.ctx.is_marking() {
+    /// Takes a vector from the validator's own program, if the subnet has external weights.
+    pub(crate) fn on_supplied(&mut self, env: &mut RoundEnv<'_>, vector: Supplied) {
+        if env.ctx.state().hyperparameters().extensions.external_weights {
+            self.supply(env.ctx, vector);
+        }
+    }
+
+    /// Takes the result of the scorer's `weigh`. Marking has no use for it.
+    pub(super) fn on_weighed(&mut self, env: &mut RoundEnv<'_>, weighing: Weighing) {
+        if env.ctx.is_marking() {
             return;
         }
         self.current.worker = WorkerMode::Weighs;
@@ -183,9 +188,9 @@ impl Validator {
         }
 
         let is_new = env.ctx.state().last_statement(uid) < vector.since;
-        inject!(RuleBug::VectorCountedAgain, is_new = true);
+        inject!(Bug::VectorCountedAgain, is_new = true);
         let is_expired = closing > vector.valid_until;
-        inject!(RuleBug::VectorNeverExpires, is_expired = false);
+        inject!(Bug::VectorNeverExpires, is_expired = false);
         if is_expired || (counts_every_vector(env.ctx.state()) && !is_new) {
             return Vec::new();
         }

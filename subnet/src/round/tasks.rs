@@ -359,7 +359,7 @@ impl Round {
         let Some(miner) = self.fetches.remove(&job) else { return };
         self.bundles.remove(&miner);
         let complete = self.made.as_ref().is_some_and(|made| made.count == outputs.len());
-        inject!(RuleBug::FetchedBundleDropped, complete = false);
+        inject!(Bug::FetchedBundleDropped, complete = false);
         if complete && self.scoring.is_none() {
             self.answers.insert(miner, outputs);
         } else {

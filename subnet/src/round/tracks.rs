@@ -50,7 +50,7 @@ impl Validator {
             let equal = EqualAnswers::of(ScoringRules::of(state), &responses);
             let means = result.means(&asked, &responses, &equal);
             inject!(
-                RuleBug::TrackVoidScoresZero,
+                Bug::TrackVoidScoresZero,
                 means = (result.miners().any(|(miner, _)| result.has_score(&miner)))
                     .then(|| result.means_with_zeros(&asked, &responses, &equal))
             );

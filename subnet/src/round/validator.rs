@@ -16,7 +16,6 @@ use super::tasks::{Made, ROUND};
 use super::{RoundEnv, Validator, WorkerMode};
 use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report, Timer};
-use crate::event::Event;
 use crate::input::{Channel, Job, JobId, Response};
 use crate::participant::LOCAL_SCORES;
 
@@ -67,7 +66,7 @@ impl Validator {
             env.round.made = Some(Made { job, batch: item.id(), count, at });
             self.note_tasks_sent(env.ctx);
         }
-        inject!(RuleBug::SeedSentEarly, self.marking.publish_task_seed(env));
+        inject!(Bug::SeedSentEarly, self.marking.publish_task_seed(env));
     }
 
     pub(crate) fn on_output_batch(&mut self, env: &mut RoundEnv<'_>, batch: &OutputBatch) {
@@ -112,7 +111,7 @@ impl Validator {
             LagEffect::Spoiled => {
                 // The scores age, but the round is no evidence of silence.
                 env.round.scoring = Some(env.ctx.new_job());
-                env.ctx.report_event(Event::Lagged);
+                env.ctx.report(Report::Lagged);
                 report_void(env.ctx, VoidReason::FewAnswers);
                 return self.marking.advance_marking(env);
             }
@@ -136,7 +135,7 @@ impl Validator {
     }
 
     /// Takes the result of a job that scored this validator's tasks, or marked another's.
-    pub(super) fn on_scored(
+    pub(crate) fn on_scored(
         &mut self,
         env: &mut RoundEnv<'_>,
         job: JobId,
@@ -150,14 +149,14 @@ impl Validator {
         }
 
         if let Some(weighing) = result.weighing.take() {
-            self.on_weighed(env, job, weighing);
+            self.on_weighed(env, weighing);
         }
         self.marking.keep_service_factors(env.ctx, &result);
         // With marking, the local averages must mirror those of the ledger.
         if !ScoringRules::of(env.ctx.state()).allows_unmeasured() {
             result.count_unmeasured_as_zero();
         }
-        inject!(RuleBug::UnmeasuredScoresZero, result.count_unmeasured_as_zero());
+        inject!(Bug::UnmeasuredScoresZero, result.count_unmeasured_as_zero());
 
         let responses = env.round.responses(&env.ctx.miners());
         let scored = self.score_tracks(env.ctx, &responses, &result);
@@ -181,6 +180,14 @@ impl Validator {
         }
         self.date_scores(env.ctx, scored.tracks);
         self.fold_round(env.ctx, &scored.means, &scored.owed);
+    }
+
+    pub(crate) const fn abstain(&mut self) {
+        self.current.worker = WorkerMode::NotAllowed;
+    }
+
+    pub(crate) fn skip_tracks(&mut self, tracks: Vec<TrackId>) {
+        self.current.skipped = tracks;
     }
 
     /// Reports a round in which no answer has a score. It says nothing about the miners.
@@ -260,7 +267,7 @@ impl Validator {
 /// Reports a round without tasks, and whether this node's lag explains that better than `reason`.
 pub(super) fn report_no_tasks(ctx: &mut Context, reason: &'static str) {
     if ctx.has_lagged() {
-        ctx.report_event(Event::Lagged);
+        ctx.report(Report::Lagged);
     }
     ctx.report_round(RoundEvent::NoTasks(reason));
 }

@@ -54,10 +54,10 @@ fn step<H: TimedHost>(runner: &mut Runner<H>, arrived: Option<u64>, input: Input
     note_stalls(runner);
     let ctx = runner.participant.context();
     let may_wait = ctx.has_slow_disk();
-    inject!(RuleBug::WritesBeforeTasks, may_wait = false);
+    inject!(Bug::WritesBeforeTasks, may_wait = false);
     runner.host.defer_writes(may_wait);
 
-    inject!(RuleBug::JudgedWhenHandled, arrived = None);
+    inject!(Bug::JudgedWhenHandled, arrived = None);
     ctx.set_next_arrival(arrived);
     runner.handle(runner.host.now(), input)?;
     // The host dates syncs by this call.

@@ -1,8 +1,8 @@
 //! Validators that have lost epochs which they signed: who may vouch for them, and what proves that
 //! an epoch is certified.
 
+use ganglion_subnet::Input;
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED, RESTART_WAIT_MS};
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::Epoch;
 
 use crate::cluster::{Cluster, EPOCH_MS, manifest};
@@ -35,7 +35,7 @@ fn signs(cluster: &mut Cluster, at: usize) -> bool {
 
 fn resume(cluster: &mut Cluster, at: usize) {
     let epoch = cluster.state(at).next_epoch();
-    cluster.give(at, Input::Extension(InputExtension::Resume(epoch)));
+    cluster.give(at, Input::Resume(epoch));
 }
 
 fn restart(cluster: &mut Cluster, at: usize) {

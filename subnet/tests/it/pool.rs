@@ -9,9 +9,9 @@ use ganglion_subnet::Channel;
 use ganglion_subnet::pool::{Part, Pool};
 use ganglion_types::link::LinkOp;
 use ganglion_types::{
-    AgreementMessage, Body, Canonical as _, Coldkey, CutId, Digest, Epoch, Evidence, ExtensionOp,
-    Hotkey, InclusionList, Item, Manifest, Operation, Rao, RegistryOp, Role, Round, Signature,
-    SubnetId, Vote, VoteType, Weights, sign,
+    AgreementMessage, Body, Canonical as _, Coldkey, CutId, Digest, Epoch, Evidence, Hotkey,
+    InclusionList, Item, Manifest, Operation, Rao, RegistryOp, Role, Round, Signature, SubnetId,
+    Vote, VoteType, Weights, sign,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
@@ -226,7 +226,7 @@ fn eviction_stops_at_the_nodes_own_inclusion_list_not_at_a_peers_early_one() {
 fn links_are_bounded_by_each_of_their_two_keys() {
     let link = |signer: u16, wallet: u16| {
         let link = LinkOp::new(Hotkey::new(number(wallet)), false, Signature::new([1; 64]));
-        let operation = Operation::Extension(ExtensionOp::Link(link));
+        let operation = Operation::Link(link);
         let op =
             RegistryOp { signer: number(signer), nonce: 0, valid_until: Epoch::new(4), operation };
         Item::unsigned(SubnetId::new([1; 32]), Body::RegistryOp(op))

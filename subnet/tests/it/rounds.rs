@@ -118,9 +118,7 @@ fn answers_that_do_not_fit_into_the_item_are_reported() {
     let mut cluster = cluster(false, &[100]);
     cluster.workers.answer_bytes = 2_000;
     run(&mut cluster, 1);
-    // This host is written like an embedder's, so it gets the released text.
-    let dropped = "20 answers were dropped, because they do not fit into one message";
-    assert_eq!(cluster.host(4).odd.first().map(String::as_str), Some(dropped));
+    assert_eq!(cluster.host(4).odd[0], "AnswersDropped(20)");
 }
 
 #[test]

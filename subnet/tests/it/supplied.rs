@@ -1,8 +1,9 @@
 //! Weights from the subnet's own code: posted vectors, and the worker method `weigh`.
 
+use ganglion_subnet::Input;
 use ganglion_subnet::internal::Freshness;
+use ganglion_subnet::internal::scoring::Weighing;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{
     Body, Canonical as _, Epoch, Hotkey, Item, Operation, PayoutRules, RegistryOp, Uid, op, sign,
 };
@@ -35,7 +36,7 @@ fn external() -> Cluster {
 fn supply(cluster: &mut Cluster, valid_until: u64) {
     let vector = Supplied::new([(miner(3), 100), (miner(4), 400)], Epoch::new(valid_until));
     for at in VALIDATORS {
-        cluster.give(at, Input::Extension(InputExtension::Supply(vector.clone())));
+        cluster.give(at, Input::Supply(vector.clone()));
     }
 }
 
@@ -103,7 +104,7 @@ fn a_weight_follows_a_rotation_and_a_reused_uid_inherits_nothing() {
     assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 6));
 
     let vector = Supplied::new([(miner(20), 1)], Epoch::new(100));
-    cluster.give(0, Input::Extension(InputExtension::Supply(vector)));
+    cluster.give(0, Input::Supply(vector));
     let stored = cluster.host(0).local.get(LOCAL_SUPPLIED).unwrap().clone();
     let operation =
         Operation::RotateHotkey { from: miner(20), to: miner(21), consent: consent(101, 21) };
@@ -127,16 +128,15 @@ fn weigh_replaces_the_average_and_a_failure_does_not_bring_it_back() {
     manifest.hyperparameters.activity_cutoff = 3;
     // By its answers, miner 3 would get all the weight.
     let mut cluster = Cluster::new(6, manifest, &[100, 0], 0);
-    cluster.workers.weigh = Some(|job| InputExtension::WeighFailed { job });
+    cluster.workers.weigh = Some(Weighing::Failed);
     run(&mut cluster, 2);
     assert_eq!(weights(&cluster), (vec![], 0));
-    cluster.workers.weigh =
-        Some(|job| InputExtension::Weighed { job, values: Some(vec![(miner(4), 7)]) });
+    cluster.workers.weigh = Some(Weighing::New(vec![(miner(4), 7)]));
     run(&mut cluster, 3);
-    cluster.workers.weigh = Some(|job| InputExtension::Weighed { job, values: None });
+    cluster.workers.weigh = Some(Weighing::Renewed);
     run(&mut cluster, 8);
     assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 8));
-    cluster.workers.weigh = Some(|job| InputExtension::WeighFailed { job });
+    cluster.workers.weigh = Some(Weighing::Failed);
     run(&mut cluster, 13);
     // The vector expired after epoch 11, but nobody scores and no uid is vacant, so it is kept.
     assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 13));
@@ -163,7 +163,7 @@ fn a_validator_whose_worker_may_not_run_does_not_repeat_its_old_weights() {
     manifest.hyperparameters.commit_reveal_weights_enabled = false;
     let mut cluster = Cluster::new(5, manifest, &[90, 60], 0);
     run(&mut cluster, 3);
-    cluster.give(0, Input::Extension(InputExtension::Abstain));
+    cluster.give(0, Input::Abstain);
     run(&mut cluster, 4);
     assert_eq!(weights(&cluster).1, 3);
     run(&mut cluster, 5);

@@ -1,9 +1,7 @@
 //! Each track's rounds count, fall silent and expire on their own.
 
 use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
-use ganglion_types::{
-    Body, Canonical as _, Epoch, ExtensionOp, Item, Manifest, Marking, Operation, RegistryOp,
-};
+use ganglion_types::{Body, Canonical as _, Epoch, Item, Manifest, Marking, Operation, RegistryOp};
 
 use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
 
@@ -88,7 +86,7 @@ fn a_miner_that_switches_starts_without_an_average() {
             signer: *cluster.nodes[4].hotkey.as_bytes(),
             nonce: 0,
             valid_until: Epoch::new(5),
-            operation: Operation::Extension(ExtensionOp::SetTrack { track: "b".into() }),
+            operation: Operation::SetTrack { track: "b".into() },
         };
         let item = Item::sign(*cluster.state(0).subnet(), Body::RegistryOp(op), &key(5));
         cluster.submit(0, item.to_bytes());

@@ -3,8 +3,8 @@
 use ganglion_subnet::{Channel, Rejection};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
-    Body, Canonical as _, Change, Digest, Epoch, ExtensionOp, Item, Manifest, Operation,
-    ParamValue, RegistryOp, RegistrySource, Role, TaskParams, Uid, limits,
+    Body, Canonical as _, Change, Digest, Epoch, Item, Manifest, Operation, ParamValue, RegistryOp,
+    RegistrySource, Role, TaskParams, Uid, limits,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, coldkey, key, manifest};
@@ -179,7 +179,7 @@ fn with_an_external_registry_hotkeys_approve_the_largest_task_params_across_a_re
             signer: *cluster.nodes[usize::from(at)].hotkey.as_bytes(),
             nonce: 0,
             valid_until: Epoch::new(CHANGE),
-            operation: Operation::Extension(ExtensionOp::ByHotkey(Box::new(operation))),
+            operation: Operation::ByHotkey(Box::new(operation)),
         };
         let subnet = *cluster.state(0).subnet();
         let item = Item::sign(subnet, Body::RegistryOp(op), &key(at + 1));

@@ -1,14 +1,15 @@
 //! Stale scores earn nothing, and their expiry lets no minority decide pay.
 
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_subnet::Input;
 use ganglion_subnet::internal::Freshness;
+use ganglion_subnet::internal::scoring::Weighing;
 use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::supplied::Supplied;
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
-    Body, Canonical as _, Change, Competition, Digest, Epoch, ExtensionOp, Item, Manifest, Marking,
-    Operation, PayoutRules, RegistryOp, Uid, sign,
+    Body, Canonical as _, Change, Competition, Digest, Epoch, Item, Manifest, Marking, Operation,
+    PayoutRules, RegistryOp, Uid, sign,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
@@ -62,7 +63,7 @@ fn working(stakes: [u64; 3], kind: Kind, version: Rules) -> Cluster {
 fn supply(cluster: &mut Cluster, at: usize, miners: &[u16], valid_until: u64) {
     let values = miners.iter().map(|uid| (cluster.nodes[usize::from(*uid)].hotkey, 1));
     let vector = Supplied::new(values, Epoch::new(valid_until));
-    cluster.give(at, Input::Extension(InputExtension::Supply(vector)));
+    cluster.give(at, Input::Supply(vector));
 }
 
 fn result(cluster: &mut Cluster, epoch: u64) -> &EpochResult {
@@ -137,7 +138,7 @@ fn rounds_that_a_miner_takes_from_the_scorer_do_not_end_the_pay() {
         cluster.workers.without_tasks = [2].into();
         for epoch in LAST..=ENDED {
             assert!(row(&mut cluster, epoch, 2).active, "{kind:?} {epoch}");
-            cluster.give(2, Input::Extension(InputExtension::RoundExcused));
+            cluster.give(2, Input::RoundExcused);
         }
         assert!(!row(&mut cluster, ENDED + 2 * CUTOFF + 3, 2).active, "{kind:?}");
     }
@@ -223,12 +224,9 @@ fn a_peer_that_repeats_its_weights_like_0_4_0_is_not_taken_to_score() {
 fn scorers_that_judge_later_stay_paid_and_a_dead_one_among_them_does_not() {
     let mut cluster = working([40, 35, 25], Kind::Hidden, Rules::V4);
     cluster.workers.without_scores = [0, 1, 2].into();
-    cluster.workers.weigh = Some(|job| {
-        let values = Some(vec![(sign::hotkey_of(&key(5)), 1)]);
-        InputExtension::Weighed { job, values }
-    });
+    cluster.workers.weigh = Some(Weighing::New(vec![(sign::hotkey_of(&key(5)), 1)]));
     result(&mut cluster, LAST + 1);
-    cluster.workers.weigh = Some(|job| InputExtension::Weighed { job, values: None });
+    cluster.workers.weigh = Some(Weighing::Renewed);
     cluster.workers.without_tasks = [2].into();
     let end = ENDED + CUTOFF;
     assert_eq!(paid(&mut cluster, end), [false, true]);
@@ -298,12 +296,9 @@ fn weighed_once() -> Cluster {
     let mut manifest = described([40, 35, 25], Kind::Plain, Rules::V4);
     manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
     let mut cluster = Cluster::new(87, manifest, &[100, 100], 0);
-    cluster.workers.weigh = Some(|job| {
-        let values = Some(vec![(sign::hotkey_of(&key(5)), 1)]);
-        InputExtension::Weighed { job, values }
-    });
+    cluster.workers.weigh = Some(Weighing::New(vec![(sign::hotkey_of(&key(5)), 1)]));
     result(&mut cluster, LAST);
-    cluster.workers.weigh = Some(|job| InputExtension::Weighed { job, values: None });
+    cluster.workers.weigh = Some(Weighing::Renewed);
     cluster
 }
 
@@ -341,7 +336,7 @@ fn enter(cluster: &mut Cluster, miner: u8) {
         signer: *cluster.nodes[usize::from(miner)].hotkey.as_bytes(),
         nonce: 0,
         valid_until: Epoch::new(cluster.state(0).epoch().get() + 4),
-        operation: Operation::Extension(ExtensionOp::Submit { commitment, size: 1, pow_nonce: 0 }),
+        operation: Operation::Submit { commitment, size: 1, pow_nonce: 0 },
     };
     let item = Item::sign(*cluster.state(0).subnet(), Body::RegistryOp(op), &key(miner + 1));
     cluster.submit(0, item.to_bytes());
@@ -382,7 +377,7 @@ fn under_rules_5_a_long_round_keeps_its_pay_whoever_else_evaluates() {
             }
             cluster.run_until(EPOCH_MS / 10, |_| false);
             for at in &slow {
-                cluster.give(*at, Input::Extension(InputExtension::RoundExcused));
+                cluster.give(*at, Input::RoundExcused);
             }
         }
     }

@@ -6,7 +6,6 @@ use crate::proto;
 
 /// The parameters of a competition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Competition {
     /// Maximum size of a packed submission in bytes.
     pub max_bytes: u64,

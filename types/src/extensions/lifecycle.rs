@@ -8,7 +8,6 @@ const VOTING_EPOCHS: u32 = declared_default!("committee.voting_epochs");
 
 /// Rules for joining the committee and for losing a seat on it. The default disables them all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CommitteeRules {
     /// Number of epochs without a heartbeat after which a validator loses its seat; 0 means never.
     pub absence_epochs: u32,
@@ -63,7 +62,6 @@ impl CommitteeRules {
 
 /// Rules for halving the emission and for restaking rewards. The default disables both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct RewardRules {
     /// The emission halves after each epoch whose number is a multiple of this; 0 means never.
     pub halving_epochs: u32,

@@ -2,18 +2,18 @@
 //! (`docs/spec/competitions.md`), `[weights]` (`docs/spec/weights.md`), `[links]` (`docs/spec/links.md`),
 //! `[committee]` and `[rewards]` (`docs/spec/seats.md`), and `[serving]` (`docs/spec/serving.md`).
 //!
-//! Later rules are added here, so that the released types need no further fields or variants.
+//! They mirror the protobuf messages of the same names, whose defaults encode to nothing.
 
 mod competition;
 mod lifecycle;
-mod operation;
 mod payout;
+mod records;
 pub(crate) mod rules;
 
 pub use competition::Competition;
 pub use lifecycle::{CommitteeRules, RewardRules};
-pub use operation::{ExtensionOp, RECORD_NAME_BYTES, RECORD_VALUE_BYTES, is_record_name};
 pub use payout::{MILLION, PayoutRules};
+pub use records::{RECORD_NAME_BYTES, RECORD_VALUE_BYTES, is_record_name};
 
 use rules::Rules;
 
@@ -22,7 +22,6 @@ use crate::{Uid, proto};
 
 /// The optional tables of a manifest. The default has none, and adds no bytes to the subnet id.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Extensions {
     /// The table `[payout]`.
     pub payout: Option<PayoutRules>,
@@ -44,7 +43,6 @@ pub struct Extensions {
     /// Whether cross-marking excuses a validator for miners that do not answer it.
     pub excuse_unanswered: bool,
     /// The version of the ledger's rules. Programs use the parameter `rules` instead.
-    #[doc(hidden)]
     pub rules: Rules,
 }
 

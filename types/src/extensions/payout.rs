@@ -9,7 +9,6 @@ pub const MILLION: u32 = 1_000_000;
 
 /// The parameters of the burn and the leader rule. Fractions are in millionths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct PayoutRules {
     /// The share of the miners' part that is destroyed.
     pub burn: u32,

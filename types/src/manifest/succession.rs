@@ -10,19 +10,16 @@ use crate::{Rao, limits, proto};
 
 /// The optional parts of a manifest that are not parameters. The default adds no bytes to the id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ManifestExtensions {
     /// Present if the subnet continues the ledger of another one.
     pub succession: Option<Arc<Succession>>,
     /// The tracks at genesis. Unsupported.
-    #[doc(hidden)]
     pub tracks: GenesisTracks,
 }
 
 /// The parent of a subnet, and the part of its ledger that the other manifest fields cannot express.
 /// [`Manifest::parent`] is the parent's last cut.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Succession {
     /// The id of the parent subnet.
     pub subnet: SubnetId,
@@ -46,7 +43,6 @@ pub struct Succession {
 
 /// The state that a participant keeps in a successor, besides its keys, role and stake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CarriedMember {
     /// The participant's uid in the parent.
     pub uid: Uid,
@@ -61,7 +57,6 @@ pub struct CarriedMember {
 
 /// The staking status of a [`CarriedAmount`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub enum AmountKind {
     /// Delegated, and part of the hotkey's stake.
     Delegated,
@@ -75,7 +70,6 @@ pub enum AmountKind {
 
 /// An amount that a coldkey has on a hotkey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct CarriedAmount {
     /// The amount's staking status.
     pub kind: AmountKind,
@@ -89,7 +83,6 @@ pub struct CarriedAmount {
 
 /// A row of the genesis state (`docs/spec/ledger.md`, "State rows").
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
 pub struct CarriedRow {
     /// The number of the row's table.
     pub table: u8,

@@ -111,7 +111,6 @@ impl Parameters {
 
 /// A parameter that revisions may change.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
 pub struct Parameter {
     /// The number that identifies the parameter in a revision.
     pub number: u32,

@@ -5,9 +5,7 @@ use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 use ganglion_chain::evm::Evm;
-use ganglion_chain::outbox::{
-    Cuts, Input, Next, Notice, Outbox, Pace, Reply, Request, carry_out_with,
-};
+use ganglion_chain::outbox::{Cuts, Input, Next, Notice, Outbox, Pace, Reply, Request, carry_out};
 use ganglion_chain::{Anchor, CutHead, Effort, Medium};
 use ganglion_types::{CutId, Digest, Epoch, SubnetId, merkle};
 
@@ -185,7 +183,7 @@ impl<A: Anchor> Node<A> {
     }
 
     async fn perform(&self, request: Request) -> Reply {
-        carry_out_with(&self.evm, &SyntheticCuts::default(), SUBNET, request, Effort::Quick).await
+        carry_out(&self.evm, &SyntheticCuts::default(), SUBNET, request, Effort::Quick).await
     }
 
     /// Alternately advances the clock and runs `meanwhile`, until all epochs are final.

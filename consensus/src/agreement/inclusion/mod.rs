@@ -18,9 +18,6 @@ pub use check::{CutContext, CutError, check_cut};
 
 use crate::certificate::Committee;
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::stake_held;
-
 /// The reason why a header and a body do not form an inclusion list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ListError {

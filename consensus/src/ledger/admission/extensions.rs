@@ -3,9 +3,9 @@
 use ganglion_types::internal::Rules;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{Coldkey, Digest, Epoch, ExtensionOp, Hotkey, RegistryOp};
+use ganglion_types::{Digest, Epoch, Hotkey, RegistryOp};
 
-use super::super::receipt::ExtensionRefusal;
+use super::super::receipt::Refusal;
 use super::super::seats::HEARTBEAT_EPOCHS;
 use super::super::state::State;
 use super::Inadmissible;
@@ -22,7 +22,7 @@ pub(super) fn admit_link(
 pub(super) fn admit_heartbeat(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     admit_without_nonce(state, op, HEARTBEAT_EPOCHS)?;
     let due = state.uid_of(&Hotkey::new(op.signer)).and_then(|uid| state.heartbeat_due(uid));
-    require(due.is_some_and(|due| due <= state.next_epoch()), ExtensionRefusal::NoHeartbeat)
+    require(due.is_some_and(|due| due <= state.next_epoch()), Refusal::NoHeartbeat)
 }
 
 /// Checks an operation that uses no nonce. To limit replays, it must expire at most `epochs` after
@@ -38,17 +38,17 @@ fn admit_without_nonce(state: &State, op: &RegistryOp, epochs: u64) -> Result<()
     Ok(())
 }
 
-const fn require(is_met: bool, refusal: ExtensionRefusal) -> Result<(), Inadmissible> {
+pub(super) const fn require(is_met: bool, refusal: Refusal) -> Result<(), Inadmissible> {
     if is_met { Ok(()) } else { Err(Inadmissible::Extension(refusal)) }
 }
 
 pub(super) fn admit_tracks(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
-    require(state.rules() >= Rules::V4, ExtensionRefusal::TracksNeedRules)?;
+    require(state.rules() >= Rules::V4, Refusal::TracksNeedRules)?;
     super::operations::admit_effective(state, effective)
 }
 
 pub(super) fn admit_task(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
-    require(state.rules() >= Rules::V5, ExtensionRefusal::OldRules)?;
+    require(state.rules() >= Rules::V5, Refusal::OldRules)?;
     if state.task_params().is_none() {
         return Err(Inadmissible::NoTaskParams);
     }
@@ -56,48 +56,10 @@ pub(super) fn admit_task(state: &State, effective: Epoch) -> Result<(), Inadmiss
 }
 
 pub(super) fn admit_revoke(state: &State) -> Result<(), Inadmissible> {
-    require(state.rules() >= Rules::V4, ExtensionRefusal::RevokeNeedsRules)
+    require(state.rules() >= Rules::V4, Refusal::RevokeNeedsRules)
 }
 
-pub(super) fn admit_extension(
-    state: &State,
-    op: &RegistryOp,
-    extension: &ExtensionOp,
-) -> Result<(), Inadmissible> {
-    let rules = state.hyperparameters().extensions;
-    let coldkey = Coldkey::new(op.signer);
-    match *extension {
-        ExtensionOp::Submit { commitment, size, pow_nonce } => {
-            admit_submission(state, op, commitment, size, pow_nonce)
-        }
-        ExtensionOp::Admit { .. } | ExtensionOp::Revoke { .. } if !state.may_approve(&coldkey) => {
-            Err(Inadmissible::NoVoice { coldkey })
-        }
-        ExtensionOp::Admit { .. } => {
-            require(rules.committee.approval, ExtensionRefusal::NoApproval)
-        }
-        ExtensionOp::Restake { .. } if state.follows() => Err(Inadmissible::RegisteredElsewhere),
-        ExtensionOp::Restake { .. } => {
-            require(rules.rewards.restaking, ExtensionRefusal::NoRestaking)
-        }
-        ExtensionOp::Withdraw { .. } => {
-            require(state.rules() >= Rules::V2, ExtensionRefusal::OldRules)
-        }
-        ExtensionOp::Revoke { .. } => admit_revoke(state),
-        ExtensionOp::SetTrack { .. } => require(state.has_tracks(), ExtensionRefusal::NoTrack),
-        ExtensionOp::ReviseTracks { .. } | ExtensionOp::ReviseTask { .. }
-            if !state.may_propose(&coldkey) =>
-        {
-            Err(Inadmissible::NoVoice { coldkey })
-        }
-        ExtensionOp::ReviseTracks { effective, .. } => admit_tracks(state, effective),
-        ExtensionOp::ReviseTask { effective, .. } => admit_task(state, effective),
-        // Only `SetRecord` is left: links, heartbeats and `ByHotkey` have their own checks.
-        _ => require(rules.records_per_uid > 0, ExtensionRefusal::NoRecords),
-    }
-}
-
-fn admit_submission(
+pub(super) fn admit_submission(
     state: &State,
     op: &RegistryOp,
     commitment: Digest,
@@ -106,10 +68,10 @@ fn admit_submission(
 ) -> Result<(), Inadmissible> {
     let competition = state.hyperparameters().extensions.competition;
     let Some((competition, difficulty)) = competition.zip(state.submission_difficulty()) else {
-        return Err(Inadmissible::Extension(ExtensionRefusal::NoCompetition));
+        return Err(Inadmissible::Extension(Refusal::NoCompetition));
     };
     let max = competition.max_bytes;
-    require(size <= max, ExtensionRefusal::SubmissionSize { size, max })?;
+    require(size <= max, Refusal::SubmissionSize { size, max })?;
 
     let hotkey = Hotkey::new(op.signer);
     let challenge =

@@ -6,7 +6,7 @@ use ganglion_types::{
     SubnetId, Uid, seed,
 };
 
-use super::receipt::{ExtensionRefusal, describe_reregistration};
+use super::receipt::{Refusal, describe_reregistration};
 use super::state::{State, TAKE_MAX};
 
 mod evidence;
@@ -419,7 +419,7 @@ pub enum Inadmissible {
     },
     /// An operation that breaks one of the optional rules.
     #[error(transparent)]
-    Extension(ExtensionRefusal),
+    Extension(Refusal),
 }
 
 impl Inadmissible {
@@ -496,7 +496,7 @@ impl Inadmissible {
                 | Self::RegisteredElsewhere
                 | Self::NoRegistry
                 | Self::NoTaskParams
-                | Self::Extension(ExtensionRefusal::NoCompetition)
+                | Self::Extension(Refusal::NoCompetition)
                 | Self::OtherRegistry { .. }
                 | Self::RegistrySize { .. }
                 | Self::Take { .. }

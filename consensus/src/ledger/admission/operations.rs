@@ -1,17 +1,17 @@
 //! Admissibility of registry and stake operations.
 
+use ganglion_types::internal::Rules;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{
-    Change, Coldkey, CutId, Digest, Epoch, ExtensionOp, Hotkey, Operation, RegistryOp, Role,
-    SubnetId,
+    Change, Coldkey, CutId, Digest, Epoch, Hotkey, Operation, RegistryOp, Role, SubnetId,
 };
 
-use super::super::receipt::ExtensionRefusal;
+use super::super::receipt::Refusal;
 use super::super::revision::{as_voter, hotkeys_vote};
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
 use super::extensions::{
-    admit_extension, admit_heartbeat, admit_link, admit_revoke, admit_task, admit_tracks,
+    admit_heartbeat, admit_link, admit_revoke, admit_submission, admit_task, admit_tracks, require,
 };
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
 
@@ -81,7 +81,18 @@ const fn changes_registry(operation: &Operation) -> bool {
         | Operation::Revise { .. }
         | Operation::ReviseTaskParams { .. }
         | Operation::Approve { .. }
-        | Operation::Extension(_)
+        | Operation::SetRecord { .. }
+        | Operation::Submit { .. }
+        | Operation::Link(_)
+        | Operation::Heartbeat
+        | Operation::Admit { .. }
+        | Operation::Restake { .. }
+        | Operation::Withdraw { .. }
+        | Operation::ByHotkey(_)
+        | Operation::SetTrack { .. }
+        | Operation::ReviseTracks { .. }
+        | Operation::ReviseTask { .. }
+        | Operation::Revoke { .. }
         | Operation::ObserveRegistry { .. }
         | Operation::ProvideRegistry { .. } => false,
     }
@@ -126,6 +137,7 @@ fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible>
 /// Checks the rules that are specific to the kind of operation.
 fn admit_operation_rules(state: &State, op: &RegistryOp) -> Result<(), Inadmissible> {
     let coldkey = Coldkey::new(op.signer);
+    let rules = state.hyperparameters().extensions;
     match &op.operation {
         // The key of an existing account was checked when the account was opened.
         Operation::Transfer { to, .. } if !state.accounts().contains_key(to) => {
@@ -137,55 +149,81 @@ fn admit_operation_rules(state: &State, op: &RegistryOp) -> Result<(), Inadmissi
             admit_key("hotkey", hotkey.as_bytes())
         }
         Operation::Serve { role, seed_tail } => admit_tail(*role, seed_tail.as_ref()),
-        Operation::Extension(ExtensionOp::ByHotkey(inner)) => {
-            admit_by_hotkey(state, &Hotkey::new(op.signer), inner)
-        }
-        Operation::Extension(extension) => admit_extension(state, op, extension),
+        Operation::ByHotkey(inner) => admit_by_hotkey(state, &Hotkey::new(op.signer), inner),
         Operation::SetTake { take, .. } if *take > TAKE_MAX => {
             Err(Inadmissible::Take { take: *take })
         }
         Operation::RotateHotkey { to, .. } => admit_key("hotkey", to.as_bytes()),
-        Operation::Revise { .. } | Operation::ReviseTaskParams { .. }
+        Operation::SetRecord { .. } => require(rules.records_per_uid > 0, Refusal::NoRecords),
+        Operation::Submit { commitment, size, pow_nonce } => {
+            admit_submission(state, op, *commitment, *size, *pow_nonce)
+        }
+        Operation::SetTrack { .. } => require(state.has_tracks(), Refusal::NoTrack),
+        Operation::Restake { .. } if state.follows() => Err(Inadmissible::RegisteredElsewhere),
+        Operation::Restake { .. } => require(rules.rewards.restaking, Refusal::NoRestaking),
+
+        Operation::Revise { .. }
+        | Operation::ReviseTaskParams { .. }
+        | Operation::ReviseTracks { .. }
+        | Operation::ReviseTask { .. }
             if !state.may_propose(&coldkey) =>
         {
             Err(Inadmissible::NoVoice { coldkey })
         }
         Operation::Revise { effective, changes } => admit_changes(state, *effective, changes),
         Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
-        Operation::Approve { .. } if !state.may_approve(&coldkey) => {
+        Operation::ReviseTracks { effective, .. } => admit_tracks(state, *effective),
+        Operation::ReviseTask { effective, .. } => admit_task(state, *effective),
+        Operation::Withdraw { .. } => require(state.rules() >= Rules::V2, Refusal::OldRules),
+
+        Operation::Approve { .. } | Operation::Admit { .. } | Operation::Revoke { .. }
+            if !state.may_approve(&coldkey) =>
+        {
             Err(Inadmissible::NoVoice { coldkey })
         }
-        _ => Ok(()),
+        Operation::Admit { .. } => require(rules.committee.approval, Refusal::NoApproval),
+        Operation::Revoke { .. } => admit_revoke(state),
+
+        // These have no further rules, or were checked as operations without a nonce.
+        Operation::Register { .. }
+        | Operation::Deregister
+        | Operation::Stake { .. }
+        | Operation::Unstake { .. }
+        | Operation::Transfer { .. }
+        | Operation::Delegate { .. }
+        | Operation::Undelegate { .. }
+        | Operation::SetTake { .. }
+        | Operation::Approve { .. }
+        | Operation::ObserveRegistry { .. }
+        | Operation::ProvideRegistry { .. }
+        | Operation::Link(_)
+        | Operation::Heartbeat => Ok(()),
     }
 }
 
 /// Checks an operation on revisions that a participant's hotkey signed.
 fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<(), Inadmissible> {
     if !state.follows() {
-        return Err(Inadmissible::Extension(ExtensionRefusal::ColdkeyOnly));
+        return Err(Inadmissible::Extension(Refusal::ColdkeyOnly));
     }
     if !hotkeys_vote(state) {
-        return Err(Inadmissible::Extension(ExtensionRefusal::NoHotkeyVotes));
+        return Err(Inadmissible::Extension(Refusal::NoHotkeyVotes));
     }
 
     let signer = state.uid_of(hotkey).and_then(|uid| state.participant(uid));
     match inner {
         // A proposer that has left the committee can still withdraw, as a coldkey can.
-        Operation::Extension(ExtensionOp::Withdraw { .. }) => Ok(()),
+        Operation::Withdraw { .. } => Ok(()),
         _ if !signer.is_some_and(Participant::is_member) => {
             Err(Inadmissible::NoVoice { coldkey: as_voter(hotkey) })
         }
         Operation::Revise { effective, changes } => admit_changes(state, *effective, changes),
         Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
-        Operation::Extension(ExtensionOp::ReviseTracks { effective, .. }) => {
-            admit_tracks(state, *effective)
-        }
-        Operation::Extension(ExtensionOp::ReviseTask { effective, .. }) => {
-            admit_task(state, *effective)
-        }
-        Operation::Extension(ExtensionOp::Revoke { .. }) => admit_revoke(state),
+        Operation::ReviseTracks { effective, .. } => admit_tracks(state, *effective),
+        Operation::ReviseTask { effective, .. } => admit_task(state, *effective),
+        Operation::Revoke { .. } => admit_revoke(state),
         Operation::Approve { .. } => Ok(()),
-        _ => Err(Inadmissible::Extension(ExtensionRefusal::ColdkeyOnly)),
+        _ => Err(Inadmissible::Extension(Refusal::ColdkeyOnly)),
     }
 }
 

@@ -58,7 +58,7 @@ fn divide(
 ) -> u64 {
     // The burn uid's incentive and the `burn` fraction of the rest go to nobody.
     let burn_uid = rules.burn_uid;
-    inject!(RuleBug::BurnUidPaid, burn_uid = None);
+    inject!(Bug::BurnUidPaid, burn_uid = None);
     let is_paid = |share: &Share| Some(share.uid) != burn_uid;
     let incentives: Vec<u64> =
         shares.iter().map(|share| if is_paid(share) { share.mining } else { 0 }).collect();
@@ -66,7 +66,7 @@ fn divide(
         shares.iter().filter(|share| !is_paid(share)).map(|share| share.mining),
     ));
     let burn = rules.burn;
-    inject!(RuleBug::BurnIgnored, burn = 0);
+    inject!(Bug::BurnIgnored, burn = 0);
     let kept = [MILLION.saturating_sub(burn), burn].map(u64::from);
     let kept = split(rest, &kept).first().copied().unwrap_or(0);
 
@@ -90,7 +90,7 @@ fn prizes(
     let state = track.state;
     let mut prizes = BTreeMap::new();
     let Some(leader) = track.leader_uid() else {
-        inject!(RuleBug::BurnWithoutLeaderPaid, return (prizes, amount));
+        inject!(Bug::BurnWithoutLeaderPaid, return (prizes, amount));
         // Nobody claims the amount, so it is burned.
         return (prizes, 0);
     };
@@ -103,7 +103,7 @@ fn prizes(
     for (uid, part) in std::iter::once(None).chain(former).zip(parts) {
         // The leader gets the first share, and each one that no former leader holds.
         let uid = uid.unwrap_or(leader);
-        inject!(RuleBug::FormerLeaderUnpaid, uid = leader);
+        inject!(Bug::FormerLeaderUnpaid, uid = leader);
         let is_working = if state.compares_mean_scores() {
             !super::recent::has_failed(track, rules.hold)
         } else {

@@ -74,7 +74,7 @@ pub(super) fn compare(
             && let Some(leader) = leader
         {
             inject!(
-                RuleBug::SharedZeroDefeats,
+                Bug::SharedZeroDefeats,
                 leader = if *own == 0 && leader == 0 { MILLION } else { leader }
             );
             add(trial.tallies.entry(*validator).or_default(), *own, leader);

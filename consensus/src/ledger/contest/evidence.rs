@@ -47,7 +47,7 @@ pub(super) fn win_ratio(hold: u16) -> u16 {
 /// The margin against a leader with this score. Near a perfect score it is a share of the remaining
 /// error, so that some score always suffices.
 pub(super) fn margin_at(margin: u32, score: u32) -> u32 {
-    inject!(RuleBug::MarginUnreachable, return margin);
+    inject!(Bug::MarginUnreachable, return margin);
     let share = (10 * i128::from(margin)).min(ONE / 2);
     let of_error = (share * (ONE - i128::from(score)).max(0)).checked_div(score.into());
     of_error.and_then(|lead| u32::try_from(lead).ok()).map_or(margin, |lead| lead.min(margin))
@@ -102,16 +102,16 @@ impl Evidence {
     /// Whether the challenger is better by the margin, and luck does not explain it.
     pub(super) fn is_ahead(&self, ratio: u16) -> bool {
         let is_significant = self.gain.pow(2) >= i128::from(ratio) * self.squares;
-        inject!(RuleBug::TrialIgnoresNoise, is_significant = true);
+        inject!(Bug::TrialIgnoresNoise, is_significant = true);
         let clears_margin = self.exceeds_margin()
             && (self.gain - self.needed).pow(2) >= OVER_MARGIN * self.variance();
-        inject!(RuleBug::MarginClearedByLuck, clears_margin = self.exceeds_margin());
+        inject!(Bug::MarginClearedByLuck, clears_margin = self.exceeds_margin());
         is_significant && clears_margin
     }
 
     /// Whether the gain would outlast extreme rounds of a kind that the trial has not yet seen.
     pub(super) fn has_reserve(&self) -> bool {
-        inject!(RuleBug::RareRoundsIgnored, return true);
+        inject!(Bug::RareRoundsIgnored, return true);
         let failures = UNSEEN_FAILURES * self.leader / self.rounds;
         // A task whose scores are all tiny may have no perfect rounds.
         let successes = (UNSEEN_SUCCESSES * ONE).min(50 * (self.leader + self.gain) / self.rounds);

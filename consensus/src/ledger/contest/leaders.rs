@@ -73,7 +73,7 @@ impl<'a> TrackState<'a> {
     /// gets the share.
     pub(super) fn share_holders(self) -> impl Iterator<Item = Option<Uid>> {
         let skips = self.state.rules() >= Rules::V2;
-        inject!(RuleBug::DepartedReignCounted, skips = false);
+        inject!(Bug::DepartedReignCounted, skips = false);
         let uids = self.former_leaders().iter().map(|reign| reign.uid);
         uids.filter(move |uid| uid.is_some() || !skips)
     }
@@ -192,9 +192,9 @@ impl State {
 
         // Tallies and leads to beat are relative to the previous leader.
         let trials = self.track(track).queue();
-        inject!(RuleBug::TrackWinRestartsAll, trials = self.queue());
+        inject!(Bug::TrackWinRestartsAll, trials = self.queue());
         for trial in trials {
-            inject!(RuleBug::TrialsNotRestarted, continue);
+            inject!(Bug::TrialsNotRestarted, continue);
             self.submissions.entry(trial).and_modify(super::Submission::restart);
         }
 

@@ -74,7 +74,7 @@ pub(super) struct Evaluation {
 
 impl Evaluation {
     pub(super) fn new(epoch: Epoch, flags: &TrackFlags) -> Self {
-        inject!(RuleBug::TrackUnscoredCounts, flags = &TrackFlags::default());
+        inject!(Bug::TrackUnscoredCounts, flags = &TrackFlags::default());
         Self { epoch, scores: BTreeMap::new(), unscored: flags.unscored.clone() }
     }
 
@@ -85,7 +85,6 @@ impl Evaluation {
 
 /// One participant's period as leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Reign {
     /// The leader's uid; `None` once its membership has ended, it is no longer a miner, or it gave
     /// up this lead by submitting again.
@@ -134,7 +133,7 @@ impl State {
     /// Whether a commit with this sequence number costs its epoch's dividend. Only the validator
     /// can tell a long round from none, so nobody else can trigger this.
     pub(super) fn is_idle_while_entries_wait(&self, seq: u64) -> bool {
-        inject!(RuleBug::IdleValidatorPaid, return false);
+        inject!(Bug::IdleValidatorPaid, return false);
         self.rules() >= Rules::V5
             && seq & EXPIRED_WEIGHTS == EXPIRED_WEIGHTS
             && self.submissions.values().any(|submission| submission.status.is_pending())
@@ -205,7 +204,7 @@ impl State {
         if counts {
             self.lead_mut(track).evaluated.clear();
         }
-        inject!(RuleBug::EvaluationsForgotten, self.lead_mut(track).evaluated.clear());
+        inject!(Bug::EvaluationsForgotten, self.lead_mut(track).evaluated.clear());
         counts
     }
 
@@ -215,7 +214,7 @@ impl State {
 
     fn may_lead(&self, uid: Uid) -> bool {
         let is_burn_uid = self.hyperparameters().extensions.burn_uid() == Some(uid);
-        inject!(RuleBug::BurnUidLeads, is_burn_uid = false);
+        inject!(Bug::BurnUidLeads, is_burn_uid = false);
         self.is_miner(uid) && !is_burn_uid
     }
 }

@@ -43,7 +43,7 @@ impl Tally {
     /// Adds a round under `rules = 5`.
     pub(super) fn count_round(&mut self, own: u32, leader: u32, terms: Terms) {
         let shortfall = leader.saturating_sub(own);
-        inject!(RuleBug::LeaderFailureIsNoise, shortfall = leader.abs_diff(own));
+        inject!(Bug::LeaderFailureIsNoise, shortfall = leader.abs_diff(own));
         if self.add_round(own, leader, shortfall.into()) {
             let is_won = i128::from(own) > to_exceed(leader.into(), 1, terms);
             self.rounds_won = self.rounds_won.saturating_add(is_won.into());
@@ -119,17 +119,17 @@ impl Sums {
         let needed = i128::from(standard.win.max(self.hold / 4));
         let net = self.won - self.lost;
         let is_often = net > 0 && net.pow(2) >= needed * (self.won + self.lost);
-        inject!(RuleBug::RoundsNotCounted, is_often = true);
+        inject!(Bug::RoundsNotCounted, is_often = true);
         let is_far =
             self.excess >= needed * ONE && self.excess.pow(2) >= 4 * needed * self.shortfalls;
-        inject!(RuleBug::LargeGainIgnored, is_far = false);
+        inject!(Bug::LargeGainIgnored, is_far = false);
 
         self.rounds >= self.hold.into() && is_enough && (is_often || is_far)
     }
 
     /// Whether the gain would outlast extreme rounds of a kind that the trial has not yet seen.
     fn has_reserve(&self) -> bool {
-        inject!(RuleBug::ReserveDropped, return true);
+        inject!(Bug::ReserveDropped, return true);
         // A task whose scores are all tiny has no perfect rounds. The factor is the length of the
         // shortest win: a higher one would make the reserve fall faster than the gain does.
         let factor = i128::from(shortest_win(self.hold));
@@ -140,7 +140,7 @@ impl Sums {
 
     /// Whether the challenger lacks the margin, and wins too few rounds to reach it.
     pub(super) fn is_behind(&self, standard: Standard) -> bool {
-        inject!(RuleBug::CopyOutlastsPace, return false);
+        inject!(Bug::CopyOutlastsPace, return false);
         let is_slow = PACE * (self.won - self.lost + standard.slack) <= self.rounds;
         // With a short `hold`, this ends a copy's trial sooner.
         let never_wins =

@@ -73,7 +73,7 @@ impl State {
         if self.rules() < Rules::V2 || !self.is_leader(miner) {
             return None;
         }
-        inject!(RuleBug::OutageNotExcused, return None);
+        inject!(Bug::OutageNotExcused, return None);
 
         let hold = self.hyperparameters().extensions.leader_rule()?.hold;
         let track = self.track_of(miner);

@@ -178,7 +178,7 @@ where
         let paid = if has_failed { None } else { leader(result, standings) };
 
         let winner = self.winner(track, result.header.epoch)?;
-        inject!(RuleBug::BurnedPrizeNotClaimed, winner = paid.and(winner));
+        inject!(Bug::BurnedPrizeNotClaimed, winner = paid.and(winner));
         Ok(winner.or(paid))
     }
 
@@ -206,13 +206,13 @@ where
     }
 
     fn is_settled(&self, track: TrackId, epoch: Epoch) -> bool {
-        inject!(RuleBug::PrizeSettledEarly, return true);
+        inject!(Bug::PrizeSettledEarly, return true);
         !waiting(self.state).any(|entry| entry.submitted_at <= epoch && entry.track == track)
     }
 
     /// The last entry that was submitted by `epoch`, and took the lead afterwards.
     fn winner(&mut self, track: TrackId, epoch: Epoch) -> Result<Option<Coldkey>, E> {
-        inject!(RuleBug::PrizeFromVerdict, return Ok(None));
+        inject!(Bug::PrizeFromVerdict, return Ok(None));
         let known = self.claims.get(&track).copied();
         let claim = match known.filter(|claim| (claim.epochs.0..claim.epochs.1).contains(&epoch)) {
             Some(claim) => claim,

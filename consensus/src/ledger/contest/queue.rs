@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::{Competition, Digest, Epoch, Hotkey, Uid};
 
-use super::super::receipt::ExtensionRefusal;
+use super::super::receipt::Refusal;
 use super::super::state::State;
 use super::super::tracks::TrackState;
 use super::TrialScores;
@@ -15,7 +15,6 @@ const FETCH_EPOCHS_MIN: u64 = 2;
 
 /// A miner's submission. It is stored until the miner submits again or leaves.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Submission {
     /// The hotkey that the commitment is bound to. After a rotation the uid has another.
     pub author: Hotkey,
@@ -56,7 +55,6 @@ pub struct Submission {
 
 /// The stage that a submission has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum SubmissionStatus {
     /// The submission is waiting for its trial.
     Queued,
@@ -72,7 +70,6 @@ pub enum SubmissionStatus {
 
 /// One validator's comparisons of a submission with the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Tally {
     /// The number of comparisons, one per counted epoch.
     pub epochs: u16,
@@ -218,7 +215,7 @@ impl State {
             .map(|(uid, submission)| (submission.submitted_at, carried.get(uid), *uid))
             .collect();
         queue.sort_unstable();
-        inject!(RuleBug::QueueByUid, queue.sort_unstable_by_key(|(.., uid)| *uid));
+        inject!(Bug::QueueByUid, queue.sort_unstable_by_key(|(.., uid)| *uid));
         queue.into_iter().map(|(.., uid)| uid).collect()
     }
 
@@ -249,19 +246,19 @@ impl State {
         author: Hotkey,
         commitment: Digest,
         size: u64,
-    ) -> Result<(), ExtensionRefusal> {
+    ) -> Result<(), Refusal> {
         if !self.is_miner(uid) {
-            return Err(ExtensionRefusal::NotMiner);
+            return Err(Refusal::NotMiner);
         }
         let track = self.track_of(uid);
         if !self.track(track).is_active() {
-            return Err(ExtensionRefusal::NoTrack);
+            return Err(Refusal::NoTrack);
         }
 
         if self.is_leader(uid) && self.rules() >= Rules::V2 {
             self.end_lead(track);
             let ended = self.lead_mut(track).former.first_mut();
-            inject!(RuleBug::ResubmitKeepsShare, ended = None);
+            inject!(Bug::ResubmitKeepsShare, ended = None);
             if let Some(reign) = ended {
                 // Otherwise it could fill the former leaders' shares by winning again and again.
                 reign.uid = None;
@@ -269,13 +266,11 @@ impl State {
         }
 
         let status = self.submission_status(uid);
-        inject!(RuleBug::FrozenReplaced, status = None);
+        inject!(Bug::FrozenReplaced, status = None);
         if let Some(status) = status
             && status.is_evaluated()
         {
-            return Err(ExtensionRefusal::Frozen {
-                is_leading: status == SubmissionStatus::Leading,
-            });
+            return Err(Refusal::Frozen { is_leading: status == SubmissionStatus::Leading });
         }
 
         let mut submission = Submission::queued(author, commitment, size, self.next_epoch());
@@ -302,7 +297,7 @@ impl State {
             // Schedule ahead, so that validators fetch the next submissions during these trials.
             if position < trials.saturating_mul(2) {
                 let wait = fetch_epochs(version, &rules, submission.size);
-                inject!(RuleBug::FetchTimeSkipped, wait = 0);
+                inject!(Bug::FetchTimeSkipped, wait = 0);
                 submission.starts.get_or_insert(Epoch::new(next.get().saturating_add(wait)));
             }
 

@@ -51,6 +51,6 @@ pub(super) fn has_failed(track: TrackState<'_>, hold: u16) -> bool {
     let lead = track.state.lead(track.id);
     let failed = lead.recent.iter().filter(|(_, recent)| recent.zeros >= hold.max(SURE));
     let is_too_low = lead.score.is_some_and(|score| score < track.least_score());
-    inject!(RuleBug::TrackLowLeaderPaid, is_too_low = false);
+    inject!(Bug::TrackLowLeaderPaid, is_too_low = false);
     is_too_low || track.state.is_majority(failed.map(|(uid, _)| *uid))
 }

@@ -49,7 +49,7 @@ pub(super) fn advance(state: &mut State, track: TrackId, hold: u16, evaluations:
         match trial.verdict() {
             Some(false) => {
                 let score = trial.unproven_score();
-                inject!(RuleBug::UnprovenLeadForgotten, score = 0);
+                inject!(Bug::UnprovenLeadForgotten, score = 0);
                 bind_later_entries(state, uid, score);
                 decide(state, uid, row, false);
             }
@@ -63,7 +63,7 @@ pub(super) fn advance(state: &mut State, track: TrackId, hold: u16, evaluations:
             }
             Some(true) | None => {
                 state.submissions.insert(uid, row);
-                inject!(RuleBug::CopyOvertakes, continue);
+                inject!(Bug::CopyOvertakes, continue);
                 is_first = false;
             }
         }
@@ -96,7 +96,7 @@ pub(super) struct TrialRule {
 impl TrialRule {
     pub(super) fn of(track: TrackState<'_>, row: &Submission, hold: u16) -> Self {
         let least_score = track.least_score();
-        inject!(RuleBug::LowScoreWins, least_score = 0);
+        inject!(Bug::LowScoreWins, least_score = 0);
         let unproven_score = if track.leader().is_some() { row.unproven_score } else { 0 };
         let terms = Terms { hold, margin: track.full_margin(), unproven_score, least_score };
         let leader_score = track.leader().map(|reign| reign.scores.map_or(0, |scores| scores.own));
@@ -138,7 +138,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
 
         let hold = self.rule.terms.hold;
         let is_held = self.row.epochs >= hold;
-        inject!(RuleBug::ThirdVetoesTrial, is_held = false);
+        inject!(Bug::ThirdVetoesTrial, is_held = false);
 
         // A leader that is impaired for a while must not lose early to an entry that is worse than it
         // was in its own trial.
@@ -215,7 +215,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
     }
 
     fn is_out_of_time(&self) -> bool {
-        inject!(RuleBug::TrialNeverEnds, return false);
+        inject!(Bug::TrialNeverEnds, return false);
         self.row.epochs >= evidence::longest(self.rule.terms.hold)
     }
 

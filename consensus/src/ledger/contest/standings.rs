@@ -10,7 +10,6 @@ use super::prize::PrizeTerms;
 
 /// The part of a result's header that comes from optional rules. The default adds no bytes to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ResultExtensions {
     /// Miners' pay that was burned. It is part of both `emitted` and `burned`.
     pub burned_pay: Rao,
@@ -39,7 +38,6 @@ pub fn has_payout(extensions: &ResultExtensions) -> bool {
 
 /// The state of the contest when an epoch was paid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Standings {
     /// Whether the epoch counted: over half of the committee's stake had a new evaluation.
     pub counted: bool,
@@ -56,7 +54,6 @@ pub struct Standings {
 
 /// A leader or a challenger. Its keys are in the result row of its uid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Contender {
     /// Its uid.
     pub uid: Uid,

@@ -13,7 +13,6 @@ use super::{Contender, relative};
 
 /// A live miner's run of epochs in which it was ahead of the leader by more than the margin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Streak {
     /// The number of consecutive counted epochs; always above 0.
     pub epochs: u16,
@@ -63,7 +62,7 @@ pub(super) fn advance(state: &mut State, id: TrackId, rules: &PayoutRules, conse
     let track = state.track(id);
     let leader = track.leader_uid().map_or(0, |uid| weight(consensus, uid));
     let margin = track.margin();
-    inject!(RuleBug::MarginIgnored, margin = 0);
+    inject!(Bug::MarginIgnored, margin = 0);
     let threshold = u64::from(leader).saturating_mul(MILLION.saturating_add(margin).into());
 
     // Rebuilding the map ends the streak of every miner that is not ahead in this epoch.
@@ -75,7 +74,7 @@ pub(super) fn advance(state: &mut State, id: TrackId, rules: &PayoutRules, conse
         }
     }
     inject!(
-        RuleBug::StreakKept,
+        Bug::StreakKept,
         streaks = track.streaks().clone().into_iter().chain(streaks).collect()
     );
 

@@ -18,7 +18,6 @@ const MIN_LEAD_CAP: u32 = 250_000;
 /// The mean scores in a trial, in millionths. Each is the highest mean that validators with over
 /// half of the stake reach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct TrialScores {
     /// The submission's score.
     pub own: u32,
@@ -38,7 +37,7 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
     update_leader_score(state, evaluations);
 
     let hold = rules.hold;
-    inject!(RuleBug::TrialDecidedEarly, hold = hold.saturating_sub(1));
+    inject!(Bug::TrialDecidedEarly, hold = hold.saturating_sub(1));
     let mut terms = Terms { is_first: true, hold, cap };
     for uid in trials {
         let Some(trial) = state.submissions.get(&uid).cloned() else { continue };
@@ -86,7 +85,7 @@ fn count(state: &mut State, uid: Uid, evaluations: &Evaluations, cap: i32) {
     if has_scores && leader.is_some() && !state.is_majority(working.map(|(uid, _)| *uid)) {
         trial.leader_failures = trial.leader_failures.min(EXCUSED_FAILURES).saturating_add(1);
         let is_excused = trial.leader_failures <= EXCUSED_FAILURES;
-        inject!(RuleBug::LeaderFailureCounted, is_excused = false);
+        inject!(Bug::LeaderFailureCounted, is_excused = false);
         if is_excused {
             state.submissions.insert(uid, trial);
             return;
@@ -195,7 +194,7 @@ impl State {
         let restarts = TrialConditions::of(self.track(track))
             .restart_trials_of(&TrialConditions::of(before.track(track)));
         inject!(
-            RuleBug::TrackRevisionRestartsAll,
+            Bug::TrackRevisionRestartsAll,
             restarts =
                 restarts || (self.rules() >= Rules::V2 && self.tracks.table != before.tracks.table)
         );
@@ -203,7 +202,7 @@ impl State {
             return;
         }
 
-        inject!(RuleBug::RevisionKeepsTallies, return);
+        inject!(Bug::RevisionKeepsTallies, return);
         let lead = self.lead_mut(track);
         lead.streaks.clear();
         lead.score = None;

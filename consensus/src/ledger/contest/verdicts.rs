@@ -103,7 +103,7 @@ impl Tally {
     fn approves(&self, margin: u32, power: u32) -> bool {
         let needed = self.needed(margin, power).saturating_mul(self.epochs.into());
         let is_ahead = self.difference().saturating_mul(2) > needed;
-        inject!(RuleBug::LowerMeanApproved, is_ahead = true);
+        inject!(Bug::LowerMeanApproved, is_ahead = true);
         self.mean() > margin.cast_signed() && is_ahead
     }
 
@@ -118,7 +118,7 @@ impl Tally {
             .saturating_sub(needed.saturating_mul(difference).saturating_mul(2))
             .saturating_add(epochs.saturating_mul(square(needed)));
         let is_confident = square(excess) >= spread.saturating_mul(CONFIDENT_EPOCHS.into());
-        inject!(RuleBug::SureDespiteNoise, is_confident = true);
+        inject!(Bug::SureDespiteNoise, is_confident = true);
         let approves = self.approves(margin, power);
         (self.epochs >= CONFIDENT_EPOCHS && is_confident && approves == (excess > 0))
             .then_some(approves)

@@ -82,7 +82,7 @@ impl Execution {
         // The successor stays liable, so that rotating is no escape from slashing.
         self.state.pass_on_liability(from, *to);
         self.state.former.insert(*from, Former { successor: Some(*to), epoch: self.epoch });
-        inject!(RuleBug::LinkLostInRotation, return Ok(()));
+        inject!(Bug::LinkLostInRotation, return Ok(()));
         self.state.move_link(from, Some(*to));
         Ok(())
     }

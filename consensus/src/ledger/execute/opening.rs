@@ -4,7 +4,7 @@ use ganglion_types::internal::Rules;
 use ganglion_types::{Coldkey, Hotkey, Rao};
 
 use super::super::growth::Entries;
-use super::super::receipt::{ExtensionRefusal, Failure};
+use super::super::receipt::{Failure, Refusal};
 use super::Execution;
 
 /// An entry that an operation is about to open.
@@ -57,7 +57,7 @@ impl Execution {
     }
 
     fn opening(&mut self, position: Option<(Hotkey, Coldkey)>) -> Result<Opening, Failure> {
-        let fee = self.entries().fee().ok_or(Failure::Extension(ExtensionRefusal::LedgerFull))?;
+        let fee = self.entries().fee().ok_or(Failure::Extension(Refusal::LedgerFull))?;
         Ok(Opening { position, fee })
     }
 

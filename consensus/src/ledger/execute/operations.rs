@@ -1,7 +1,7 @@
 //! Step 6: operations of accounts, then those of hotkeys.
 
 use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, ExtensionOp, Hotkey, ItemId, Operation, Rao, Uid};
+use ganglion_types::{Coldkey, Hotkey, ItemId, Operation, Rao, Uid};
 
 use super::super::receipt::{Failure, Outcome};
 use super::super::revision::as_voter;
@@ -84,28 +84,29 @@ impl Execution {
             Operation::ReviseTaskParams { effective, params } => {
                 self.propose(by, *effective, &[], Some(params))
             }
-            Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }) => {
+            Operation::ReviseTracks { effective, tracks } => {
                 self.propose_tracks(by, *effective, tracks, None)
             }
-            Operation::Extension(ExtensionOp::ReviseTask { effective, params, tracks }) => {
+            Operation::ReviseTask { effective, params, tracks } => {
                 self.propose_tracks(by, *effective, tracks, Some(params))
             }
             Operation::Approve { revision } => self.approve(by, *revision),
-            Operation::Extension(ExtensionOp::Admit { hotkey }) => self.admit(by, hotkey),
-            Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
-                self.restake(by, hotkey, *on)
-            }
-            Operation::Extension(ExtensionOp::Withdraw { revision }) => {
-                self.withdraw(by, *revision)
-            }
-            Operation::Extension(ExtensionOp::Revoke { revision }) => {
+            Operation::Admit { hotkey } => self.admit(by, hotkey),
+            Operation::Restake { hotkey, on } => self.restake(by, hotkey, *on),
+            Operation::Withdraw { revision } => self.withdraw(by, *revision),
+            Operation::Revoke { revision } => {
                 self.state.revoke(by, *revision).map_err(Failure::Extension)
             }
             // Hotkeys sign these operations, so they never reach an account's queue.
             Operation::Register { .. }
             | Operation::Deregister
             | Operation::Serve { .. }
-            | Operation::Extension(_)
+            | Operation::SetRecord { .. }
+            | Operation::Submit { .. }
+            | Operation::Link(_)
+            | Operation::Heartbeat
+            | Operation::ByHotkey(_)
+            | Operation::SetTrack { .. }
             | Operation::ObserveRegistry { .. }
             | Operation::ProvideRegistry { .. } => Ok(()),
         }
@@ -116,19 +117,17 @@ impl Execution {
         match operation {
             Operation::Deregister => self.deregister(uid, by),
             Operation::Serve { role, seed_tail } => self.serve(uid, by, *role, *seed_tail),
-            Operation::Extension(ExtensionOp::SetRecord { name, value }) => {
+            Operation::SetRecord { name, value } => {
                 self.state.set_record(uid, name, value).map_err(Failure::Extension)
             }
-            Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
+            Operation::Submit { commitment, size, .. } => {
                 self.state.submit(uid, by, *commitment, *size).map_err(Failure::Extension)
             }
-            Operation::Extension(ExtensionOp::SetTrack { track }) => {
+            Operation::SetTrack { track } => {
                 self.state.set_track(uid, track).map_err(Failure::Extension)
             }
             // Only operations on revisions are admissible here, and those use no account.
-            Operation::Extension(ExtensionOp::ByHotkey(inner)) => {
-                self.apply_coldkey_operation(&as_voter(&by), inner)
-            }
+            Operation::ByHotkey(inner) => self.apply_coldkey_operation(&as_voter(&by), inner),
             _ => Ok(()),
         }
     }

@@ -78,7 +78,7 @@ impl Execution {
 
     /// Records whether a validator's latest revealed weights come from a round that it scored.
     fn record_evaluation(&mut self, key: CommitKey, is_new: bool, flags: &TrackFlags) {
-        inject!(RuleBug::StaleWeightsCount, is_new = true);
+        inject!(Bug::StaleWeightsCount, is_new = true);
         if is_new {
             self.evaluations.insert(key.uid, Evaluation::new(key.epoch, flags));
         } else {
@@ -100,7 +100,7 @@ impl Execution {
         self.record_evaluation(key, sheet.own.is_some(), flags);
         let weights = self.state.apply_sheet(key.uid, key.epoch, &sheet, &flags.expired);
         let is_on_time = key.epoch.next() == self.epoch;
-        inject!(RuleBug::LateSheetCompared, is_on_time = true);
+        inject!(Bug::LateSheetCompared, is_on_time = true);
         if is_on_time {
             self.sheets.insert(key.uid, Revealed { sheet, element: reveal.task_preimage, marks });
         }

@@ -7,7 +7,7 @@ use ganglion_types::internal::{Rules, Tracks, inject};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Change, Coldkey, Epoch, Rao, TaskParams};
 
-use super::super::receipt::{ExtensionRefusal, Failure};
+use super::super::receipt::{Failure, Refusal};
 use super::super::revision::{REVISIONS_MAX, Revision, lapses_at};
 use super::super::revocation::Upgrade;
 use super::super::tracks::{tracks, violations};
@@ -101,10 +101,10 @@ impl Execution {
     pub(super) fn withdraw(&mut self, by: &Coldkey, number: u64) -> Result<(), Failure> {
         let revision = self.state.revisions.get(&number).ok_or(Failure::NoRevision { number })?;
         if !self.state.may_withdraw(by, revision) {
-            return Err(Failure::Extension(ExtensionRefusal::NotProposer));
+            return Err(Failure::Extension(Refusal::NotProposer));
         }
         if self.state.is_final(number, revision) {
-            return Err(Failure::Extension(ExtensionRefusal::RevisionFinal));
+            return Err(Failure::Extension(Refusal::RevisionFinal));
         }
         self.state.revisions.remove(&number);
         Ok(())
@@ -260,7 +260,7 @@ impl Execution {
         if self.state.rules() < Rules::V3 || package == replaced {
             return;
         }
-        inject!(RuleBug::StaleApprovalsKept, return);
+        inject!(Bug::StaleApprovalsKept, return);
         self.state.revisions.retain(|number, revision| {
             let Some(named) = revision.task_params.as_ref().map(PackageId::of) else { return true };
             if revision.approved_at.is_some() {

@@ -34,7 +34,7 @@ impl Execution {
             self.check_validator(uid, hotkey)?;
         }
         self.state.change_seat(uid, |seat| {
-            inject!(RuleBug::RestakeSticks, on = on || seat.restakes);
+            inject!(Bug::RestakeSticks, on = on || seat.restakes);
             seat.restakes = on;
         });
         Ok(())
@@ -46,10 +46,10 @@ impl Execution {
         let rules = &mut self.state.parameters.hyperparameters;
         let period = rules.extensions.rewards.halving_epochs.into();
         let age = self.state.manifest.age_at(self.epoch);
-        inject!(RuleBug::HalvingLate, age = age.saturating_sub(1));
+        inject!(Bug::HalvingLate, age = age.saturating_sub(1));
         // `checked_rem` returns `None` for a period of 0, which disables halving.
         let is_due = age.checked_rem(period) == Some(0);
-        inject!(RuleBug::HalvingRepeated, is_due = is_due || (1..age).contains(&period));
+        inject!(Bug::HalvingRepeated, is_due = is_due || (1..age).contains(&period));
         if is_due {
             rules.emission = Rao::new(rules.emission.get() / 2);
         }

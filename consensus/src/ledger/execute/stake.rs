@@ -3,7 +3,7 @@
 use ganglion_types::internal::inject;
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid};
 
-use super::super::receipt::{ExtensionRefusal, Failure};
+use super::super::receipt::{Failure, Refusal};
 use super::super::stake::{add, sum};
 use super::super::state::Participant;
 use super::Execution;
@@ -50,7 +50,7 @@ impl Execution {
     ) -> Result<(), Failure> {
         let uid = self.delegation_target(by, hotkey)?;
         let admission = self.check_admitted(uid, hotkey);
-        inject!(RuleBug::DelegationUnadmitted, admission = self.check_validator(uid, hotkey));
+        inject!(Bug::DelegationUnadmitted, admission = self.check_validator(uid, hotkey));
         admission?;
 
         // Check the balance now, so that a delegation that cannot be paid evicts nobody.
@@ -189,7 +189,7 @@ impl Execution {
 
     fn check_admitted(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {
         self.check_validator(uid, hotkey)?;
-        let refused = Failure::Extension(ExtensionRefusal::NotAdmitted);
+        let refused = Failure::Extension(Refusal::NotAdmitted);
         if self.state.is_admitted(uid) { Ok(()) } else { Err(refused) }
     }
 

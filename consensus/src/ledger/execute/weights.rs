@@ -125,7 +125,7 @@ impl Execution {
     pub(super) fn registration_epochs(&self) -> Vec<Option<Epoch>> {
         let slots = self.state.slots.iter();
         inject!(
-            RuleBug::TrackSwitchKeepsCommits,
+            Bug::TrackSwitchKeepsCommits,
             return slots.map(|slot| slot.map(|miner| miner.registered_at)).collect()
         );
         let slots = (0..=u16::MAX).map(Uid::new).zip(slots);

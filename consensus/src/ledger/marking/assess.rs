@@ -184,7 +184,7 @@ fn scaled(value: u16, part: u32, whole: u32) -> u16 {
 
 /// The highest value that at least half of the stake reaches; `None` without any entry.
 fn median<T: Copy + Ord>(mut entries: Vec<(T, u64)>) -> Option<T> {
-    inject!(RuleBug::MedianByCount, entries.iter_mut().for_each(|(_, stake)| *stake = 1));
+    inject!(Bug::MedianByCount, entries.iter_mut().for_each(|(_, stake)| *stake = 1));
     entries.sort_unstable_by_key(|(value, _)| Reverse(*value));
     let all = total(entries.iter().map(|(_, stake)| *stake));
     let mut reached = 0_u128;

@@ -126,7 +126,7 @@ impl Assessment {
     #[must_use]
     pub fn applied_factor(&self) -> u16 {
         let is_applied = self.status == MarkingStatus::Enforced;
-        inject!(RuleBug::ObservedFactorApplied, is_applied = true);
+        inject!(Bug::ObservedFactorApplied, is_applied = true);
         if is_applied { self.factor } else { ONE }
     }
 

@@ -69,7 +69,7 @@ pub(in crate::ledger) fn compare(
 
     let mut importance = Importance::of(before);
     for track in unscored_tracks(before, sheets, &active) {
-        inject!(RuleBug::TrackVoidUncovered, continue);
+        inject!(Bug::TrackVoidUncovered, continue);
         importance.leave_out(before.track(track).miners());
     }
     let unclaimed = state.hyperparameters().extensions.excuse_unanswered.then(|| {

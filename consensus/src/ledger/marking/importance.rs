@@ -46,7 +46,7 @@ impl Importance {
     /// not claim. Yuma pays the validator nothing for that part, so the validator need not cover
     /// it.
     pub(super) fn unclaimed(&self, weights: &[(u16, u16)]) -> Vec<u64> {
-        inject!(RuleBug::ClaimedMinerExcused, weights = &[]);
+        inject!(Bug::ClaimedMinerExcused, weights = &[]);
         let all = total(weights.iter().map(|(_, weight)| (*weight).into()));
         let unclaimed = self.by_miner.iter().map(|(miner, importance)| {
             let at = weights.binary_search_by_key(&miner.get(), |(uid, _)| *uid).ok();

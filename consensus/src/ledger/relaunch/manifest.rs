@@ -42,7 +42,7 @@ impl State {
             if self.participant(uid).is_none_or(|participant| participant.stake.is_zero()) {
                 return Err(RelaunchError::NoStake(*hotkey));
             }
-            inject!(RuleBug::RelaunchKeepsStake, continue);
+            inject!(Bug::RelaunchKeepsStake, continue);
             state.unbond_all(uid);
         }
         if state.committee().is_empty() {
@@ -53,14 +53,16 @@ impl State {
             let founder = self.is_founder(uid) && !without.contains(&participant.hotkey);
             CarriedMember::new(uid, participant.permit, participant.take, founder)
         });
-        let mut succession = Succession::default();
-        succession.subnet = self.subnet;
-        succession.epoch = self.epoch();
-        succession.without = without.iter().copied().collect();
-        succession.members = members.collect();
-        succession.amounts = state.carried_amounts();
-        succession.age = self.manifest.age_at(self.epoch());
-        succession.queue = state.queue();
+        let mut succession = Succession {
+            subnet: self.subnet,
+            epoch: self.epoch(),
+            without: without.iter().copied().collect(),
+            members: members.collect(),
+            amounts: state.carried_amounts(),
+            age: self.manifest.age_at(self.epoch()),
+            queue: state.queue(),
+            ..Succession::default()
+        };
 
         // The queue is recorded first, because this erases the epochs that determine its order.
         state.restart_epochs();
@@ -90,7 +92,7 @@ impl State {
     fn carried_tracks(&self) -> GenesisTracks {
         let miners = self.participants().map(|(uid, miner)| (miner.hotkey, self.track_of(uid)));
         let miners = miners.filter(|(_, track)| *track != TrackId::FIRST).collect();
-        inject!(RuleBug::TrackLostInRelaunch, miners = [].into());
+        inject!(Bug::TrackLostInRelaunch, miners = [].into());
         GenesisTracks { tracks: self.tracks.table.tracks.clone(), miners }
     }
 
@@ -147,12 +149,12 @@ impl State {
         let unbonding = self.unbonding.iter().map(|((release, hotkey, coldkey), amount)| {
             // The successor counts its epochs from 0, so only the remaining wait carries over.
             let wait = Epoch::new(release.get().saturating_sub(self.epoch().get()));
-            inject!(RuleBug::RelaunchDelaysRelease, wait = *release);
+            inject!(Bug::RelaunchDelaysRelease, wait = *release);
             CarriedAmount::new(AmountKind::Unbonding(wait), *hotkey, *coldkey, *amount)
         });
 
         let mut all: Vec<_> = delegated.chain(entering).chain(leaving).chain(unbonding).collect();
-        inject!(RuleBug::RelaunchDropsEntering, {
+        inject!(Bug::RelaunchDropsEntering, {
             all.retain(|amount| amount.kind != AmountKind::Entering);
         });
         all.sort_unstable();

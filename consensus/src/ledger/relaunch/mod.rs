@@ -25,7 +25,6 @@ const UNPRUNED_EPOCHS: u64 = 8;
 
 /// The reason why a successor cannot be built from a state.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum RelaunchError {
     /// The subnet has an external registry, so its stake is on another chain and cannot be
     /// unbonded.

@@ -11,7 +11,6 @@ use super::RelaunchError;
 
 /// Why a manifest is not the successor of a state.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum SuccessorError {
     /// The manifest has no `[relaunch]` table.
     #[error("the manifest is not a successor: it has no [relaunch] table")]

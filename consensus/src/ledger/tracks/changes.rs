@@ -5,7 +5,7 @@ use ganglion_types::manifest::Violation;
 use ganglion_types::{Manifest, Parameters, Uid};
 
 use super::super::contest::SubmissionStatus;
-use super::super::receipt::ExtensionRefusal;
+use super::super::receipt::Refusal;
 use super::super::state::State;
 use super::{Placement, TrackState, TrackTable, tracks};
 
@@ -22,28 +22,24 @@ pub fn violations(state: &State, parameters: &Parameters, tracks: &Tracks) -> Ve
 
 impl State {
     /// Executes `set_track`.
-    pub(in crate::ledger) fn set_track(
-        &mut self,
-        uid: Uid,
-        name: &str,
-    ) -> Result<(), ExtensionRefusal> {
+    pub(in crate::ledger) fn set_track(&mut self, uid: Uid, name: &str) -> Result<(), Refusal> {
         let track = TrackState::named(self, name).filter(|track| track.is_active());
-        let track = track.ok_or(ExtensionRefusal::NoTrack)?.id;
+        let track = track.ok_or(Refusal::NoTrack)?.id;
         if !self.is_miner(uid) {
-            return Err(ExtensionRefusal::NotMiner);
+            return Err(Refusal::NotMiner);
         }
         if self.track_of(uid) == track {
             return Ok(());
         }
-        inject!(RuleBug::TrackTrialAbandoned, self.withdraw_miner(uid));
+        inject!(Bug::TrackTrialAbandoned, self.withdraw_miner(uid));
         // As with `submit`, a miner cannot abandon a trial that goes badly.
         if self.submission_status(uid) == Some(SubmissionStatus::OnTrial) {
-            return Err(ExtensionRefusal::Frozen { is_leading: false });
+            return Err(Refusal::Frozen { is_leading: false });
         }
 
         self.withdraw_miner(uid);
         self.tracks.placements.insert(uid, Placement { track, since: self.next_epoch() });
-        inject!(RuleBug::TrackSwitchKeepsWeights, return Ok(()));
+        inject!(Bug::TrackSwitchKeepsWeights, return Ok(()));
         self.clear_marking(uid);
         self.clear_column(uid);
         Ok(())
@@ -59,7 +55,7 @@ impl State {
 
     /// Whether `table` may replace the tracks in force.
     pub(in crate::ledger) fn allows_tracks(&self, table: &Tracks) -> bool {
-        inject!(RuleBug::TrackRevived, return violations(self, &self.parameters, table).is_empty());
+        inject!(Bug::TrackRevived, return violations(self, &self.parameters, table).is_empty());
         !table.is_empty()
             && table.follows(tracks(self))
             && violations(self, &self.parameters, table).is_empty()
@@ -78,7 +74,7 @@ impl State {
 
         for track in before {
             if !self.track(track).is_active() {
-                inject!(RuleBug::TrackRetiredLeads, continue);
+                inject!(Bug::TrackRetiredLeads, continue);
                 self.end_contest(track);
             }
         }

@@ -20,7 +20,7 @@ pub fn weights_in_track(
     score_power: u32,
 ) -> Vec<(u16, u16)> {
     let least = u64::from(least_score).saturating_mul(1_000);
-    inject!(RuleBug::TrackLeastScoreIgnored, least = 0);
+    inject!(Bug::TrackLeastScoreIgnored, least = 0);
     relative_weights(averages.filter(|(_, average)| *average >= least), score_power, u16::MAX)
 }
 
@@ -53,7 +53,7 @@ pub(in crate::ledger) fn divide(
     evaluations: &Evaluations,
 ) -> Result<(u64, Vec<Option<Standings>>), YumaError> {
     let sizes: Vec<u64> = TrackState::active(state).map(|track| track.share().into()).collect();
-    inject!(RuleBug::TrackSharesIgnored, sizes = vec![1; sizes.len()]);
+    inject!(Bug::TrackSharesIgnored, sizes = vec![1; sizes.len()]);
     for share in shares.iter_mut() {
         share.mining = 0;
     }
@@ -80,7 +80,7 @@ pub(in crate::ledger) fn divide(
             share.mining = share.mining.saturating_add(claim);
         }
     }
-    inject!(RuleBug::TrackShareNotBurned, burned = 0);
+    inject!(Bug::TrackShareNotBurned, burned = 0);
     Ok((burned, standings))
 }
 

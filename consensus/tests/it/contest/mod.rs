@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 
 use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::{
-    EpochResult, Executed, ExtensionRefusal, Failure, Outcome, Standings, State, SubmissionStatus,
+    EpochResult, Executed, Failure, Outcome, Refusal, Standings, State, SubmissionStatus,
     admissible, execute,
 };
 use ganglion_types::weights::max_upscale;
@@ -253,6 +253,6 @@ fn percent(part: Rao, whole: Rao) -> u64 {
     (part.get() * 100 + whole.get() / 2) / whole.get()
 }
 
-const fn failed(refusal: ExtensionRefusal) -> Outcome {
+const fn failed(refusal: Refusal) -> Outcome {
     Outcome::Failed(Failure::Extension(refusal))
 }

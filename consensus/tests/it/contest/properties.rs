@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_consensus::ledger::{ResultHeader, admissible, execute};
-use ganglion_types::{ExtensionOp, Item, Manifest, Operation, Role};
+use ganglion_types::{Item, Manifest, Operation, Role};
 
 use super::{Contest, payout};
 use crate::fixture::coldkey;
@@ -20,7 +20,7 @@ fn operation(contest: &Contest, random: &mut Random) -> Item {
         5..=7 => subnet.register(number, Role::Miner, state.head(), state.chain().difficulty),
         8..=10 => {
             let (name, value) = (format!("r{}", byte % 3), vec![byte; usize::from(byte % 4)]);
-            contest.of_hotkey(number, Operation::Extension(ExtensionOp::SetRecord { name, value }))
+            contest.of_hotkey(number, Operation::SetRecord { name, value })
         }
         _ => contest.submit(number, byte),
     }

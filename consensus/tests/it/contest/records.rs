@@ -1,15 +1,15 @@
 //! The records that participants publish in the ledger.
 
-use ganglion_consensus::ledger::{ExtensionRefusal, Outcome, admissible};
-use ganglion_types::{ExtensionOp, Item, Operation, Uid};
+use ganglion_consensus::ledger::{Outcome, Refusal, admissible};
+use ganglion_types::{Item, Operation, Uid};
 
 use super::{A, B, Contest, failed};
 
 /// Operations of hotkey `number` with consecutive nonces.
 pub(super) fn set(contest: &Contest, number: u16, records: &[(&str, &str)]) -> Vec<Item> {
     let item = |(nonce, (name, value)): (u64, &(&str, &str))| {
-        let record = ExtensionOp::SetRecord { name: (*name).into(), value: (*value).into() };
-        contest.subnet.of_hotkey(number, nonce, Operation::Extension(record))
+        let record = Operation::SetRecord { name: (*name).into(), value: (*value).into() };
+        contest.subnet.of_hotkey(number, nonce, record)
     };
     (contest.nonce(number)..).zip(records).map(item).collect()
 }
@@ -24,7 +24,7 @@ fn records_are_bounded_in_number_and_rate() {
     let mut contest =
         Contest::live(2, |manifest| manifest.hyperparameters.extensions.records_per_uid = 2);
     let items = set(&contest, A, &[("b", "1"), ("b", "2"), ("a", "3"), ("c", "4")]);
-    let (rate, limit) = (ExtensionRefusal::RecordRate, ExtensionRefusal::RecordLimit { max: 2 });
+    let (rate, limit) = (Refusal::RecordRate, Refusal::RecordLimit { max: 2 });
     let expected = [Outcome::Applied, failed(rate), Outcome::Applied, failed(limit)];
     assert_eq!(contest.run_with(&[], &items), expected);
     contest.run_with(&[], &set(&contest, A, &[("a", ""), ("c", "5")]));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, OnTrial, Queued, Replaced};
-use ganglion_types::{ExtensionOp, Operation, Uid};
+use ganglion_types::{Operation, Uid};
 
 use super::{A, B, C, Contest, D};
 use crate::relaunch::renewal;
@@ -16,8 +16,8 @@ fn a_successor_keeps_the_leader_the_records_and_the_order_of_the_queue() {
     let mut contest = Contest::of_submissions(4, |manifest| {
         manifest.hyperparameters.extensions.records_per_uid = 1
     });
-    let record = ExtensionOp::SetRecord { name: "name".into(), value: b"Ada".to_vec() };
-    let record = contest.of_hotkey(D, Operation::Extension(record));
+    let record = Operation::SetRecord { name: "name".into(), value: b"Ada".to_vec() };
+    let record = contest.of_hotkey(D, record);
     contest.run_with(&scores, &[contest.submit(A, 1), record]);
     contest.run(10, &scores);
     // The original has a higher uid than its copy.

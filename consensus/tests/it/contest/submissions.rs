@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, Lost, OnTrial, Queued, Replaced};
-use ganglion_consensus::ledger::{ExtensionRefusal, Inadmissible, Outcome, admissible};
-use ganglion_types::{Digest, ExtensionOp, Manifest, Operation, Role, Uid};
+use ganglion_consensus::ledger::{Inadmissible, Outcome, Refusal, admissible};
+use ganglion_types::{Digest, Manifest, Operation, Role, Uid};
 
 use super::{A, B, C, Contest, D, competition, failed, payout};
 
@@ -65,7 +65,7 @@ fn the_leader_and_trials_are_frozen_and_a_changed_record_goes_to_the_back() {
     let mut contest = led_by_a(5, |manifest| competition(manifest).trials = 1);
     contest.enter(&SCORES, &[B, C, D]);
     let outcomes = contest.run_with(&SCORES, &[A, B, C].map(|miner| contest.submit(miner, 9)));
-    let frozen = |is_leading| failed(ExtensionRefusal::Frozen { is_leading });
+    let frozen = |is_leading| failed(Refusal::Frozen { is_leading });
     assert_eq!(outcomes, [frozen(true), frozen(false), Outcome::Applied]);
     assert_eq!(contest.state.queue(), [B, D, C].map(Uid::new));
 }
@@ -192,15 +192,15 @@ fn pruning_takes_unqueued_uids_then_the_newest_entry_and_never_a_contestant() {
 fn a_submission_needs_a_competition_a_miner_a_size_within_the_limit_and_enough_work() {
     let refusal = |contest: &Contest, item| admissible(&contest.state, &item).unwrap_err();
     let live = Contest::live(1, |_| {});
-    let none = Inadmissible::Extension(ExtensionRefusal::NoCompetition);
+    let none = Inadmissible::Extension(Refusal::NoCompetition);
     assert_eq!(refusal(&live, live.submit(A, 1)), none);
 
     let mut contest = Contest::of_submissions(3, |manifest| competition(manifest).work = 4_096);
     let (commitment, size) = (Digest::ZERO, (256 << 20) + 1);
-    let large = Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce: 0 });
+    let large = Operation::Submit { commitment, size, pow_nonce: 0 };
     assert_eq!(refusal(&contest, contest.of_hotkey(A, large)).name(), "submission_size");
     let outcomes = contest.run_with(&[], &[contest.submit(0, 1), contest.submit(A, 1)]);
-    assert_eq!(outcomes, [failed(ExtensionRefusal::NotMiner), Outcome::Applied]);
+    assert_eq!(outcomes, [failed(Refusal::NotMiner), Outcome::Applied]);
     let lazy = contest.subnet.submit(B, 0, 1, 1);
     assert_eq!(refusal(&contest, lazy), Inadmissible::LittleWork { difficulty: 6_400 });
 }

@@ -7,12 +7,10 @@ use ganglion_consensus::internal::{
     TrackState, proposed_tracks, track_results, track_weights, tracks,
 };
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, OnTrial, Replaced};
-use ganglion_consensus::ledger::{
-    ExtensionRefusal, Failure, Outcome, ResultHeader, State, admissible,
-};
+use ganglion_consensus::ledger::{Failure, Outcome, Refusal, ResultHeader, State, admissible};
 use ganglion_types::internal::{Rules, Track, TrackFlags, TrackId, Tracks};
 use ganglion_types::splitmix;
-use ganglion_types::{Canonical as _, Epoch, ExtensionOp, Item, Manifest, Operation, Role, Uid};
+use ganglion_types::{Canonical as _, Epoch, Item, Manifest, Operation, Role, Uid};
 
 use super::{A, B, C, Contest, D, failed, payout};
 use crate::fixture::{coldkey, hotkey, model};
@@ -82,12 +80,12 @@ impl Contest {
     }
 
     pub(super) fn switch(&self, miner: u16, track: &str) -> Item {
-        self.of_hotkey(miner, Operation::Extension(ExtensionOp::SetTrack { track: track.into() }))
+        self.of_hotkey(miner, Operation::SetTrack { track: track.into() })
     }
 
     fn propose_tracks(&self, by: u16, tracks: Tracks) -> Item {
-        let op = ExtensionOp::ReviseTracks { effective: Epoch::GENESIS, tracks };
-        self.subnet.operation(by, self.state.account(&coldkey(by)).nonce, Operation::Extension(op))
+        let op = Operation::ReviseTracks { effective: Epoch::GENESIS, tracks };
+        self.subnet.operation(by, self.state.account(&coldkey(by)).nonce, op)
     }
 
     fn approve_all(&mut self, scores: &[(u16, u64)], revision: u64) {
@@ -184,7 +182,7 @@ fn a_switch_between_commit_and_reveal_carries_nothing_over() {
     let refused = contest.switch(B, "c");
     let outcomes =
         contest.run_with(&scores, &[contest.switch(A, "b"), contest.switch(C, "b"), refused]);
-    assert_eq!(outcomes, [Outcome::Applied, Outcome::Applied, failed(ExtensionRefusal::NoTrack)]);
+    assert_eq!(outcomes, [Outcome::Applied, Outcome::Applied, failed(Refusal::NoTrack)]);
     contest.run(1, &scores);
     let state = &contest.state;
     let mut entries =
@@ -244,7 +242,7 @@ fn only_new_params_restart_a_trial_and_only_on_their_track() {
     let scores = [(A, 500), (B, 520), (C, 500), (D, 520)];
     contest.enter(&scores, &[B, D]);
     contest.run(3, &scores);
-    let frozen = failed(ExtensionRefusal::Frozen { is_leading: false });
+    let frozen = failed(Refusal::Frozen { is_leading: false });
     assert_eq!(contest.run_with(&scores, &[contest.switch(B, "b")]), [frozen]);
 
     let before = contest.trial_epochs(B);
@@ -282,7 +280,7 @@ fn a_retired_track_stays_retired_across_a_relaunch() {
             contest.subnet.register(20, Role::Miner, contest.state.head(), difficulty),
         ],
     );
-    assert_eq!(outcomes[..2], [failed(ExtensionRefusal::NoTrack), Outcome::Failed(Failure::Rules)]);
+    assert_eq!(outcomes[..2], [failed(Refusal::NoTrack), Outcome::Failed(Failure::Rules)]);
     assert_eq!(contest.track_pay(), [300_000, 0]);
 
     let manifest = contest.state.successor(&BTreeSet::new(), 1).unwrap();

@@ -9,8 +9,8 @@ mod votes;
 use ganglion_consensus::ledger::{Outcome, State, admissible, execute};
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::{
-    Body, Digest, Epoch, ExtensionOp, ExternalMember, ExternalRegistry, Hotkey, Hyperparameters,
-    Item, Operation, Rao, RegistryOp, RegistrySource, Signature, Uid,
+    Body, Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Hyperparameters, Item,
+    Operation, Rao, RegistryOp, RegistrySource, Signature, Uid,
 };
 
 use crate::fixture::{Subnet, coldkey, hot, hotkey};
@@ -58,7 +58,7 @@ impl Linked {
 
     fn statement(&self, of: u8, key: u16, revoke: bool, ahead: u64) -> Item {
         let link = LinkOp::new(wallet(of), revoke, Signature::new([9; 64]));
-        self.sign(key, ahead, Operation::Extension(ExtensionOp::Link(link)))
+        self.sign(key, ahead, Operation::Link(link))
     }
 
     fn link(&self, of: u8, key: u16) -> Item {

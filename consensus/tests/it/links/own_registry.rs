@@ -1,6 +1,6 @@
 //! In a subnet that registers its own participants, a link is a second address.
 
-use ganglion_consensus::ledger::{ExtensionRefusal, Failure, Outcome, State, select};
+use ganglion_consensus::ledger::{Failure, Outcome, Refusal, State, select};
 use ganglion_types::link::LINK_EPOCHS;
 
 use super::{Linked, UNBONDING, wallet};
@@ -65,7 +65,7 @@ fn a_hotkey_and_a_key_each_have_one_link() {
     let outcomes = net.close(&[net.link(0, 3), net.link(0, 4), net.link(1, 3), net.link(1, 4)]);
     assert_eq!(outcomes.iter().filter(|outcome| **outcome == Outcome::Applied).count(), 2);
     let is_refused = |outcome: &Outcome| {
-        matches!(outcome, Outcome::Failed(Failure::Extension(ExtensionRefusal::LinkTooSoon { .. })))
+        matches!(outcome, Outcome::Failed(Failure::Extension(Refusal::LinkTooSoon { .. })))
     };
     assert_eq!((outcomes.into_iter().filter(is_refused).count(), net.linked().len()), (2, 2));
     net.wait();

@@ -2,7 +2,7 @@
 
 use ganglion_consensus::ledger::{Outcome, select};
 use ganglion_types::internal::{Declaration, Rules};
-use ganglion_types::{Change, Coldkey, Epoch, ExtensionOp, Hotkey, Item, Operation, Rao, Role};
+use ganglion_types::{Change, Coldkey, Epoch, Hotkey, Item, Operation, Rao, Role};
 
 use super::{Linked, wallet};
 use crate::fixture::{coldkey, hotkey, model};
@@ -10,7 +10,7 @@ use crate::fixture::{coldkey, hotkey, model};
 /// Node keys 0 to 2 act for the first three, with the stakes 100 to 102.
 const CHAIN: [Hotkey; 4] = [wallet(0), wallet(1), wallet(2), wallet(3)];
 const APPROVE: Operation = Operation::Approve { revision: 1 };
-const WITHDRAW: Operation = Operation::Extension(ExtensionOp::Withdraw { revision: 1 });
+const WITHDRAW: Operation = Operation::Withdraw { revision: 1 };
 
 fn revise() -> Operation {
     let change = Change { parameter: Declaration::known("kappa").number, value: 40_000 };
@@ -37,7 +37,7 @@ fn proposed() -> Linked {
 
 impl Linked {
     fn vote(&self, key: u16, operation: Operation) -> Item {
-        let operation = Operation::Extension(ExtensionOp::ByHotkey(Box::new(operation)));
+        let operation = Operation::ByHotkey(Box::new(operation));
         self.subnet.of_hotkey(key, self.nonce(key), operation)
     }
 

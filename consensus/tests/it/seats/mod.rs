@@ -8,8 +8,7 @@ mod rules;
 
 use ganglion_consensus::ledger::{Outcome, State, admissible, execute};
 use ganglion_types::{
-    Body, Change, Epoch, ExtensionOp, Item, Manifest, Operation, Parameter, Rao, RegistryOp, Role,
-    Uid,
+    Body, Change, Epoch, Item, Manifest, Operation, Parameter, Rao, RegistryOp, Role, Uid,
 };
 
 use crate::fixture::{Subnet, coldkey, hot, hotkey};
@@ -48,7 +47,7 @@ impl Net {
             signer: *hotkey(key).as_bytes(),
             nonce: 0,
             valid_until: Epoch::new(self.state.next_epoch().get() + ahead),
-            operation: Operation::Extension(ExtensionOp::Heartbeat),
+            operation: Operation::Heartbeat,
         };
         self.subnet.item(Body::RegistryOp(op), &hot(key))
     }
@@ -76,11 +75,11 @@ impl Net {
     }
 
     fn admit(&self, signer: u16, key: u16) -> Item {
-        self.by(signer, Operation::Extension(ExtensionOp::Admit { hotkey: hotkey(key) }))
+        self.by(signer, Operation::Admit { hotkey: hotkey(key) })
     }
 
     fn restake(&self, key: u16, on: bool) -> Item {
-        self.by(key, Operation::Extension(ExtensionOp::Restake { hotkey: hotkey(key), on }))
+        self.by(key, Operation::Restake { hotkey: hotkey(key), on })
     }
 
     fn serve(&self, key: u16, role: Role) -> Item {

@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_types::internal::{Declaration, Rules};
-use ganglion_types::{
-    Change, Epoch, ExtensionOp, Hyperparameters, Item, Operation, Rao, Role, Uid,
-};
+use ganglion_types::{Change, Epoch, Hyperparameters, Item, Operation, Rao, Role, Uid};
 
 use super::{Net, UNIT};
 use crate::fixture::{coldkey, hotkey};
@@ -34,7 +32,7 @@ impl Net {
     }
 
     fn withdraw(&mut self, signer: u16, revision: u64) -> &'static str {
-        self.refusal(&self.by(signer, Operation::Extension(ExtensionOp::Withdraw { revision })))
+        self.refusal(&self.by(signer, Operation::Withdraw { revision }))
     }
 
     fn rotate(&mut self, from: u16, to: u16) -> &'static str {

@@ -41,7 +41,6 @@ use utoipa::ToSchema;
 
 /// A length of time. It displays as `about 5 minutes (13 epochs)`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Period {
     /// The length in epochs.
     pub epochs: u64,
@@ -53,7 +52,6 @@ pub struct Period {
 
 /// When an undecided entry can expect its verdict. Periods count from the last certified epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Estimate {
     /// `queued`, `starting` (on trial, but no round has counted), `ahead`, `close` (too close to
     /// call) or `behind`. Later releases may add values.
@@ -75,7 +73,6 @@ pub struct Estimate {
 
 /// The time from submitting to leading, if the queue is empty and each round takes one epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct WinTime {
     /// For a small entry that is far better than the leader.
     pub clear: Period,

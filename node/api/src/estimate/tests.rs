@@ -8,9 +8,9 @@ use ganglion_consensus::ledger::{State, Submission, SubmissionStatus, execute};
 use ganglion_types::internal::Rules;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{
-    Body, Coldkey, Competition, CutId, Digest, ExtensionOp, GenesisParticipant, Hotkey,
-    Hyperparameters, Item, Manifest, Operation, PayoutRules, Phases, Rao, RegistryOp, Role, Sheet,
-    TaskSpec, Uid, WeightCommit, WeightReveal, seed,
+    Body, Coldkey, Competition, CutId, Digest, GenesisParticipant, Hotkey, Hyperparameters, Item,
+    Manifest, Operation, PayoutRules, Phases, Rao, RegistryOp, Role, Sheet, TaskSpec, Uid,
+    WeightCommit, WeightReveal, seed,
 };
 
 use super::projection::{Duel, millionths};
@@ -91,12 +91,12 @@ impl Subnet {
         for uid in miners {
             let miner = self.state.participant(*uid).unwrap();
             let commitment = Digest::new(*miner.hotkey.as_bytes());
-            let submit = ExtensionOp::Submit { commitment, size: 1, pow_nonce: 0 };
+            let submit = Operation::Submit { commitment, size: 1, pow_nonce: 0 };
             let op = RegistryOp {
                 signer: *miner.hotkey.as_bytes(),
                 nonce: miner.nonce,
                 valid_until: self.state.next_epoch(),
-                operation: Operation::Extension(submit),
+                operation: submit,
             };
             self.pending.push(Item::unsigned(*self.state.subnet(), Body::RegistryOp(op)));
         }

@@ -8,12 +8,6 @@ mod tests;
 
 pub use code::Code;
 
-/// Deprecated aliases that keep the names of release 0.1.0 available.
-pub mod deprecated {
-    #[allow(deprecated, reason = "released names")]
-    pub use crate::compat::{Curable, Told};
-}
-
 /// The category of an error's cause, which determines the process exit code; see [`crate::exit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {

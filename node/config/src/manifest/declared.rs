@@ -25,21 +25,6 @@ pub(super) const fn named(name: &str) -> Field {
     field_of(Declaration::known(name))
 }
 
-/// Returns the fields of the first `N` parameters of a table, for use in constants.
-pub(super) const fn first<const N: usize>(table: &str) -> [Field; N] {
-    let mut fields = [field_of(&DECLARATIONS[0]); N];
-    let mut next = 0;
-    let mut found = 0;
-    while found < N {
-        if DECLARATIONS[next].table.eq_ignore_ascii_case(table) {
-            fields[found] = field_of(&DECLARATIONS[next]);
-            found += 1;
-        }
-        next += 1;
-    }
-    fields
-}
-
 /// Returns the parameters that have a key in `table`. The four shares of `[payout]` are excluded,
 /// because the file has them as one list.
 pub fn declared_in(table: &str) -> impl Iterator<Item = &'static Declaration> {

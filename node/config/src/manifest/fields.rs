@@ -4,7 +4,7 @@
 
 use ganglion_base::document::Field;
 
-use super::declared::{first, named};
+use super::declared::named;
 
 macro_rules! field {
     ($key:literal, $unit:literal, $bounds:literal, $default:literal, $about:literal, $origin:literal) => {
@@ -63,10 +63,7 @@ pub(super) const PARENT: Field = field!(
 );
 
 /// Top-level fields.
-pub const TOP: [Field; 6] = [NAME, SALT, GENESIS_TIME, EPOCH_LENGTH, OWNER, PARENT];
-
-/// Fields of `[phases]`.
-pub const PHASES: [Field; 8] = first("phases");
+pub const TOP: &[Field] = &[NAME, SALT, GENESIS_TIME, EPOCH_LENGTH, OWNER, PARENT];
 
 pub(super) const TYPE: Field = field!(
     "type",
@@ -151,13 +148,10 @@ pub const TASK_PARAMS: Field = field!(
 );
 
 /// Required fields of `[task]`.
-pub const TASK: [Field; 6] = [TYPE, SCORER, BATCH_SIZE, ALPHA, SCORE_POWER, EQUAL_ANSWERS_EXPECTED];
+pub const TASK: &[Field] = &[TYPE, SCORER, BATCH_SIZE, ALPHA, SCORE_POWER, EQUAL_ANSWERS_EXPECTED];
 
 /// The optional field of `[hyperparameters]`.
 pub const LIQUID_ALPHA_CONSENSUS_MODE: Field = named("liquid_alpha_consensus_mode");
-
-/// Required fields of `[hyperparameters]`.
-pub const HYPERPARAMETERS: [Field; 30] = first("hyperparameters");
 
 pub(super) const REGISTRY_SOURCE: Field = field!(
     "source",
@@ -205,11 +199,8 @@ pub const REGISTRY_MAX_UIDS: Field = field!(
 );
 
 /// Required fields of `[registry]`.
-pub const REGISTRY: [Field; 4] =
-    [REGISTRY_SOURCE, REGISTRY_GENESIS, REGISTRY_NETUID, REGISTRY_EVERY];
-
-/// Fields of the optional table `[marking]`, all optional.
-pub const MARKING: [Field; 7] = first("marking");
+pub const REGISTRY: &[Field] =
+    &[REGISTRY_SOURCE, REGISTRY_GENESIS, REGISTRY_NETUID, REGISTRY_EVERY];
 
 pub(super) const HOTKEY: Field = field!(
     "hotkey",
@@ -245,7 +236,7 @@ pub(super) const SEED_TAIL: Field = field!(
 );
 
 /// Fields of `[[validator]]`; a `[[miner]]` has the first two.
-pub const PARTICIPANT: [Field; 4] = [HOTKEY, COLDKEY, STAKE, SEED_TAIL];
+pub const PARTICIPANT: &[Field] = &[HOTKEY, COLDKEY, STAKE, SEED_TAIL];
 
 pub(super) const BALANCE: Field = field!(
     "balance",
@@ -257,4 +248,4 @@ pub(super) const BALANCE: Field = field!(
 );
 
 /// Fields of `[[account]]`.
-pub const ACCOUNT: [Field; 2] = [COLDKEY, BALANCE];
+pub const ACCOUNT: &[Field] = &[COLDKEY, BALANCE];

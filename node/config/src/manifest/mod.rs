@@ -93,15 +93,6 @@ pub fn load(path: &Path) -> Result<Manifest, ManifestError> {
     Ok(parse(&path.display().to_string(), &text)?)
 }
 
-/// Reads a file of `[[validator]]`, `[[miner]]` and `[[account]]` tables.
-///
-/// # Errors
-/// If the file is unreadable or invalid. The error lists every problem.
-pub fn load_genesis(path: &Path) -> Result<Genesis, ManifestError> {
-    let text = files::read_text(path, BYTES_MAX)?;
-    Ok(parse_genesis(&path.display().to_string(), &text)?)
-}
-
 #[cfg(test)]
 mod tests {
     use ed25519_dalek::SigningKey;

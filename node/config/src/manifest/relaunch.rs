@@ -40,8 +40,10 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Successi
     if table.is_absent() {
         return None;
     }
-    let mut all = Succession::default();
-    all.subnet = SubnetId::new(table.require(notes, &SUBNET, take::bytes).unwrap_or_default());
+    let mut all = Succession {
+        subnet: SubnetId::new(table.require(notes, &SUBNET, take::bytes).unwrap_or_default()),
+        ..Succession::default()
+    };
     let epoch = table.require(notes, &EPOCH, take::number("epochs", 0, EPOCH_MAX));
     all.epoch = Epoch::new(epoch.unwrap_or_default());
     all.age = table.require(notes, &AGE, take::number("epochs", 0, EPOCH_MAX)).unwrap_or_default();

@@ -68,7 +68,7 @@ pub fn render(manifest: &Manifest) -> String {
     if genesis.participants.is_empty() {
         comment(&mut text, "");
         comment(&mut text, "[[validator]]");
-        for field in fields::PARTICIPANT {
+        for field in fields::PARTICIPANT.iter().copied() {
             comment(&mut text, &format!("{} = ...  ({}) {}", field.key, field.unit, field.about));
         }
         comment(&mut text, "");

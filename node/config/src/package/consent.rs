@@ -18,7 +18,6 @@ const DIGESTS_MAX: usize = 256;
 
 /// The scope of a consent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Consent {
     /// One package.
     Package(Digest),

@@ -23,7 +23,6 @@ pub fn saved_archive(home: &Path, digest: &Digest) -> PathBuf {
 
 /// A failure to read a project or the consent file.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum PackageError {
     /// A file cannot be read or written.
     #[error(transparent)]

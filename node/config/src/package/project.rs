@@ -44,7 +44,6 @@ const EXCLUDE: Field = field("exclude", "a list of patterns", "such as [\"tests\
 /// The contents of `ganglion.toml`. Paths are relative and stay inside the package. A command that
 /// is not set is empty. In a package from the network, every text is untrusted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Project {
     /// A description of the subnet's purpose.
     pub description: Option<String>,
@@ -61,16 +60,12 @@ pub struct Project {
     /// A requirements file for pip.
     pub requirements: Option<String>,
     /// The required Python version.
-    #[doc(hidden)]
     pub python: Option<PythonVersion>,
     /// Whether the package declares that it runs confined.
-    #[doc(hidden)]
     pub confined: bool,
     /// The packed stand-in for the test set that each validator brings.
-    #[doc(hidden)]
     pub public_data: Option<String>,
     /// The id of the only test set that validators may use.
-    #[doc(hidden)]
     pub test_data_id: Option<String>,
     pub(super) include: Vec<String>,
     pub(super) exclude: Vec<String>,

@@ -17,7 +17,6 @@ const SKIPPED: [&str; 2] = ["node_modules", "testnet"];
 
 /// The files of a project, as paths relative to it, sorted.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Selection {
     /// The files to package.
     pub files: Vec<String>,
@@ -75,7 +74,6 @@ impl Project {
 
     /// Lists the files that [`select`](Self::select) would, without judging them. This is for a
     /// package that was received, which a newer rule for credentials must not affect.
-    #[doc(hidden)]
     #[must_use]
     pub fn list(&self, dir: &Path) -> Option<Vec<String>> {
         let filter = self.lenient_filter(dir)?;
@@ -107,7 +105,6 @@ impl Project {
 
     /// Lists what a local run of the project depends on, even while it cannot be packed: the files
     /// that would be, and the modules of unpacked miners. Returns `None` above `entries_max`.
-    #[doc(hidden)]
     #[must_use]
     pub fn sources(&self, dir: &Path, entries_max: usize) -> Option<Vec<String>> {
         let filter = self.lenient_filter(dir)?;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ganglion_types::Hotkey;
 
 use super::resolve::{Resolver, Violation, number};
-use super::table::{Setting, setting};
+use super::table::{Setting, ValueKind, setting};
 
 pub(super) const ANCHOR: Setting = setting!(
     "anchor",
@@ -29,7 +29,8 @@ pub(super) const ANCHOR_RPC: Setting = setting!(
     "RPC endpoint of the anchor chain. Use http:// and ws:// only for an endpoint on this \
      machine: unencrypted traffic to other hosts can be read and altered, and the node logs a \
      warning."
-);
+)
+.of_kind(ValueKind::Url);
 pub(super) const ANCHOR_GENESIS: Setting = setting!(
     "anchor_genesis",
     "GANGLION_ANCHOR_GENESIS",
@@ -86,7 +87,8 @@ pub(super) const ANCHOR_KEY_FILE: Setting = setting!(
     "File with the secp256k1 key that pays the fees, as 64 hexadecimal digits. If unset, the \
      node reads anchors but does not publish any. Fund the account only with what anchoring \
      needs."
-);
+)
+.of_kind(ValueKind::Path);
 pub(super) const ANCHOR_FROM_BLOCK: Setting = setting!(
     "anchor_from_block",
     "GANGLION_ANCHOR_FROM_BLOCK",
@@ -180,7 +182,6 @@ pub struct AnchorConfig {
 
 /// Limits on the fees of anchors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct AnchorFees {
     /// Lowest tip on an EVM chain, in wei per unit of gas.
     pub tip_floor: u128,

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use ganglion_types::extensions::is_record_name;
 
 use super::resolve::Resolver;
-use super::table::{Setting, setting};
+use super::table::{Setting, ValueKind, setting};
 
 pub(super) const RUNNER_COMMAND: Setting = setting!(
     "runner_command",
@@ -16,7 +16,8 @@ pub(super) const RUNNER_COMMAND: Setting = setting!(
     "",
     "In a competition, the worker that loads a submission. Validators and nodes that host the leader \
      need it. It runs in a sandbox (docs/spec/sandbox.md)."
-);
+)
+.of_kind(ValueKind::Command);
 pub(super) const RUNNER_PATHS: Setting = setting!(
     "runner_paths",
     "GANGLION_RUNNER_PATHS",
@@ -36,7 +37,8 @@ pub(super) const SANDBOX_COMMAND: Setting = setting!(
     "",
     "Your own sandbox, instead of bubblewrap. The runner's command is appended to it. It must isolate \
      the runner and limit its memory, processes and scratch space."
-);
+)
+.of_kind(ValueKind::Command);
 pub(super) const HOST_LEADER: Setting = setting!(
     "host_leader",
     "GANGLION_HOST_LEADER",
@@ -80,7 +82,6 @@ pub(super) const SUBMISSION_QUOTA: Setting = setting!(
 
 /// The competition settings. Field names match the keys in `node.toml`. An unset command is empty.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 #[allow(missing_docs, reason = "the settings table describes them")]
 pub struct CompetitionSettings {
     pub runner_command: Vec<String>,

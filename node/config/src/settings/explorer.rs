@@ -54,7 +54,6 @@ const DOWNLOAD_RATE_MIN: u64 = 1 << 20;
 
 /// How the explorer is published.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Explorer {
     /// The setting `explorer`.
     pub listen: Option<SocketAddr>,

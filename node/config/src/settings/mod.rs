@@ -4,12 +4,13 @@
 //! [`Config::shown`] records each value's source for `ganglion config show`.
 
 pub(crate) mod anchor;
+mod args;
 pub(crate) mod bootnodes;
 mod competition;
 pub(crate) mod edit;
 mod explorer;
-pub(crate) mod extra_args;
 pub(crate) mod history;
+pub(crate) mod host_args;
 pub(crate) mod metrics;
 pub(crate) mod node_flag;
 pub(crate) mod package;
@@ -20,7 +21,6 @@ pub(crate) mod remote;
 mod resolve;
 mod serving;
 mod table;
-mod value_kind;
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -30,9 +30,9 @@ pub use anchor::{
     AnchorBackend, AnchorConfig, AnchorFees, EvmConfig, SubstrateConfig, SubstratePlace,
 };
 pub use anchor::{contract, genesis};
+pub use args::ConfigArgs;
 pub use competition::CompetitionSettings;
 pub use explorer::Explorer;
-pub use extra_args::ExtraConfigArgs;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
 pub use ganglion_p2p::{Nat, Relay};
@@ -40,16 +40,12 @@ use ganglion_persist::snapshots::Checkpoint;
 use ganglion_types::Role;
 pub use history::History;
 pub use relaunched::Relaunched;
+pub use resolve::resolve;
 pub use resolve::split_words;
-pub use resolve::{resolve, resolve_with};
 pub use serving::{Conduct, Serving};
-pub use table::{ConfigArgs, SETTINGS, Setting, all_settings, render};
+pub use table::{SETTINGS, Setting, render};
 
 use crate::keys::PasswordSource;
-
-/// Former name of [`ExtraConfigArgs`].
-#[deprecated(note = "renamed to `ExtraConfigArgs`")]
-pub type CompetitionArgs = ExtraConfigArgs;
 
 /// Name of the settings file in the data directory.
 pub const FILE_NAME: &str = "node.toml";
@@ -214,7 +210,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns every setting with its source, in the order of [`all_settings`].
+    /// Returns every setting with its source, in the order of [`SETTINGS`].
     #[must_use]
     pub fn shown(&self) -> &[Shown] {
         &self.shown
@@ -344,9 +340,8 @@ mod tests {
     fn every_setting_with_a_flag_is_shown_with_that_flag() {
         use clap::Args as _;
         let command = ConfigArgs::augment_args(clap::Command::new("test"));
-        let command = ExtraConfigArgs::augment_args(command);
         let flags: Vec<_> = command.get_arguments().filter_map(clap::Arg::get_long).collect();
-        for key in all_settings().iter().map(|setting| setting.field.key) {
+        for key in SETTINGS.iter().map(|setting| setting.field.key) {
             let has_flag =
                 !key.starts_with("anchor") && !["registry_rpc", "testnet"].contains(&key);
             assert_eq!(flags.contains(&flag_name(key).as_str()), has_flag, "{key}");

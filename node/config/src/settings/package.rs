@@ -6,7 +6,7 @@ use ganglion_types::Role;
 
 use super::resolve::{CONFLICT_HINT, Resolver, Violation, precedence};
 use super::serving::WORKER_URL;
-use super::table::{Setting, WORKER, WORKER_COMMAND, setting};
+use super::table::{Setting, ValueKind, WORKER, WORKER_COMMAND, setting};
 use super::{Config, Worker};
 
 pub(super) const PACKAGE_WORKER: Setting = setting!(
@@ -74,7 +74,8 @@ pub(super) const TEST_DATA: Setting = setting!(
     "",
     "A validator's private test set, which only the scorer in force may read, as `ctx.data`. Every \
      package is then confined, where that is possible. Restart the node after changing the files."
-);
+)
+.of_kind(ValueKind::Path);
 
 /// How the operator wants packages run.
 #[derive(Clone, Debug, Default)]

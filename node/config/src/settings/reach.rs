@@ -49,7 +49,7 @@ pub(super) fn relay(text: &str) -> Result<Relay, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::settings::all_settings;
+    use crate::settings::SETTINGS;
 
     /// The documented values are all accepted, and include the default.
     #[test]
@@ -58,7 +58,7 @@ mod tests {
             ("nat", (|text| nat(text).is_ok()) as fn(&str) -> bool),
             ("relay", |text| relay(text).is_ok()),
         ] {
-            let setting = all_settings().iter().find(|setting| setting.field.key == key).unwrap();
+            let setting = SETTINGS.iter().find(|setting| setting.field.key == key).unwrap();
             let words = setting.field.bounds.replace(" or ", ", ");
             assert_eq!(words.split(", ").filter(|word| takes(word)).count(), 3, "{words}");
             assert!(takes(setting.field.default.trim_matches('"')));

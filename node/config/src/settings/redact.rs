@@ -2,14 +2,14 @@
 
 use ganglion_base::{files, text};
 
-use super::value_kind::ValueKind;
+use super::table::ValueKind;
 use super::{Setting, split_words};
 
 impl Setting {
     /// Redacts credentials in the URLs and commands among this setting's `values`.
     #[must_use]
     pub fn redact(&self, values: &[String]) -> Vec<String> {
-        match self.kind() {
+        match self.kind {
             ValueKind::Command => command(values),
             ValueKind::Url => values.iter().map(|url| text::redact_url(url)).collect(),
             ValueKind::Path | ValueKind::Text => {

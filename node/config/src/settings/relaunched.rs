@@ -21,7 +21,6 @@ const PEERS_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
 
 /// The record of a node's last move to a successor subnet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Relaunched {
     /// Time of the move, in Unix milliseconds.
     pub at_ms: u64,

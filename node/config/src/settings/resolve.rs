@@ -11,10 +11,11 @@ use multiaddr::{Multiaddr, Protocol};
 use toml_edit::Item;
 
 use super::anchor::socket_url;
-use super::extra_args::ExtraConfigArgs;
 use super::serving::{WORKER_REFERENCES, WORKER_URL, reference};
 use super::table::*;
-use super::{Address, Config, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach};
+use super::{
+    Address, Config, ConfigArgs, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach,
+};
 use crate::home::Home;
 use crate::keys::{KeyKind, PasswordSource, Prompt};
 use crate::paths;
@@ -65,21 +66,8 @@ pub fn resolve(
     home: &Home,
     env: &dyn Fn(&str) -> Option<String>,
 ) -> Result<Config, ConfigError> {
-    resolve_with(args, &ExtraConfigArgs::default(), home, env)
-}
-
-/// Like [`resolve()`], with the additional flags of [`ExtraConfigArgs`].
-///
-/// # Errors
-/// As [`resolve()`].
-pub fn resolve_with(
-    args: &ConfigArgs,
-    extra: &ExtraConfigArgs,
-    home: &Home,
-    env: &dyn Fn(&str) -> Option<String>,
-) -> Result<Config, ConfigError> {
     let data_dir = args.data_dir(home)?;
-    let mut r = Resolver::new(args, extra, env, &data_dir)?;
+    let mut r = Resolver::new(args, env, &data_dir)?;
     let manifest = r.file(&MANIFEST);
     let hotkey = r.key(&HOTKEY, home);
     let password = r.file(&PASSWORD_FILE).map(PasswordSource::File);
@@ -176,7 +164,6 @@ type FileValues = Vec<(&'static str, usize, Vec<String>)>;
 
 pub(super) struct Resolver<'a> {
     args: &'a ConfigArgs,
-    extra_args: &'a ExtraConfigArgs,
     env: &'a dyn Fn(&str) -> Option<String>,
     pub(super) data_dir: &'a Path,
     file: FileValues,
@@ -187,7 +174,6 @@ pub(super) struct Resolver<'a> {
 impl<'a> Resolver<'a> {
     pub(super) fn new(
         args: &'a ConfigArgs,
-        extra_args: &'a ExtraConfigArgs,
         env: &'a dyn Fn(&str) -> Option<String>,
         data_dir: &'a Path,
     ) -> Result<Self, ConfigError> {
@@ -197,7 +183,7 @@ impl<'a> Resolver<'a> {
             Err(FileError::Missing { .. }) => (Vec::new(), Vec::new()),
             Err(error) => return Err(error.into()),
         };
-        Ok(Self { args, extra_args, env, data_dir, file, problems, shown: Vec::new() })
+        Ok(Self { args, env, data_dir, file, problems, shown: Vec::new() })
     }
 
     /// Returns each setting's value and source, or every problem that was found.
@@ -212,7 +198,7 @@ impl<'a> Resolver<'a> {
     /// [`Config::shown`].
     pub(super) fn texts(&mut self, setting: &Setting) -> (Vec<String>, Source) {
         let key = setting.field.key;
-        let flag = [self.args.given(key), self.extra_args.given(key)].concat();
+        let flag = self.args.given(key);
         let env = (self.env)(setting.env).filter(|value| !value.is_empty());
         let file = self.file.iter().find(|(name, ..)| *name == key);
 
@@ -460,7 +446,7 @@ fn read_file(path: &Path, text: &str) -> (FileValues, Vec<(String, Option<String
     };
     let mut root = Section::root(&document);
     let mut values = Vec::new();
-    for setting in all_settings() {
+    for setting in SETTINGS {
         let many = setting.many || setting.is_command();
         let texts = root.read(&mut notes, &setting.field, |found| texts_of(found, many));
         if let Some(texts) = texts {

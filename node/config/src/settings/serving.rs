@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::explorer::Explorer;
 use super::history::History;
 use super::resolve::{Resolver, Violation, number, time};
-use super::table::{Setting, setting};
+use super::table::{Setting, ValueKind, setting};
 
 pub(super) const WORKER_URL: Setting = setting!(
     "worker_url",
@@ -22,7 +22,8 @@ pub(super) const WORKER_URL: Setting = setting!(
     "A running server to use as the worker: a miner's model, or the reference model of a validator's \
      scorer. For chat and embeddings it must be OpenAI-compatible; for other tasks each input is \
      posted to the URL, and the response is the output."
-);
+)
+.of_kind(ValueKind::Url);
 pub(super) const WORKER_REFERENCES: Setting = setting!(
     "worker_references",
     "GANGLION_WORKER_REFERENCES",
@@ -41,7 +42,8 @@ pub(super) const WORKER_API_KEY_FILE: Setting = setting!(
     "a readable file",
     "",
     "File whose first line is the API key of the server at worker_url."
-);
+)
+.of_kind(ValueKind::Path);
 pub(super) const WORKER_MODEL: Setting = setting!(
     "worker_model",
     "GANGLION_WORKER_MODEL",
@@ -140,7 +142,8 @@ pub(super) const AUDIT_GATEWAYS: Setting = setting!(
     "[]",
     "Gateways through which a validator also sends its probes. Run them yourself, under unregistered \
      hotkeys and at other addresses, so that miners take their calls for users'."
-);
+)
+.of_kind(ValueKind::Url);
 pub(super) const AUDIT_CALLS: Setting = setting!(
     "audit_calls",
     "GANGLION_AUDIT_CALLS",
@@ -162,7 +165,8 @@ pub(super) const AUDIT_TOKEN_FILE: Setting = setting!(
     "File with a secret that a validator shares with its audit gateways. With this secret, the \
      validator can choose the miner that a probe goes to, and read a sample of the gateway's \
      calls."
-);
+)
+.of_kind(ValueKind::Path);
 
 /// How a miner serves users' calls. Dishonest behaviour is available only in testnets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

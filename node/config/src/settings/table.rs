@@ -1,12 +1,8 @@
-//! Defines the general settings and their flags, lists all settings, and renders `node.toml`.
-
-use std::path::PathBuf;
-use std::sync::LazyLock;
+//! Defines the general settings, lists all settings, and renders `node.toml`.
 
 use ganglion_base::document::{Field, comment};
 
 use super::{anchor, competition, explorer, history, metrics, package, serving};
-use crate::home::Home;
 
 /// The definition of one setting.
 #[derive(Clone, Copy, Debug)]
@@ -18,6 +14,37 @@ pub struct Setting {
     /// Whether the setting is a list. In an environment variable, its values are separated by
     /// commas.
     pub many: bool,
+    pub(super) kind: ValueKind,
+}
+
+/// What a setting's value is, which decides how it is parsed and redacted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ValueKind {
+    /// The path of a file or directory.
+    Path,
+    /// A command, given as one line or as a list of words. Its arguments may be secrets.
+    Command,
+    /// Each value is one URL, which may have credentials.
+    Url,
+    /// Anything else. It may contain URLs.
+    Text,
+}
+
+impl Setting {
+    pub(super) const fn of_kind(self, kind: ValueKind) -> Self {
+        Self { kind, ..self }
+    }
+
+    /// Returns whether the setting's value is always a path.
+    #[must_use]
+    pub fn is_path(&self) -> bool {
+        self.kind == ValueKind::Path
+    }
+
+    /// Returns whether the setting's value is a command, given as one line or as a list of words.
+    pub(super) fn is_command(&self) -> bool {
+        self.kind == ValueKind::Command
+    }
 }
 
 macro_rules! setting {
@@ -33,6 +60,7 @@ macro_rules! setting {
             },
             env: $env,
             many: $many,
+            kind: $crate::settings::table::ValueKind::Text,
         }
     };
 }
@@ -46,7 +74,8 @@ pub(super) const MANIFEST: Setting = setting!(
     "a readable file",
     "\"subnet.toml\"",
     "The subnet's manifest."
-);
+)
+.of_kind(ValueKind::Path);
 pub(super) const HOTKEY: Setting = setting!(
     "hotkey",
     "GANGLION_HOTKEY",
@@ -65,7 +94,8 @@ pub(super) const PASSWORD_FILE: Setting = setting!(
     "",
     "File whose first line is the hotkey's password. If unset and the key is encrypted, the \
      node prompts on the terminal, if there is one."
-);
+)
+.of_kind(ValueKind::Path);
 pub(super) const LISTEN: Setting = setting!(
     "listen",
     "GANGLION_LISTEN",
@@ -163,7 +193,8 @@ pub(super) const WORKER_COMMAND: Setting = setting!(
     "",
     "Program to run as the worker instead of a built-in one. It exchanges line-delimited \
      JSON-RPC on standard input and output (docs/spec/worker.md)."
-);
+)
+.of_kind(ValueKind::Command);
 pub(super) const WORKER_STARTUP_TIMEOUT: Setting = setting!(
     "worker_startup_timeout",
     "GANGLION_WORKER_STARTUP_TIMEOUT",
@@ -238,40 +269,11 @@ pub(super) const REGISTRY_RPC: Setting = setting!(
     "RPC endpoint of the chain that registers the subnet's participants, if the manifest names \
      one. A committee member reports the registry it reads there; if unset, the node relies on \
      other members' reports."
-);
+)
+.of_kind(ValueKind::Url);
 
 /// Every setting, in the order of `node.toml`.
-#[must_use]
-pub fn all_settings() -> &'static [Setting] {
-    static ALL: LazyLock<Vec<Setting>> = LazyLock::new(|| {
-        let mut all = Vec::from(SETTINGS);
-        for (previous, setting) in LATER_SETTINGS {
-            let at = all.iter().position(|other| other.field.key == previous.field.key);
-            all.insert(at.map_or(all.len(), |at| at + 1), setting);
-        }
-        all
-    });
-    &ALL
-}
-
-/// The settings that [`SETTINGS`] lacks, each after the one that precedes it in `node.toml`.
-const LATER_SETTINGS: [(Setting, Setting); 11] = [
-    (WORKER, super::remote::WORKER_HOST),
-    (serving::WORKER_URL, serving::WORKER_REFERENCES),
-    (package::PACKAGE_PATHS, package::PACKAGE_ENV),
-    (package::PACKAGE_ENV, package::TRIAL_ROUNDS),
-    (package::TRIAL_ROUNDS, package::TEST_DATA),
-    (competition::HOST_LEADER, competition::HOST_TRACK),
-    (competition::HOST_TRACK, competition::OFFER_LEADER),
-    (explorer::EXPLORER_PLAYGROUND, explorer::DOWNLOAD_RATE),
-    (history::REQUIRE_CHECKPOINT, history::WAIT_IF_EMPTY),
-    (history::WAIT_IF_EMPTY, history::TESTNET),
-    (anchor::ANCHOR_DAILY_BUDGET, anchor::ANCHOR_PUBLISHERS),
-];
-
-/// The settings of release 0.4.0. An array's length is part of its type, so later settings are only
-/// in [`all_settings`].
-pub const SETTINGS: [Setting; 65] = [
+pub const SETTINGS: &[Setting] = &[
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -285,19 +287,26 @@ pub const SETTINGS: [Setting; 65] = [
     LOG_LEVEL,
     LOG_FORMAT,
     WORKER,
+    super::remote::WORKER_HOST,
     WORKER_COMMAND,
     WORKER_STARTUP_TIMEOUT,
     serving::WORKER_URL,
+    serving::WORKER_REFERENCES,
     serving::WORKER_API_KEY_FILE,
     serving::WORKER_MODEL,
     serving::WORKER_CONCURRENCY,
     package::PACKAGE_WORKER,
     package::CONFINE_PACKAGES,
     package::PACKAGE_PATHS,
+    package::PACKAGE_ENV,
+    package::TRIAL_ROUNDS,
+    package::TEST_DATA,
     competition::RUNNER_COMMAND,
     competition::RUNNER_PATHS,
     competition::SANDBOX_COMMAND,
     competition::HOST_LEADER,
+    competition::HOST_TRACK,
+    competition::OFFER_LEADER,
     competition::SUBMISSION_QUOTA,
     serving::CALL_TIME_LIMIT,
     serving::GATEWAY,
@@ -312,12 +321,15 @@ pub const SETTINGS: [Setting; 65] = [
     explorer::EXPLORER,
     explorer::EXPLORER_HOSTS,
     explorer::EXPLORER_PLAYGROUND,
+    explorer::DOWNLOAD_RATE,
     MAX_CONNECTIONS,
     metrics::METRICS,
     METRICS_UIDS,
     CHECKPOINT,
     history::PRUNE_LOG,
     history::REQUIRE_CHECKPOINT,
+    history::WAIT_IF_EMPTY,
+    history::TESTNET,
     ARCHIVE,
     history::HISTORY_EPOCHS,
     SNAPSHOT_EVERY,
@@ -337,176 +349,8 @@ pub const SETTINGS: [Setting; 65] = [
     anchor::ANCHOR_TAKEOVER,
     anchor::ANCHOR_TIP_FLOOR,
     anchor::ANCHOR_DAILY_BUDGET,
+    anchor::ANCHOR_PUBLISHERS,
 ];
-
-/// Settings from flags. `None` and empty lists were not given.
-#[derive(Clone, Debug, Default, clap::Args)]
-pub struct ConfigArgs {
-    /// Name of the node; its data is stored in HOME/nodes/NAME
-    #[arg(long = "node", value_name = "NAME", default_value = "default", env = "GANGLION_NODE")]
-    pub node: String,
-    /// Data directory of the node, instead of HOME/nodes/NAME
-    #[arg(long, value_name = "DIR", env = "GANGLION_DATA_DIR")]
-    pub data_dir: Option<PathBuf>,
-    /// The subnet's manifest [default: subnet.toml in the data directory]
-    #[arg(long, value_name = "FILE", help_heading = "Settings")]
-    pub manifest: Option<String>,
-    /// Name of the hotkey, or path of its file [default: default]
-    #[arg(long, value_name = "NAME", help_heading = "Settings")]
-    pub hotkey: Option<String>,
-    /// File with the hotkey's password in its first line
-    #[arg(long, value_name = "FILE", help_heading = "Settings")]
-    pub password_file: Option<String>,
-    /// Multiaddr to listen on; may be repeated [default: /ip4/127.0.0.1/tcp/7800]
-    #[arg(long, value_name = "ADDR", help_heading = "Settings")]
-    pub listen: Vec<String>,
-    /// Multiaddr to advertise to peers; may be repeated
-    #[arg(long, value_name = "ADDR", help_heading = "Settings")]
-    pub external: Vec<String>,
-    /// Whether peers can dial this node: auto, behind or none [default: auto]
-    #[arg(long, value_name = "WORD", help_heading = "Settings")]
-    pub nat: Option<String>,
-    /// Whether to relay connections for peers behind NAT: auto, on or off [default: auto]
-    #[arg(long, value_name = "WORD", help_heading = "Settings")]
-    pub relay: Option<String>,
-    /// Multiaddr with /p2p/PEER of a bootstrap node; may be repeated
-    #[arg(long = "bootnode", value_name = "ADDR", help_heading = "Settings")]
-    pub bootnodes: Vec<String>,
-    /// Where to serve the HTTP API and /metrics [default: 127.0.0.1:7880]
-    #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
-    pub api: Option<String>,
-    /// Log filter, such as `debug` or `ganglion_p2p=trace` [default: info]
-    #[arg(long, value_name = "FILTER", help_heading = "Settings")]
-    pub log_level: Option<String>,
-    /// Log format: pretty or json [default: pretty]
-    #[arg(long, value_name = "FORMAT", help_heading = "Settings")]
-    pub log_format: Option<String>,
-    /// Built-in worker [default: auto]
-    #[arg(long, value_name = "NAME", help_heading = "Settings", conflicts_with = "worker_command")]
-    pub worker: Option<String>,
-    /// Program to run as the worker, such as 'python3 miner.py'
-    #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
-    pub worker_command: Option<String>,
-    /// How long the worker may take to load its model [default: 15m]
-    #[arg(long, value_name = "TIME", help_heading = "Settings")]
-    pub worker_startup_timeout: Option<String>,
-    /// A running model server to use as the worker, such as `http://127.0.0.1:8080`
-    #[arg(long, value_name = "URL", help_heading = "Settings")]
-    pub worker_url: Option<String>,
-    /// File with that server's API key
-    #[arg(long, value_name = "FILE", help_heading = "Settings")]
-    pub worker_api_key_file: Option<String>,
-    /// The model to request from that server [default: the subnet's, or its only one]
-    #[arg(long, value_name = "NAME", help_heading = "Settings")]
-    pub worker_model: Option<String>,
-    /// Requests that this server works on at once [default: auto]
-    #[arg(long, value_name = "COUNT", help_heading = "Settings")]
-    pub worker_concurrency: Option<String>,
-    /// Longest time for a user's call [default: 10m]
-    #[arg(long, value_name = "TIME", help_heading = "Settings")]
-    pub call_time_limit: Option<String>,
-    /// Where to serve only the OpenAI routes, for exposure to others
-    #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
-    pub gateway: Option<String>,
-    /// How long a call waits for a miner that is not busy [default: 10s]
-    #[arg(long, value_name = "TIME", help_heading = "Settings")]
-    pub gateway_queue_time: Option<String>,
-    /// How long a miner may take for each token [default: 1m]
-    #[arg(long, value_name = "TIME", help_heading = "Settings")]
-    pub gateway_stall_timeout: Option<String>,
-    /// Host name under which the whole API may be called; may be repeated
-    #[arg(long = "api-host", value_name = "NAME", help_heading = "Settings")]
-    pub api_hosts: Vec<String>,
-    /// Origin of a web page that may call the OpenAI routes; may be repeated
-    #[arg(long = "cors-origin", value_name = "ORIGIN", help_heading = "Settings")]
-    pub cors_origins: Vec<String>,
-    /// Gateway through which a validator also sends probes; may be repeated
-    #[arg(long = "audit-gateway", value_name = "URL", help_heading = "Settings")]
-    pub audit_gateways: Vec<String>,
-    /// File with the secret that a validator shares with its audit gateways
-    #[arg(long, value_name = "FILE", help_heading = "Settings")]
-    pub audit_token_file: Option<String>,
-    /// Where to serve only the explorer, for a reverse proxy
-    #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
-    pub explorer: Option<String>,
-    /// Host name under which the explorer is published; may be repeated
-    #[arg(long = "explorer-host", value_name = "NAME", help_heading = "Settings")]
-    pub explorer_hosts: Vec<String>,
-    /// Whether the published explorer has a playground: true or false [default: false]
-    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
-    pub explorer_playground: Option<String>,
-    /// Maximum number of peer connections [default: 128]
-    #[arg(long, value_name = "COUNT", help_heading = "Settings")]
-    pub max_connections: Option<String>,
-    /// Maximum number of uids with per-uid metrics [default: 256]
-    #[arg(long, value_name = "COUNT", help_heading = "Settings")]
-    pub metrics_uids: Option<String>,
-    /// Trusted cut (block) for joining from a peer's snapshot
-    #[arg(long, value_name = "EPOCH:CUTID", help_heading = "Settings")]
-    pub checkpoint: Option<String>,
-    /// Whether to keep every epoch in full, as an archive node: true or false [default: false]
-    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
-    pub archive: Option<String>,
-    /// Epochs whose results are kept: auto, all or a number [default: auto]
-    #[arg(long, value_name = "EPOCHS", help_heading = "Settings")]
-    pub history_epochs: Option<String>,
-    /// Epochs between state snapshots; 0 disables them [default: 128]
-    #[arg(long, value_name = "EPOCHS", help_heading = "Settings")]
-    pub snapshot_every: Option<String>,
-}
-
-impl ConfigArgs {
-    /// Returns the node's data directory.
-    ///
-    /// # Errors
-    /// If the node's name is invalid.
-    pub fn data_dir(&self, home: &Home) -> Result<PathBuf, crate::keys::KeyError> {
-        self.data_dir.clone().map_or_else(|| home.node(&self.node), Ok)
-    }
-
-    /// Returns the values given on the command line for the setting `key`.
-    pub(super) fn given(&self, key: &str) -> Vec<String> {
-        let single = |value: &Option<String>| value.iter().cloned().collect();
-        match key {
-            "manifest" => single(&self.manifest),
-            "hotkey" => single(&self.hotkey),
-            "password_file" => single(&self.password_file),
-            "listen" => self.listen.clone(),
-            "external" => self.external.clone(),
-            "nat" => single(&self.nat),
-            "relay" => single(&self.relay),
-            "bootnodes" => self.bootnodes.clone(),
-            "api" => single(&self.api),
-            "log_level" => single(&self.log_level),
-            "log_format" => single(&self.log_format),
-            "worker" => single(&self.worker),
-            "worker_command" => single(&self.worker_command),
-            "worker_startup_timeout" => single(&self.worker_startup_timeout),
-            "worker_url" => single(&self.worker_url),
-            "worker_api_key_file" => single(&self.worker_api_key_file),
-            "worker_model" => single(&self.worker_model),
-            "worker_concurrency" => single(&self.worker_concurrency),
-            "call_time_limit" => single(&self.call_time_limit),
-            "gateway" => single(&self.gateway),
-            "gateway_queue_time" => single(&self.gateway_queue_time),
-            "gateway_stall_timeout" => single(&self.gateway_stall_timeout),
-            "api_hosts" => self.api_hosts.clone(),
-            "cors_origins" => self.cors_origins.clone(),
-            "audit_gateways" => self.audit_gateways.clone(),
-            "audit_token_file" => single(&self.audit_token_file),
-            "explorer" => single(&self.explorer),
-            "explorer_hosts" => self.explorer_hosts.clone(),
-            "explorer_playground" => single(&self.explorer_playground),
-            "max_connections" => single(&self.max_connections),
-            "metrics_uids" => single(&self.metrics_uids),
-            "checkpoint" => single(&self.checkpoint),
-            "archive" => single(&self.archive),
-            "history_epochs" => single(&self.history_epochs),
-            "snapshot_every" => single(&self.snapshot_every),
-            _ => Vec::new(),
-        }
-    }
-}
 
 /// Renders a commented `node.toml` with the given values. Every other setting appears commented
 /// out, with its default.
@@ -519,7 +363,7 @@ pub fn render(given: &[(&str, Vec<String>)]) -> String {
          config show` prints the effective values and their sources. Paths are relative to this \
          directory.",
     );
-    for Setting { field, env, many } in all_settings() {
+    for Setting { field, env, many, .. } in SETTINGS {
         text.push('\n');
         let Field { about, unit, bounds, .. } = field;
         comment(&mut text, &format!("{about} {unit}: {bounds}. Environment: {env}."));

@@ -13,7 +13,6 @@ const NAMES_MAX: usize = 20;
 
 /// Why a Bittensor wallet cannot be read or created.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum WalletError {
     /// A file cannot be read or written.
     #[error(transparent)]

@@ -20,7 +20,6 @@ pub const PATH: &str = "/v1/audit";
 /// A class of requests. Miners' failure rates are compared within each class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Kind {
     /// A short prompt without tools.
     Short,
@@ -33,7 +32,6 @@ pub enum Kind {
 /// The outcome of a sampled call at its randomly assigned miner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[non_exhaustive]
 pub enum Outcome {
     /// The miner answered, or was still answering when the client disconnected.
     Served,
@@ -53,7 +51,6 @@ pub enum Outcome {
 /// A validator's request for a gateway's sampled calls.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct Query {
     /// [`Sample::last`] of the previous reply. Without it, the reply has no calls.
     pub after: Option<u64>,
@@ -67,7 +64,6 @@ pub struct Query {
 
 /// A gateway's reply to a [`Query`].
 #[derive(Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Sample {
     /// The gateway's hotkey, SS58.
     pub gateway: String,
@@ -79,7 +75,6 @@ pub struct Sample {
 
 /// One sampled call.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Call {
     /// The miner's hotkey, SS58.
     pub miner: String,
@@ -99,7 +94,6 @@ pub struct Call {
 
 /// A user's request and its answer. They must not be logged or stored.
 #[derive(Clone, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Content {
     /// A chat or embeddings request.
     pub input: Box<RawValue>,

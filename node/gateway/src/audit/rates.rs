@@ -33,7 +33,6 @@ const KINDS: [Kind; 3] = [Kind::Short, Kind::Long, Kind::Tools];
 
 /// The ways in which a miner can fail a sampled call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub enum Fault {
     /// The miner did not serve a call that another miner served.
     #[serde(rename = "u")]
@@ -165,7 +164,6 @@ impl Rate {
 
 /// A penalty on a miner's scores, and its cause.
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[non_exhaustive]
 pub struct Finding {
     /// The multiplier on the miner's scores, 0 to 1.
     pub factor: f64,

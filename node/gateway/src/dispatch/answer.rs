@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use ganglion_openai::{Delta, Output, OutputError, Request, UsageDetails, canonical};
+use ganglion_openai::{Delta, Output, OutputError, Request, canonical};
 use ganglion_types::{Digest, Hotkey, SubnetId};
 use tokio::time::{Instant, timeout_at};
 
@@ -11,8 +11,7 @@ use super::Dispatcher;
 use crate::budget::{Budget, Held};
 use crate::receipt::{self, Signed};
 use crate::routing::Lease;
-use crate::track::TrackHead;
-use crate::wire::{End, Ending, Failure, Head, KEPT_ALIVE, Reply, SILENCE};
+use crate::wire::{End, Failure, Head, KEPT_ALIVE, Reply, SILENCE};
 use crate::{Link, Subnet};
 
 /// Multiplier from the output limit to the message size limit, to allow for JSON escaping.
@@ -39,9 +38,7 @@ impl Exchange {
         (limit, stall): (usize, Duration),
     ) -> Result<Self, Failure> {
         let now = Instant::now();
-        let opening = TrackHead { head, track: dispatcher.track_name().map(Into::into) };
-        let opening = serde_json::to_vec(&opening).expect("a head is plain data");
-        let link = dispatcher.node.call(miner, &opening).await?;
+        let link = dispatcher.node.call(miner, &head.encode()).await?;
         // Wait slightly past the miner's deadline, so that its own error message can arrive.
         let deadline = now + Duration::from_millis(u64::from(head.deadline_ms) + 250);
         // Allow one extra second per 64 KiB, for slow links.
@@ -57,10 +54,9 @@ impl Exchange {
         })
     }
 
-    /// Receives the next message other than a heartbeat, with the usage details if it ends the
-    /// call. Keep-alives extend the stall timeout only if the answer `has_begun`, so they never
-    /// delay failover from a miner that has not started.
-    async fn receive(&self, has_begun: bool) -> Result<(Reply, UsageDetails), Failure> {
+    /// Receives the next message other than a heartbeat. Keep-alives extend the stall timeout only if
+    /// the answer `has_begun`, so they never delay failover from a miner that has not started.
+    async fn receive(&self, has_begun: bool) -> Result<Reply, Failure> {
         let mut stalled_at = Instant::now() + self.stall;
         let latest = stalled_at + self.stall * (KEPT_ALIVE_FACTOR - 1);
         loop {
@@ -73,26 +69,23 @@ impl Exchange {
                 Ok(message) if now < until => message?,
                 _ => return Err(late),
             };
-            if let Some(Ending { end, details }) = Ending::parse(&message) {
-                return Ok((Reply::End(end), details));
-            }
             if has_begun && message == KEPT_ALIVE {
                 stalled_at = latest.min(Instant::now() + self.stall);
             }
             match Reply::parse(&message).ok_or(Failure::Protocol)? {
                 Reply::Working => tokio::task::yield_now().await,
                 Reply::Failure(failure) => return Err(failure),
-                reply => return Ok((reply, UsageDetails::default())),
+                reply => return Ok(reply),
             }
         }
     }
 
     /// Receives a task's output and its receipt, without verifying the receipt.
     pub(super) async fn task_output(&self) -> Result<(Bytes, End), Failure> {
-        let Reply::Output(output) = self.receive(false).await?.0 else {
+        let Reply::Output(output) = self.receive(false).await? else {
             return Err(Failure::Protocol);
         };
-        let Reply::End(end) = self.receive(false).await?.0 else { return Err(Failure::Protocol) };
+        let Reply::End(end) = self.receive(false).await? else { return Err(Failure::Protocol) };
         Ok((output, end))
     }
 }
@@ -171,7 +164,7 @@ impl Answer {
             if error == OutputError::TooLarge { Failure::TooLarge } else { Failure::Protocol }
         };
         let mut deltas = Vec::new();
-        let (reply, details) = self.exchange.receive(self.first_output.is_some()).await?;
+        let reply = self.exchange.receive(self.first_output.is_some()).await?;
         match reply {
             Reply::Deltas(new) if !new.is_empty() => {
                 new.iter().try_for_each(|delta| self.output.add(delta)).map_err(broken)?;
@@ -181,7 +174,7 @@ impl Answer {
             Reply::End(end) => {
                 self.output.end(&end.finish).map_err(broken)?;
                 self.output.usage = end.usage;
-                self.output.set_usage_details(details);
+                self.output.set_usage_details(end.details);
                 self.signed = Some(self.verify(lease, &end.receipt)?);
             }
             _ => return Err(Failure::Protocol),
@@ -254,15 +247,14 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn end_messages_are_compatible_with_earlier_releases() {
-        let end = End::default();
-        let mut details = UsageDetails::default();
-        let old = Reply::End(end.clone());
-        assert_eq!(exchange(&old.encode()).receive(true).await, Ok((old.clone(), details)));
-        details.cached_tokens = 4;
-        let new = Ending::new(end, details).encode();
-        assert_eq!(exchange(&new).receive(true).await, Ok((old.clone(), details)));
-        assert_eq!(Reply::parse(&new.into()), Some(old));
+    async fn usage_details_are_optional_in_the_last_message() {
+        let mut end = End::default();
+        let plain = Reply::End(end.clone());
+        assert!(!String::from_utf8_lossy(&plain.encode()).contains("details"));
+        assert_eq!(exchange(&plain.encode()).receive(true).await, Ok(plain));
+        end.details.cached_tokens = 4;
+        let detailed = Reply::End(end);
+        assert_eq!(exchange(&detailed.encode()).receive(true).await, Ok(detailed));
         assert_eq!(Reply::parse(&KEPT_ALIVE.into()), Some(Reply::Working));
     }
 }

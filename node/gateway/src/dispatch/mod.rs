@@ -105,7 +105,6 @@ impl Dispatcher {
     }
 
     /// Returns a dispatcher that calls only the miners of `track`.
-    #[doc(hidden)]
     #[must_use]
     pub fn in_track(&self, track: &Arc<Track>) -> Self {
         let router = Arc::clone(lock(&self.routers).entry(track.id).or_default());
@@ -113,7 +112,6 @@ impl Dispatcher {
     }
 
     /// Returns a dispatcher for each active track, the default one first.
-    #[doc(hidden)]
     #[must_use]
     pub fn by_track(&self) -> Vec<Self> {
         match &self.node.tracks()[..] {
@@ -128,7 +126,6 @@ impl Dispatcher {
     }
 
     /// Returns the name of that track.
-    #[doc(hidden)]
     #[must_use]
     pub fn track_name(&self) -> Option<&str> {
         self.track()?.name.as_deref()
@@ -296,7 +293,12 @@ impl Dispatcher {
     ) -> Result<Answer, Failure> {
         let nonce = fastrand::u64(..);
         let deadline_ms = millis(deadline.saturating_duration_since(Instant::now()));
-        let head = Head { route: Some(request.route), nonce, deadline_ms };
+        let head = Head {
+            route: Some(request.route),
+            nonce,
+            deadline_ms,
+            track: self.track_name().map(Into::into),
+        };
         let limits = (subnet.output_limit, self.timeouts.stall);
         let exchange = Exchange::open(self, lease.miner.hotkey, (head, body), limits).await?;
         let mut answer = Answer::new(exchange, subnet, (request, nonce), self.budget.hold());
@@ -359,7 +361,12 @@ impl Dispatcher {
         (input, nonce): (&[u8], u64),
         limit: Duration,
     ) -> Result<(Bytes, Vec<u8>), Failure> {
-        let head = Head { route: None, nonce, deadline_ms: millis(limit) };
+        let head = Head {
+            route: None,
+            nonce,
+            deadline_ms: millis(limit),
+            track: self.track_name().map(Into::into),
+        };
         let output_limit = self.subnet().output_limit;
         let exchange =
             Exchange::open(self, miner, (head, input), (output_limit, limit * 2)).await?;

@@ -37,7 +37,6 @@ pub struct KeyPermit {
 /// The error for a request that fails the API key check.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
-#[non_exhaustive]
 pub struct KeyRefusal {
     /// The HTTP status: 401, 429 or 503.
     pub status: StatusCode,

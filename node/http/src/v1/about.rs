@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::{Extension, Json};
-use ganglion_api::about::{NodeInfo, SubnetInfo, SubnetReport};
+use ganglion_api::about::{NodeInfo, SubnetInfo};
 use ganglion_api::params_json;
 use ganglion_api::types::Ready;
 use ganglion_subnet::Schedule;
@@ -16,9 +16,9 @@ use crate::{ApiError, Shared, committees, health};
 /// The subnet's task, schedule and size.
 #[utoipa::path(
     get, path = "/subnet", operation_id = "subnet", tag = "subnet",
-    responses((status = 200, description = "The rules now in force.", body = SubnetReport))
+    responses((status = 200, description = "The rules now in force.", body = SubnetInfo))
 )]
-pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetReport>, ApiError> {
+pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetInfo>, ApiError> {
     app.read(|app| {
         let state = app.context.view.state();
         let manifest = state.manifest();
@@ -28,7 +28,7 @@ pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetReport>, Api
         let genesis =
             committees::genesis(app).ok_or_else(|| ApiError::internal(&"invalid manifest"))?;
 
-        let mut report = SubnetReport::new(SubnetInfo {
+        Ok(Json(SubnetInfo {
             subnet: state.subnet().to_hex(),
             name: manifest.name.clone(),
             owner: manifest.owner.map(|owner| owner.to_string()),
@@ -50,9 +50,8 @@ pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetReport>, Api
             unbonding_epochs: rules.unbonding_epochs,
             uids: state.participants().count(),
             max_uids: rules.max_allowed_uids,
-        });
-        report.external_weights = rules.extensions.external_weights;
-        Ok(Json(report))
+            external_weights: rules.extensions.external_weights,
+        }))
     })
     .await
 }

@@ -62,8 +62,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     let uids = sources.iter().filter_map(|(uid, _)| uid.map(|uid| uid.get())).collect();
     let rows = result_rows(reader, first..=last, &uids)?;
 
-    let mut earnings = Earnings::default();
-    earnings.epoch = last;
+    let mut earnings = Earnings { epoch: last, ..Earnings::default() };
     for (uid, registered) in sources {
         // What a leader earned before its win says nothing about its pay now.
         let mut reigns = TrackState::active(state).filter_map(TrackState::leader);
@@ -87,11 +86,13 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
         }
 
         let Some(before) = cut_time(reader, Epoch::new(from - 1))? else { continue };
-        let mut source = EarningsSource::default();
-        source.uid = uid.map(|uid| uid.get());
-        source.from = from;
-        source.paid_rao = Amount(paid);
-        source.span_ms = state.chain().time.saturating_sub(before);
+        let mut source = EarningsSource {
+            uid: uid.map(|uid| uid.get()),
+            from,
+            paid_rao: Amount(paid),
+            span_ms: state.chain().time.saturating_sub(before),
+            ..EarningsSource::default()
+        };
         // After a fast clock is corrected, cuts are only a millisecond apart; use the nominal
         // duration then.
         let epochs = last + 1 - from;
@@ -195,12 +196,12 @@ fn payment(
     if amount == 0 {
         return Ok(None);
     }
-    let mut payment = AccountPayment::default();
-    payment.epoch = epoch.get();
-    payment.amount_rao = Amount(amount);
-    payment.time = cut_time(reader, epoch)?.ok_or_else(|| not_kept(epoch))?;
-    payment.uids = own.map(|row| row.uid.get()).collect();
-    Ok(Some(payment))
+    Ok(Some(AccountPayment {
+        epoch: epoch.get(),
+        amount_rao: Amount(amount),
+        time: cut_time(reader, epoch)?.ok_or_else(|| not_kept(epoch))?,
+        uids: own.map(|row| row.uid.get()).collect(),
+    }))
 }
 
 fn operation(
@@ -231,14 +232,14 @@ fn operation(
         return None;
     }
 
-    let mut shown = AccountOperation::default();
-    shown.epoch = bundle.cut.epoch.get();
-    shown.time = bundle.cut.time;
-    shown.id = item.id().to_hex();
-    shown.operation = op.operation.name().into();
-    shown.signer = signer.to_string();
-    shown.target = target.map(|key| key.to_string());
-    shown.amount_rao = amount.map(|amount| Amount(amount.get()));
-    shown.outcome = outcome_of(now, bundle.cut.epoch, item);
-    Some(shown)
+    Some(AccountOperation {
+        epoch: bundle.cut.epoch.get(),
+        time: bundle.cut.time,
+        id: item.id().to_hex(),
+        operation: op.operation.name().into(),
+        signer: signer.to_string(),
+        target: target.map(|key| key.to_string()),
+        amount_rao: amount.map(|amount| Amount(amount.get())),
+        outcome: outcome_of(now, bundle.cut.epoch, item),
+    })
 }

@@ -37,7 +37,7 @@ pub(crate) async fn get(
         let track = track.ok_or_else(|| app.absent("the subnet has no such track"))?;
 
         let result = last_result(app, &now)?;
-        let mut board = Leaderboard::with_reports(&now.state, track, &result, &reported);
+        let mut board = Leaderboard::new(&now.state, track, &result, &reported);
         board.hosts_leader = app.submission_store.as_ref().is_some_and(|store| {
             store.hosts_leader() && store.hosted_track().or(default.name()) == track.name()
         });

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
-use ganglion_api::competition::{EpochListEntry, EpochReport};
 use ganglion_api::history::{EpochCut, EpochGaps};
 use ganglion_api::internal::TrackOutcome;
 use ganglion_api::types::{
@@ -49,13 +48,13 @@ pub(crate) struct Page {
     responses((
         status = 200,
         description = "Epoch summaries; empty if there are no such epochs.",
-        body = Vec<EpochListEntry>
+        body = Vec<EpochSummary>
     ))
 )]
 pub(crate) async fn list(
     State(app): Shared,
     page: Result<Query<Page>, QueryRejection>,
-) -> Result<Json<Vec<EpochListEntry>>, ApiError> {
+) -> Result<Json<Vec<EpochSummary>>, ApiError> {
     let Query(page) = page?;
     let limit = page.limit.unwrap_or(LIMIT_DEFAULT);
     if !(1..=LIMIT_MAX).contains(&limit) {
@@ -82,11 +81,7 @@ pub(crate) async fn list(
         for epoch in epochs {
             let decided = load_summary(&reader, &now.state, Epoch::new(epoch))?;
             if let Some(decided @ Decided { result: Some(result), .. }) = &decided {
-                let (summary, gaps) = summary(app, &now, decided, result)?;
-                let mut entry = EpochListEntry::new(summary, result.header.extensions.into());
-                entry.gaps = gaps;
-                entry.tracks = TrackOutcome::all(&result.header.extensions);
-                summaries.push(entry);
+                summaries.push(summary(app, &now, decided, result)?);
             }
         }
         Ok(Json(summaries))
@@ -99,23 +94,19 @@ pub(crate) async fn list(
 #[utoipa::path(
     get, path = "/epochs/{epoch}", operation_id = "epoch", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
-    responses((status = 200, description = "The epoch as it was certified.", body = EpochReport))
+    responses((status = 200, description = "The epoch as it was certified.", body = EpochDetail))
 )]
 pub(crate) async fn show(
     State(app): Shared,
     path: Result<Path<String>, PathRejection>,
-) -> Result<Json<EpochReport>, ApiError> {
+) -> Result<Json<EpochDetail>, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
         let now = app.now();
         let complete = load_complete(app, &now, epoch)?;
-        let (summary, mut gaps) = summary(app, &now, &complete.decided, complete.result())?;
-        gaps.weights_unknown = complete.weights_unknown().map(|uid| uid.get()).collect();
-        let payout = complete.result().header.extensions.into();
-        let mut report = EpochReport::new(detail(&now, summary, &complete), payout);
-        report.gaps = gaps;
-        report.tracks = TrackOutcome::all(&complete.result().header.extensions);
-        Ok(Json(report))
+        let mut summary = summary(app, &now, &complete.decided, complete.result())?;
+        summary.gaps.weights_unknown = complete.weights_unknown().map(|uid| uid.get()).collect();
+        Ok(Json(detail(&now, summary, &complete)))
     })
     .await
 }
@@ -134,13 +125,15 @@ pub(crate) async fn cut(
     app.read(move |app| {
         let Decided { cut, id, certificate, .. } =
             decided(&app.reader()?, &app.context.view.state(), epoch)?;
-        let mut shown = EpochCut::default();
-        shown.epoch = epoch.get();
-        shown.time = cut.time;
-        shown.cut = id.to_hex();
-        shown.prev = cut.prev.to_hex();
-        shown.result_root = cut.result_root.to_hex();
-        shown.state_root = cut.state_root.to_hex();
+        let mut shown = EpochCut {
+            epoch: epoch.get(),
+            time: cut.time,
+            cut: id.to_hex(),
+            prev: cut.prev.to_hex(),
+            result_root: cut.result_root.to_hex(),
+            state_root: cut.state_root.to_hex(),
+            ..EpochCut::default()
+        };
         let signatures = certificate.iter().flat_map(|certificate| &certificate.signatures);
         shown.signed_by = signatures.map(|(signer, _)| signer.to_string()).collect();
         Ok(Json(shown))
@@ -239,7 +232,7 @@ fn summary(
     now: &Snapshot,
     decided: &Decided,
     result: &EpochResult,
-) -> Result<(EpochSummary, EpochGaps), ApiError> {
+) -> Result<EpochSummary, ApiError> {
     let Decided { cut, id, certificate, .. } = decided;
     let epoch = cut.epoch;
     let signers: Vec<_> = certificate
@@ -259,7 +252,7 @@ fn summary(
         }
     };
 
-    let summary = EpochSummary {
+    Ok(EpochSummary {
         epoch: epoch.get(),
         cut: id.to_hex(),
         prev: cut.prev.to_hex(),
@@ -275,8 +268,10 @@ fn summary(
         slashed_rao: Amount(result.header.slashed.get()),
         latency_ms: now.latencies.get(&epoch).copied(),
         missed: now.missed.contains(&epoch),
-    };
-    Ok((summary, gaps))
+        payout: result.header.extensions.into(),
+        tracks: TrackOutcome::all(&result.header.extensions),
+        gaps,
+    })
 }
 
 fn detail(now: &Snapshot, summary: EpochSummary, complete: &CompleteEpoch) -> EpochDetail {

@@ -18,14 +18,12 @@ pub(crate) async fn get(State(app): Shared) -> Json<Gateways> {
     let state = app.context.view.state();
     let me = app.context.view.read(|now| now.hotkey);
     let callers = state.callers();
-    let row = |(uid, member): (Uid, &Participant)| {
-        let mut row = GatewayRow::default();
-        row.uid = uid.get();
-        row.hotkey = member.hotkey.to_string();
-        row.stake_rao = Amount(member.stake.get());
-        row.qualifies = callers.as_ref().is_none_or(|all| all.get(&member.hotkey) == Some(&uid));
-        row.gateways = state.gateways(uid).iter().map(ToString::to_string).collect();
-        row
+    let row = |(uid, member): (Uid, &Participant)| GatewayRow {
+        uid: uid.get(),
+        hotkey: member.hotkey.to_string(),
+        stake_rao: Amount(member.stake.get()),
+        qualifies: callers.as_ref().is_none_or(|all| all.get(&member.hotkey) == Some(&uid)),
+        gateways: state.gateways(uid).iter().map(ToString::to_string).collect(),
     };
     let mut all = Gateways::default();
     all.epoch = state.epoch().get();

@@ -31,13 +31,13 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<InvitationReport>, Ap
         let subnet = *app.context.view.state().subnet();
         let invitation = Invitation::new(subnet, addresses(app), checkpoint(&app.reader()?))
             .map_err(|_| ApiError::not_found("this node knows no TCP address to invite to"))?;
-        let mut report = InvitationReport::default();
-        report.line = invitation.to_string();
-        report.subnet = subnet.to_hex();
-        report.addresses = invitation.bootnodes();
-        report.scope = invitation.scope().name().into();
-        report.checkpoint = invitation.checkpoint.map(|checkpoint| checkpoint.to_string());
-        Ok(Json(report))
+        Ok(Json(InvitationReport {
+            line: invitation.to_string(),
+            subnet: subnet.to_hex(),
+            addresses: invitation.bootnodes(),
+            scope: invitation.scope().name().into(),
+            checkpoint: invitation.checkpoint.map(|checkpoint| checkpoint.to_string()),
+        }))
     })
     .await
 }

@@ -5,7 +5,7 @@ use ganglion_consensus::internal::{RevisionEffects, TrackState, last_upgrade, re
 use ganglion_consensus::ledger::State;
 use ganglion_services::internal::prizes::fit;
 use ganglion_types::internal::TrackId;
-use ganglion_types::{ExtensionOp, Operation, Uid};
+use ganglion_types::{Operation, Uid};
 
 /// Describes the leader and the queue of each of these tracks.
 pub(super) fn describe(state: &State, tracks: Vec<TrackId>) -> Vec<LeadAtRisk> {
@@ -38,7 +38,7 @@ pub(super) fn revision_risks(state: &State, operation: &Operation) -> Option<Rev
 pub(super) fn risky_revisions(state: &State) -> Vec<RiskyRevision> {
     let upgrade = last_upgrade(state).map(|upgrade| {
         let revision = upgrade.revision;
-        (revision, Operation::Extension(ExtensionOp::Revoke { revision }))
+        (revision, Operation::Revoke { revision })
     });
     let pending = state.revisions().keys().map(|id| (*id, Operation::Approve { revision: *id }));
 

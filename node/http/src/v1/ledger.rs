@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::Ledger as Shown;
-use ganglion_api::internal::LedgerReport;
 use ganglion_api::types::Amount;
 use ganglion_consensus::internal::{entries, opening_fee};
 use ganglion_consensus::ledger::{State as Ledger, Table};
@@ -15,15 +14,10 @@ use crate::{ApiError, Shared};
 /// State size and supply totals.
 #[utoipa::path(
     get, path = "/ledger", operation_id = "ledger", tag = "subnet",
-    responses((status = 200, description = "Totals at the last certified epoch.", body = LedgerReport))
+    responses((status = 200, description = "Totals at the last certified epoch.", body = Shown))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<LedgerReport>, ApiError> {
-    app.read(|app| {
-        let state = app.now().state;
-        let opening_fee_rao = opening_fee(&state).map(|fee| Amount(fee.get()));
-        Ok(Json(LedgerReport { ledger: show(&state), entries: entries(&state), opening_fee_rao }))
-    })
-    .await
+pub(crate) async fn get(State(app): Shared) -> Result<Json<Shown>, ApiError> {
+    app.read(|app| Ok(Json(show(&app.now().state)))).await
 }
 
 fn show(state: &Ledger) -> Shown {
@@ -42,6 +36,8 @@ fn show(state: &Ledger) -> Shown {
     let parts = state.supply_parts();
     let chain = state.chain();
     Shown {
+        entries: entries(state),
+        opening_fee_rao: opening_fee(state).map(|fee| Amount(fee.get())),
         epoch: state.epoch().get(),
         cut: state.head().to_hex(),
         state_root: state.root().to_hex(),

@@ -14,16 +14,19 @@ use crate::Shared;
 )]
 pub(crate) async fn get(State(app): Shared) -> Json<Links> {
     let state = app.context.view.state();
-    let mut all = Links::default();
-    all.epoch = state.epoch().get();
-    all.enabled = state.hyperparameters().extensions.links;
+    let mut all = Links {
+        epoch: state.epoch().get(),
+        enabled: state.hyperparameters().extensions.links,
+        ..Links::default()
+    };
     for (hotkey, link) in state.links() {
-        let mut row = LinkRow::default();
-        row.hotkey = hotkey.to_string();
-        row.key = link.key.map(|key| key.to_string());
-        row.uid = link.key.and_then(|key| state.uid_of(&key)).map(|uid| uid.get());
-        row.since = link.epoch.next().get();
-        row.changes_from = state.link_changes_from(link).get();
+        let row = LinkRow {
+            hotkey: hotkey.to_string(),
+            key: link.key.map(|key| key.to_string()),
+            uid: link.key.and_then(|key| state.uid_of(&key)).map(|uid| uid.get()),
+            since: link.epoch.next().get(),
+            changes_from: state.link_changes_from(link).get(),
+        };
         all.links.push(row);
     }
     Json(all)
@@ -31,11 +34,9 @@ pub(crate) async fn get(State(app): Shared) -> Json<Links> {
 
 /// Returns the links for the metagraph, by uid.
 pub(super) fn linked_uids(state: &Ledger) -> Vec<LinkedUid> {
-    let linked = state.linked_hotkeys().into_iter().map(|(uid, hotkey)| {
-        let mut row = LinkedUid::default();
-        row.uid = uid.get();
-        row.hotkey = hotkey.to_string();
-        row
-    });
+    let linked = state
+        .linked_hotkeys()
+        .into_iter()
+        .map(|(uid, hotkey)| LinkedUid { uid: uid.get(), hotkey: hotkey.to_string() });
     linked.collect()
 }

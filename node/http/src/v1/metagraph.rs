@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::competition::{DisplayName, MetagraphReport};
+use ganglion_api::competition::DisplayName;
 use ganglion_api::internal::{MinerTrack, TrackOutcome};
 use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
 use ganglion_consensus::internal::TrackState;
@@ -19,22 +19,24 @@ use crate::{ApiError, App, Shared, epochs};
 /// All participants with their results from the last epoch.
 #[utoipa::path(
     get, path = "/metagraph", operation_id = "metagraph", tag = "subnet",
-    responses((status = 200, description = "One entry per uid, in ascending order.", body = MetagraphReport))
+    responses((status = 200, description = "One entry per uid, in ascending order.", body = Metagraph))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<MetagraphReport>, ApiError> {
+pub(crate) async fn get(State(app): Shared) -> Result<Json<Metagraph>, ApiError> {
     app.read(|app| {
         let now = app.now();
         let result = last_result(app, &now)?;
         let (epoch, cut) = now.head();
-        let rows = rows(&now.state, &result, |_| true);
-        let metagraph = Metagraph { epoch: epoch.get(), cut: cut.to_hex(), rows };
-        let mut report = MetagraphReport::new(metagraph, result.header.extensions.into());
-        report.links = super::links::linked_uids(&now.state);
         let uids = now.state.participants().map(|(uid, _)| uid);
-        report.names = uids.filter_map(|uid| DisplayName::of(&now.state, uid)).collect();
-        report.tracks = TrackOutcome::all(&result.header.extensions);
-        report.miner_tracks = miner_tracks(&now.state).collect();
-        Ok(Json(report))
+        Ok(Json(Metagraph {
+            epoch: epoch.get(),
+            cut: cut.to_hex(),
+            rows: rows(&now.state, &result, |_| true),
+            payout: result.header.extensions.into(),
+            links: super::links::linked_uids(&now.state),
+            names: uids.filter_map(|uid| DisplayName::of(&now.state, uid)).collect(),
+            tracks: TrackOutcome::all(&result.header.extensions),
+            miner_tracks: miner_tracks(&now.state).collect(),
+        }))
     })
     .await
 }

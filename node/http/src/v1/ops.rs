@@ -5,7 +5,6 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
-use ganglion_api::internal::OpForecast;
 use ganglion_api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpCheck, SubmitOp, SubmittedOp};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::address;
@@ -14,7 +13,7 @@ use ganglion_consensus::ledger::{
     self, Failure, Inadmissible, Outcome, Preflight, State as Ledger,
 };
 use ganglion_types::{
-    Body as ItemBody, Canonical as _, Epoch, ExtensionOp, Item, Operation, RegistryOp, limits,
+    Body as ItemBody, Canonical as _, Epoch, Item, Operation, RegistryOp, limits,
 };
 
 use super::lead_risks;
@@ -148,14 +147,14 @@ pub(crate) async fn submit(
     responses((
         status = 200,
         description = "Whether the next cut would accept it, and which rule fails if not.",
-        body = OpForecast
+        body = OpCheck
     ))
 )]
 pub(crate) async fn check(
     State(app): Shared,
     headers: HeaderMap,
     body: Body,
-) -> Result<Json<OpForecast>, ApiError> {
+) -> Result<Json<OpCheck>, ApiError> {
     let (_, item) = read_item(&headers, body).await?;
     app.read(move |app| {
         let state = app.now().state;
@@ -163,10 +162,10 @@ pub(crate) async fn check(
         if item.is_signed() && !item.verify() {
             return Err(invalid_signature());
         }
-        Ok(Json(OpForecast {
-            check: dry_run(&state, op),
+        Ok(Json(OpCheck {
             ends_leads: lead_risks::describe(&state, ended_leads(&state, op)),
             revision_risks: lead_risks::revision_risks(&state, &op.operation),
+            ..dry_run(&state, op)
         }))
     })
     .await
@@ -182,6 +181,7 @@ fn dry_run(state: &Ledger, op: &RegistryOp) -> OpCheck {
         message: Some(message),
         cure: Some(code.hint().into()),
         passes_from_epoch: from.map(Epoch::get),
+        ..OpCheck::default()
     };
 
     let preflight = ledger::preflight(state, op);
@@ -211,15 +211,9 @@ fn dry_run(state: &Ledger, op: &RegistryOp) -> OpCheck {
         Preflight::Waits { next } => {
             refused(true, ("gap", Code::RULE_GAP), Outcome::Gap { next }.to_string(), None)
         }
-        Preflight::Succeeds => OpCheck {
-            epoch,
-            admissible: true,
-            succeeds: true,
-            rule: None,
-            message: None,
-            cure: None,
-            passes_from_epoch: None,
-        },
+        Preflight::Succeeds => {
+            OpCheck { epoch, admissible: true, succeeds: true, ..OpCheck::default() }
+        }
     }
 }
 
@@ -236,9 +230,9 @@ fn unspendable(operation: &Operation) -> Option<String> {
 fn broken_rules(state: &Ledger, operation: &Operation) -> String {
     let (changes, table) = match operation.inner() {
         Operation::Revise { changes, .. } => (&changes[..], tracks(state)),
-        Operation::Extension(
-            ExtensionOp::ReviseTracks { tracks, .. } | ExtensionOp::ReviseTask { tracks, .. },
-        ) => (&[][..], tracks),
+        Operation::ReviseTracks { tracks, .. } | Operation::ReviseTask { tracks, .. } => {
+            (&[][..], tracks)
+        }
         _ => return String::new(),
     };
     if !table.follows(tracks(state)) {

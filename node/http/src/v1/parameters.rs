@@ -2,7 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::internal::{ParameterDescription, ParametersReport};
+use ganglion_api::internal::ParameterDescription;
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, InForce, ParameterRow};
 use ganglion_config::internal::duration_ms;
@@ -17,9 +17,9 @@ use crate::Shared;
 /// The parameters in force.
 #[utoipa::path(
     get, path = "/parameters", operation_id = "parameters", tag = "subnet",
-    responses((status = 200, description = "Each parameter with its value.", body = ParametersReport))
+    responses((status = 200, description = "Each parameter with its value.", body = InForce))
 )]
-pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
+pub(crate) async fn get(State(app): Shared) -> Json<InForce> {
     let state = app.now().state;
     let genesis = Parameters::of(state.manifest());
 
@@ -41,12 +41,6 @@ pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
             class: state.deciding_class(parameter.class).name().into(),
         });
     }
-    let in_force = InForce {
-        epoch: state.next_epoch().get(),
-        parameters: rows,
-        task_params: state.task_params().map(params_json),
-        task_params_genesis: state.manifest().task.params.as_ref().map(params_json),
-    };
 
     let own = app.now().uid().and_then(|uid| state.participant(uid));
     let scorer = app.context.view.worker().filter(|worker| {
@@ -62,7 +56,14 @@ pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
     });
 
     let descriptions = descriptions(state.parameters(), &genesis);
-    Json(ParametersReport { in_force, descriptions, marking_conflicts })
+    Json(InForce {
+        epoch: state.next_epoch().get(),
+        parameters: rows,
+        task_params: state.task_params().map(params_json),
+        task_params_genesis: state.manifest().task.params.as_ref().map(params_json),
+        descriptions,
+        marking_conflicts,
+    })
 }
 
 fn descriptions(now: &Parameters, genesis: &Parameters) -> Vec<ParameterDescription> {

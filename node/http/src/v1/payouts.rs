@@ -3,7 +3,6 @@
 use axum::Json;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
-use ganglion_api::competition::PayoutsReport;
 use ganglion_api::history::Payouts;
 use ganglion_api::internal::TrackOutcome;
 use ganglion_api::types::Amount;
@@ -19,19 +18,16 @@ use crate::{ApiError, Shared};
 #[utoipa::path(
     get, path = "/epochs/{epoch}/payouts", operation_id = "epoch_payouts", tag = "epochs",
     params(("epoch" = u64, Path, description = "An epoch, 0 for genesis.")),
-    responses((status = 200, description = "The totals.", body = PayoutsReport))
+    responses((status = 200, description = "The totals.", body = Payouts))
 )]
 pub(crate) async fn get(
     State(app): Shared,
     path: Result<Path<String>, PathRejection>,
-) -> Result<Json<PayoutsReport>, ApiError> {
+) -> Result<Json<Payouts>, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
         let result = decided(&app.reader()?, &app.context.view.state(), epoch)?.take_result()?;
-        let mut report =
-            PayoutsReport::new(payouts(epoch, &result), result.header.extensions.into());
-        report.tracks = TrackOutcome::all(&result.header.extensions);
-        Ok(Json(report))
+        Ok(Json(payouts(epoch, &result)))
     })
     .await
 }
@@ -53,5 +49,7 @@ fn payouts(epoch: Epoch, result: &EpochResult) -> Payouts {
         delegators_rao: sum(&|row| row.delegated.get()),
         burned_rao: Amount(header.burned.get()),
         slashed_rao: Amount(header.slashed.get()),
+        payout: header.extensions.into(),
+        tracks: TrackOutcome::all(&header.extensions),
     }
 }

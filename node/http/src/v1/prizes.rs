@@ -6,9 +6,9 @@ use std::ops::Bound;
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
-use ganglion_api::internal::{PayeesReport, PrizeList, PrizePayReport};
+use ganglion_api::internal::{PayeesReport, PrizePayReport, PrizesReport};
 use ganglion_base::units::now_ms;
-use ganglion_services::internal::prizes::{Miner, kept_notes, pay_report, prize_list, refereed};
+use ganglion_services::internal::prizes::{Miner, kept_notes, pay_report, prizes_report, refereed};
 use ganglion_types::{Coldkey, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -20,13 +20,13 @@ const PAGE_COLDKEYS: usize = 512;
 /// The subnet's prizes in escrows on EVM chains, and their referees.
 #[utoipa::path(
     get, path = "/prizes", operation_id = "prizes", tag = "subnet",
-    responses((status = 200, description = "The lists are empty without a referee.", body = PrizeList))
+    responses((status = 200, description = "The lists are empty without a referee.", body = PrizesReport))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<PrizeList>, ApiError> {
+pub(crate) async fn get(State(app): Shared) -> Result<Json<PrizesReport>, ApiError> {
     app.read(|app| {
         let view = &app.context.view;
         let own = refereed(view).clone();
-        Ok(Json(prize_list(&view.state(), own.as_ref(), now_ms() / 1_000)))
+        Ok(Json(prizes_report(&view.state(), own.as_ref(), now_ms() / 1_000)))
     })
     .await
 }

@@ -105,7 +105,7 @@ fn forward(app: &App, from: Epoch, epoch: Epoch, hotkey: Hotkey) -> Result<Value
         None => error.into(),
     };
     let proof = build(&reader, state.manifest(), from, epoch, hotkey).map_err(explain)?;
-    Ok(ProofFile::to_value_with(&proof, HeaderProof::build(&reader, epoch)?.as_ref()))
+    Ok(ProofFile::to_value(&proof, HeaderProof::build(&reader, epoch)?.as_ref()))
 }
 
 fn backward(app: &App, at: ProofCut, epoch: Epoch, payee: Payee) -> Result<Value, ApiError> {

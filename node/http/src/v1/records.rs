@@ -38,9 +38,11 @@ pub(crate) async fn get(
     let state = app.context.view.state();
     let only = selection.participant.map(|id| find(&app, &state, &id)).transpose()?;
 
-    let mut page = Records::default();
-    page.epoch = state.epoch().get();
-    page.per_uid = state.hyperparameters().extensions.records_per_uid;
+    let mut page = Records {
+        epoch: state.epoch().get(),
+        per_uid: state.hyperparameters().extensions.records_per_uid,
+        ..Records::default()
+    };
     let selected = state.participants().filter(|(uid, _)| {
         uid.get() >= selection.from.unwrap_or(0) && only.is_none_or(|(only, _)| only == *uid)
     });
@@ -49,15 +51,13 @@ pub(crate) async fn get(
             page.next = Some(uid.get());
             break;
         }
-        page.records.extend(state.records(uid).map(|(name, record)| {
-            let mut row = RecordRow::default();
-            row.uid = uid.get();
-            row.hotkey = participant.hotkey.to_string();
-            row.name = name.into();
-            row.epoch = record.epoch.get();
-            row.value = String::from_utf8(record.value.clone()).ok();
-            row.value_hex = hex::encode(&record.value);
-            row
+        page.records.extend(state.records(uid).map(|(name, record)| RecordRow {
+            uid: uid.get(),
+            hotkey: participant.hotkey.to_string(),
+            name: name.into(),
+            epoch: record.epoch.get(),
+            value: String::from_utf8(record.value.clone()).ok(),
+            value_hex: hex::encode(&record.value),
         }));
     }
     Ok(Json(page))

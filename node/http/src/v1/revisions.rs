@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::internal::{
-    HotkeyVoter, LastUpgrade, ProposedTracks, RevisionsReport, Revocable, track_changes,
-};
+use ganglion_api::internal::{HotkeyVoter, LastUpgrade, ProposedTracks, Revocable, track_changes};
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_config::parameters;
@@ -24,13 +22,16 @@ use crate::Shared;
 /// Pending revisions, with their approvals and approving stake.
 #[utoipa::path(
     get, path = "/revisions", operation_id = "revisions", tag = "subnet",
-    responses((status = 200, description = "Each revision with its approvals.", body = RevisionsReport))
+    responses((status = 200, description = "Each revision with its approvals.", body = Revisions))
 )]
-pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
+pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
     let state = app.now().state;
     let committee = state.committee_stake().get();
     let rows = state.revisions().iter().map(|(id, revision)| row(&state, *id, revision));
-    let pending = Revisions {
+
+    let hotkey_voters = if hotkeys_vote(&state) { hotkey_voters(&state) } else { Vec::new() };
+    let proposed_tracks = state.revisions().keys().filter_map(|id| proposed(&state, *id)).collect();
+    Json(Revisions {
         epoch: state.next_epoch().get(),
         owner: state.manifest().owner.map(|owner| owner.to_string()),
         revision_delay: state.hyperparameters().revision_delay,
@@ -39,12 +40,6 @@ pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
         needed_rao: Amount(stake_to_certify(committee)),
         approvers: approvers(&state, |_| true),
         revisions: rows.collect(),
-    };
-
-    let hotkey_voters = if hotkeys_vote(&state) { hotkey_voters(&state) } else { Vec::new() };
-    let proposed_tracks = state.revisions().keys().filter_map(|id| proposed(&state, *id)).collect();
-    Json(RevisionsReport {
-        pending,
         follows_registry: state.follows(),
         hotkey_voters,
         proposed_tracks,

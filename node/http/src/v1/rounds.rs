@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::HeaderMap;
-use ganglion_api::rounds::RoundsWithScores;
+use ganglion_api::rounds::Rounds;
 use ganglion_services::rounds::{ROUNDS_MAX, current_problem, zero_problem};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -25,13 +25,13 @@ pub(crate) struct RoundsQuery {
 #[utoipa::path(
     get, path = "/rounds", operation_id = "rounds", tag = "node",
     params(RoundsQuery),
-    responses((status = 200, description = "The rounds, newest first.", body = RoundsWithScores))
+    responses((status = 200, description = "The rounds, newest first.", body = Rounds))
 )]
 pub(crate) async fn get(
     State(app): Shared,
     headers: HeaderMap,
     query: Result<Query<RoundsQuery>, QueryRejection>,
-) -> Result<Json<RoundsWithScores>, ApiError> {
+) -> Result<Json<Rounds>, ApiError> {
     let limit = query?.limit.unwrap_or(ROUNDS_MAX);
     if limit == 0 {
         return Err(ApiError::bad_request("`limit` must be at least 1"));
@@ -39,11 +39,12 @@ pub(crate) async fn get(
     let view = &app.context.view;
     let peers = app.context.network.peers().iter().filter(|peer| peer.connected).count();
     let problem = current_problem(view, peers).map(|(cause, message)| cause.with(message));
-    let mut response = RoundsWithScores::default();
-    response.problem = problem.or_else(|| zero_problem(view));
-    response.rounds = view.rounds().reports_with_scores(limit);
-    response.latest_scores = view.rounds().latest_scores();
-    response.score_history = app.reports.iter().flat_map(|source| source.own_scores()).collect();
+    let mut response = Rounds {
+        problem: problem.or_else(|| zero_problem(view)),
+        rounds: view.rounds().reports(limit),
+        latest_scores: view.rounds().latest_scores(),
+        score_history: app.reports.iter().flat_map(|source| source.own_scores()).collect(),
+    };
     if privacy::hides_worker_texts(&app, &headers) {
         privacy::redact_rounds(&mut response);
     }

@@ -18,14 +18,16 @@ use crate::Shared;
 pub(crate) async fn get(State(app): Shared) -> Json<Seats> {
     let state = app.context.view.state();
     let rules = state.hyperparameters().extensions.committee;
-    let mut all = Seats::default();
-    all.epoch = state.epoch().get();
-    all.absence_epochs = rules.absence_epochs;
-    all.approval = rules.approval;
-    all.entry_limit = rules.entry_limit && !state.follows();
-    all.committee_rao = Amount(state.committee_stake().get());
-    all.stake_threshold_rao = Amount(state.hyperparameters().stake_threshold.get());
-    all.max_validators = state.hyperparameters().max_validators;
+    let mut all = Seats {
+        epoch: state.epoch().get(),
+        absence_epochs: rules.absence_epochs,
+        approval: rules.approval,
+        entry_limit: rules.entry_limit && !state.follows(),
+        committee_rao: Amount(state.committee_stake().get()),
+        stake_threshold_rao: Amount(state.hyperparameters().stake_threshold.get()),
+        max_validators: state.hyperparameters().max_validators,
+        ..Seats::default()
+    };
     let validators = state.participants().filter(|(_, member)| member.role == Role::Validator);
     all.seats = validators.map(|(uid, member)| row(&state, uid, member)).collect();
     Json(all)
@@ -33,13 +35,15 @@ pub(crate) async fn get(State(app): Shared) -> Json<Seats> {
 
 fn row(state: &Ledger, uid: Uid, member: &Participant) -> SeatRow {
     let seat = state.seat_of(uid).cloned().unwrap_or_default();
-    let mut row = SeatRow::default();
-    row.uid = uid.get();
-    row.hotkey = member.hotkey.to_string();
-    row.stake_rao = Amount(member.stake.get());
-    row.seated = member.is_member();
-    row.absent = !member.stake.is_zero() && state.is_unseated(uid);
-    row.last_heard = seat.heard.map(Epoch::get);
+    let mut row = SeatRow {
+        uid: uid.get(),
+        hotkey: member.hotkey.to_string(),
+        stake_rao: Amount(member.stake.get()),
+        seated: member.is_member(),
+        absent: !member.stake.is_zero() && state.is_unseated(uid),
+        last_heard: seat.heard.map(Epoch::get),
+        ..SeatRow::default()
+    };
     if row.seated && unseats(state, Some(uid)) {
         row.loses_seat_in_epoch = state.absent_from(uid).map(Epoch::get);
     }

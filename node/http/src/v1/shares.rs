@@ -39,20 +39,20 @@ pub(super) fn refuse_if_forked(now: &Snapshot) -> Result<(), ApiError> {
 }
 
 fn shares(state: &Ledger, result: &EpochResult) -> Shares {
-    let mut all = Shares::default();
-    all.subnet = state.subnet().to_hex();
-    all.cut = state.head().to_hex();
-    all.epoch = state.epoch().get();
-    all.time_ms = state.chain().time;
-    all.epoch_ms = state.timing().epoch_ms;
-    all.burn_uid = state.hyperparameters().extensions.burn_uid().map(|uid| uid.get());
-    all.registry = state.manifest().registry.map(|source| {
-        let mut registry = SharesRegistry::default();
-        registry.genesis = source.genesis.to_hex();
-        registry.netuid = source.netuid;
-        registry.height = state.external().map(|external| external.point.height);
-        registry
-    });
+    let mut all = Shares {
+        subnet: state.subnet().to_hex(),
+        cut: state.head().to_hex(),
+        epoch: state.epoch().get(),
+        time_ms: state.chain().time,
+        epoch_ms: state.timing().epoch_ms,
+        burn_uid: state.hyperparameters().extensions.burn_uid().map(|uid| uid.get()),
+        registry: state.manifest().registry.map(|source| SharesRegistry {
+            genesis: source.genesis.to_hex(),
+            netuid: source.netuid,
+            height: state.external().map(|external| external.point.height),
+        }),
+        ..Shares::default()
+    };
     let payments = Payments::of_result(result);
     let paid = result.rows.iter().map(|row| payments.for_mining(row)).collect();
     let burned = result.header.extensions.burned_pay.get();
@@ -123,10 +123,11 @@ fn divide(
         let uid = state.uid_behind(&state.acting_key(&row.hotkey));
         let current =
             uid.and_then(|uid| linked.get(&uid).or(Some(&state.participant(uid)?.hotkey)));
-        let mut share = MinerShare::default();
-        share.uid = row.uid.get();
-        share.share_ppb = part;
-        share.hotkey = current.unwrap_or(&row.hotkey).to_string();
+        let share = MinerShare {
+            uid: row.uid.get(),
+            share_ppb: part,
+            hotkey: current.unwrap_or(&row.hotkey).to_string(),
+        };
         shares.push(share);
     }
     (shares, burned_ppb)

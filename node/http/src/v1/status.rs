@@ -2,7 +2,6 @@
 
 use axum::extract::State;
 use axum::{Extension, Json};
-use ganglion_api::condition::StatusReport;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_services::internal::{connectivity, own_outcomes, own_track, stall_reason};
@@ -18,16 +17,13 @@ use crate::{App, Shared, WorkerHealth, until_ms};
 /// This node and its subnet: epoch, phase, stake online, peers, worker and notices.
 #[utoipa::path(
     get, path = "/status", operation_id = "status", tag = "node",
-    responses((status = 200, description = "The current status.", body = StatusReport))
+    responses((status = 200, description = "The current status.", body = Status))
 )]
-pub(crate) async fn get(
-    State(app): Shared,
-    Extension(access): Extension<Access>,
-) -> Json<StatusReport> {
+pub(crate) async fn get(State(app): Shared, Extension(access): Extension<Access>) -> Json<Status> {
     Json(status(&app, access))
 }
 
-pub(super) fn status(app: &App, access: Access) -> StatusReport {
+pub(super) fn status(app: &App, access: Access) -> Status {
     let condition = app.context.view.condition();
     let notices = app.context.view.notices();
     let worker = (app.context.worker)();
@@ -38,26 +34,30 @@ pub(super) fn status(app: &App, access: Access) -> StatusReport {
     let log =
         if shows_log { app.context.view.worker().and_then(WorkerHandle::last_line) } else { None };
 
-    // Borrow the view instead of copying it: it has thousands of receipts, and clients poll this
-    // route.
-    let mut report = StatusReport::new(app.context.view.read(|now| node(app, now, worker, log)));
-    report.current = condition.current;
-    report.presence = condition.presence;
-    report.scoring = condition.scoring;
-    report.notices = if access.is_public() { notices.list_public() } else { notices.list() };
-    report.network = Some(connectivity(&app.context.view, &*app.context.network));
-    report.track = own_track(&app.context.view);
-    report.outcomes = own_outcomes(&app.context.view);
+    let view = &app.context.view;
+    let mut report = Status {
+        current: condition.current,
+        presence: condition.presence,
+        scoring: condition.scoring,
+        notices: if access.is_public() { notices.list_public() } else { notices.list() },
+        network: Some(connectivity(view, &*app.context.network)),
+        track: own_track(view),
+        outcomes: own_outcomes(view),
+        // Borrow the view instead of copying it: it has thousands of receipts, and clients poll
+        // this route.
+        ..view.read(|now| node(app, now, worker, log))
+    };
 
-    if report.status.signing
-        && let Some(reason) = stall_reason(&app.context.view)
+    if report.signing
+        && let Some(reason) = stall_reason(view)
     {
-        report.status.signing = false;
-        report.status.signing_reason = reason.into();
+        report.signing = false;
+        report.signing_reason = reason.into();
     }
     report
 }
 
+/// Returns the fields that come from one snapshot of the view.
 fn node(app: &App, now: &Snapshot, worker: WorkerHealth, worker_log: Option<String>) -> Status {
     let network = &app.context.network;
     let manifest = now.state.manifest();
@@ -66,7 +66,7 @@ fn node(app: &App, now: &Snapshot, worker: WorkerHealth, worker_log: Option<Stri
     let total = committee.iter().fold(0_u64, |sum, member| sum.saturating_add(member.stake.get()));
     let (epoch, cut) = now.head();
     let (signing, signing_reason) = if committee.iter().any(|member| member.hotkey == now.hotkey) {
-        (now.signing, now.signing_reason)
+        (now.signing, now.signing_state.reason())
     } else {
         (false, "not in the committee")
     };
@@ -108,6 +108,7 @@ fn node(app: &App, now: &Snapshot, worker: WorkerHealth, worker_log: Option<Stri
         worker_log,
         forks: now.forks.iter().map(|(epoch, fork)| fork_seen(*epoch, fork.as_deref())).collect(),
         halted: now.halted.clone(),
+        ..Status::default()
     }
 }
 

@@ -11,7 +11,7 @@ use ganglion_api::internal::{entry_estimate, entry_scores, former_winners};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{
-    ExtensionRefusal, Inadmissible, State as Ledger, Submission, SubmissionStatus,
+    Inadmissible, Refusal, State as Ledger, Submission, SubmissionStatus,
 };
 use ganglion_types::{Digest, Uid};
 
@@ -23,7 +23,7 @@ pub(super) const BINARY: &str = "application/octet-stream";
 type Participant = Result<Path<String>, PathRejection>;
 
 fn no_competition() -> ApiError {
-    ApiError::rule_violation(&Inadmissible::Extension(ExtensionRefusal::NoCompetition))
+    ApiError::rule_violation(&Inadmissible::Extension(Refusal::NoCompetition))
 }
 
 pub(super) fn terms_of(state: &Ledger) -> Result<SubmissionTerms, ApiError> {

@@ -256,7 +256,7 @@ pub(crate) async fn call(
         ));
     }
 
-    let asked = app.context.tasks.ask_in_track(call.track, input, miners, timeout).await;
+    let asked = app.context.tasks.ask(call.track, input, miners, timeout).await;
     let answered = asked.as_ref().is_ok_and(|answers| !answers.answers.is_empty());
     task_ended(if answered { Task::Answered } else { Task::Unanswered }, began.elapsed());
     let TaskAnswers { answers, failures } = asked.map_err(|error| error_of_call(error, miners))?;
@@ -273,7 +273,7 @@ async fn ask_leader(
     timeout: Duration,
 ) -> Result<LeaderAnswer, ApiError> {
     let began = Instant::now();
-    let Some(asked) = tasks.ask_leader_for_text(input, timeout) else {
+    let Some(asked) = tasks.ask_leader(input, timeout) else {
         task_ended(Task::NoMiners, began.elapsed());
         return Err(ApiError::not_hosted());
     };

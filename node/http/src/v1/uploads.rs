@@ -6,7 +6,7 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use ganglion_api::submissions::Holding;
-use ganglion_consensus::ledger::{ExtensionRefusal, Inadmissible};
+use ganglion_consensus::ledger::{Inadmissible, Refusal};
 use ganglion_types::Digest;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
 
@@ -35,7 +35,7 @@ pub(crate) async fn begin(
     let index = SubmissionIndex::from_bytes(&bytes)
         .map_err(|error| ApiError::bad_request(format!("invalid index: {error}")))?;
     if index.size() > max {
-        let refusal = ExtensionRefusal::SubmissionSize { size: index.size(), max };
+        let refusal = Refusal::SubmissionSize { size: index.size(), max };
         return Err(ApiError::rule_violation(&Inadmissible::Extension(refusal)));
     }
     Ok(Json(store(&app)?.begin_upload(index).await?))

@@ -197,9 +197,7 @@ fn vector(
                 continue;
             }
         };
-        let mut entry = DroppedWeight::default();
-        entry.uid = uid.get();
-        entry.reason = reason;
+        let entry = DroppedWeight { uid: uid.get(), reason };
         dropped.push(entry);
     }
 
@@ -233,19 +231,22 @@ fn valid_until(state: &Ledger, request: &SetWeights) -> Result<Epoch, ApiError> 
 }
 
 fn show(state: &Ledger, signer: Uid, vector: &Supplied) -> OwnWeights {
-    let mut shown = OwnWeights::default();
-    shown.from_epoch = vector.since.get();
-    shown.valid_until = vector.valid_until.get();
+    let mut shown = OwnWeights {
+        from_epoch: vector.since.get(),
+        valid_until: vector.valid_until.get(),
+        ..OwnWeights::default()
+    };
     let linked = state.linked_hotkeys();
     for (uid, value) in vector.row(state, signer).unwrap_or_default() {
         if value == 0 {
             continue;
         }
         let Some(member) = state.participant(Uid::new(uid)) else { continue };
-        let mut entry = OwnWeight::default();
-        entry.uid = uid;
-        entry.value = value;
-        entry.hotkey = linked.get(&Uid::new(uid)).unwrap_or(&member.hotkey).to_string();
+        let entry = OwnWeight {
+            uid,
+            value,
+            hotkey: linked.get(&Uid::new(uid)).unwrap_or(&member.hotkey).to_string(),
+        };
         shown.entries.push(entry);
     }
     shown

@@ -10,7 +10,7 @@ use smartcore::linear::logistic_regression::{LogisticRegression, LogisticRegress
 use smartcore::metrics::distance::Distance;
 use smartcore::neighbors::knn_classifier::{KNNClassifier, KNNClassifierParameters};
 
-use super::data::{self, CLASSES, Example, INK_MAX, Image, PIXELS, SIDE};
+use super::data::{self, CLASSES, Example, INK_MAX, Image, PIXELS};
 use super::draw;
 
 /// The machine-learning library failed. With the embedded data set, this indicates a bug.
@@ -220,22 +220,6 @@ pub(crate) fn correct(model: &dyn Classifier, examples: &[Example]) -> usize {
     examples.iter().filter(|e| model.label(&e.image).is_ok_and(|label| label == e.label)).count()
 }
 
-/// Renders an image as ASCII art for a terminal.
-pub fn ascii_art(image: &Image) -> String {
-    const INKS: [char; 5] = [' ', '.', 'o', 'O', '@'];
-    let mut out = String::new();
-    for row in image.as_chunks::<SIDE>().0 {
-        for pixel in row {
-            let ink = INKS[(usize::from(*pixel) / 4).min(INKS.len() - 1)];
-            // Two characters per pixel, because a character cell is about half as wide as it is
-            // high.
-            out.extend([ink, ink]);
-        }
-        out.push('\n');
-    }
-    out
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::mlp::Mlp;
@@ -272,12 +256,5 @@ mod tests {
         };
         assert_eq!(labels(&Mlp::train()), labels(&Mlp::train()));
         assert_eq!(labels(&Centroid::train()), labels(&Centroid::train()));
-    }
-
-    #[test]
-    fn art_is_eight_lines_of_sixteen_characters() {
-        let art = ascii_art(&data::train()[0].image);
-        assert_eq!(art.lines().count(), 8);
-        assert!(art.lines().all(|line| line.chars().count() == 16));
     }
 }

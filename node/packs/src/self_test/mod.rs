@@ -24,7 +24,6 @@ pub const PROMPTS: u32 = 20;
 
 /// The server to test, and the options of the self-test.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Plan {
     /// The miner's server.
     pub server: ServerOptions,
@@ -62,7 +61,6 @@ impl Plan {
 /// The outcome of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum Outcome {
     /// Nothing is wrong.
     Passed,
@@ -76,7 +74,6 @@ pub enum Outcome {
 
 /// The result of one check. Text quoted from servers has no control characters.
 #[derive(Clone, Debug, Serialize)]
-#[non_exhaustive]
 pub struct Check {
     /// `server`, `model`, `template`, `penalty`, `min_p`, `tools`, `context`, `speed` or `fidelity`.
     pub name: &'static str,

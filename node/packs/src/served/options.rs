@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::files;
 use ganglion_openai::{CHAT, Description, Server};
-use ganglion_worker::internal::TrackHello;
 use ganglion_worker::protocol::Hello;
 use tokio::time::{Duration, timeout};
 
@@ -26,7 +25,7 @@ const DEFAULT_CAPACITY: u32 = ganglion_worker::protocol::CONCURRENCY_MAX;
 /// use ganglion_packs::ServerOptions;
 ///
 /// let options = ServerOptions { url: "http://127.0.0.1:8080".into(), ..Default::default() };
-/// let command = options.command(std::path::Path::new("ganglion"), "chat-fidelity");
+/// let command = options.command(std::path::Path::new("ganglion"), "chat-fidelity", &[]);
 /// assert_eq!(command[..3], ["ganglion", "worker", "--url=http://127.0.0.1:8080"]);
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,11 +70,7 @@ impl ServerOptions {
 
     /// Returns the reference for the track of `hello`. This server stands in only for the first
     /// track: its model would reject the honest miners of another.
-    pub(super) fn reference(
-        &self,
-        references: &[String],
-        hello: &TrackHello,
-    ) -> Result<Self, String> {
+    pub(super) fn reference(&self, references: &[String], hello: &Hello) -> Result<Self, String> {
         let Some(track) = &hello.track else { return Ok(self.clone()) };
         let own =
             references.iter().rev().find_map(|entry| entry.strip_prefix(track)?.strip_prefix('='));
@@ -112,9 +107,9 @@ impl ServerOptions {
     }
 
     /// Returns the command line of a worker that mines with this server, or runs `scorer` with it
-    /// as the reference.
+    /// as the reference. Each of `references`, `TRACK=URL`, replaces it for one track.
     #[must_use]
-    pub fn command(&self, ganglion: &Path, scorer: &str) -> Vec<String> {
+    pub fn command(&self, ganglion: &Path, scorer: &str, references: &[String]) -> Vec<String> {
         let flags = [
             ("url", Some(self.url.clone())),
             ("api-key-file", self.key_file.as_ref().map(|path| path.display().to_string())),
@@ -127,6 +122,7 @@ impl ServerOptions {
         // Logs identify a worker by its last argument.
         [ganglion.display().to_string(), "worker".into()]
             .into_iter()
+            .chain(references.iter().map(|entry| format!("--reference={entry}")))
             .chain(flags)
             .chain([MODEL_SERVER.into()])
             .collect()

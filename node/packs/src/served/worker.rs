@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use ganglion_openai::{Description, Server, ServerErrorKind};
 use ganglion_worker::concurrent::{self, AsyncWorker, Reply, parse_params};
-use ganglion_worker::internal::TrackHello;
 use ganglion_worker::protocol::{
     CANCEL, Hello, INTERNAL_ERROR, METHOD_NOT_FOUND, MakeProbe, MakeTask, MakeTaskReply,
     PAYLOAD_BYTES_MAX, PROBES, REAL_CALLS, RpcError, SAMPLING, TASK_RANGES, TASKS_PER_CALL_MAX,
@@ -103,8 +102,7 @@ async fn wait_for(options: &ServerOptions, hello: &Hello) -> Result<(Server, Des
 }
 
 impl ModelServerWorker {
-    async fn hello(&self, call: &TrackHello) -> Result<Value, String> {
-        let hello = &call.hello;
+    async fn hello(&self, hello: &Hello) -> Result<Value, String> {
         let output_limit = hello.max_output_bytes.unwrap_or(PAYLOAD_BYTES_MAX);
         let version = env!("CARGO_PKG_VERSION");
         let (ready, info) = if hello.role == Role::Miner {
@@ -134,7 +132,7 @@ impl ModelServerWorker {
             if scoring.needs_reference()
                 && let Some(options) = &self.options
             {
-                let options = &options.reference(&self.references, call)?;
+                let options = &options.reference(&self.references, hello)?;
                 // Fix the model name now, because the server may load other models later.
                 let (reference, described) = wait_for(options, hello).await?;
                 server = Some((reference, Some(described.model)));

@@ -76,7 +76,7 @@ impl Plan {
     /// Imitates a subnet that has only the defaults of a task type.
     #[must_use]
     pub fn of_task(task_type: &str) -> Self {
-        let task = ganglion_packs::default_task_with(task_type, None);
+        let task = ganglion_packs::default_task(task_type, None);
         Self {
             validator: Program::default(),
             hotkey: None,

@@ -8,11 +8,10 @@ use ganglion_base::units::now_ms;
 use ganglion_config::settings::Conduct;
 use ganglion_gateway::admission::Permit;
 use ganglion_gateway::budget::Budget;
-use ganglion_gateway::internal::TrackHead;
 use ganglion_gateway::metrics::miner_call_ended;
 use ganglion_gateway::receipt;
-use ganglion_gateway::wire::{End, Ending, Failure, HEARTBEAT, Head, KEPT_ALIVE, Reply};
-use ganglion_openai::{Delta, Output, Request, Route, UsageDetails, canonical};
+use ganglion_gateway::wire::{End, Failure, HEARTBEAT, Head, KEPT_ALIVE, Reply};
+use ganglion_openai::{Delta, Output, Request, Route, canonical};
 use ganglion_p2p::{Call, IncomingCall};
 use ganglion_packs::Pack;
 use ganglion_types::task::request_digest;
@@ -114,7 +113,7 @@ impl CallServer {
         call_state: &CallState,
     ) -> Result<(Head, Permit), Failure> {
         let caller = call_state.callers.get(from).ok_or(Failure::Declined)?;
-        let TrackHead { head, track } = TrackHead::parse(head).ok_or(Failure::Invalid)?;
+        let head = Head::parse(head).ok_or(Failure::Invalid)?;
         if head.route.is_some_and(|route| route.task() != call_state.subnet.task) {
             return Err(Failure::Invalid);
         }
@@ -125,7 +124,8 @@ impl CallServer {
         let workers = &self.node.workers;
         let worker = workers.running().ok_or(Failure::NoWorker)?;
         // The caller, this node and its worker learn of a switch at different times.
-        if track.is_some() && (track != call_state.own_track || track != worker.track()) {
+        let track = &head.track;
+        if track.is_some() && (*track != call_state.own_track || *track != worker.track()) {
             return Err(Failure::NotReady);
         }
         if let Some(model) = workers.model_server() {
@@ -153,7 +153,7 @@ impl CallServer {
             };
 
         workers.admission().set_capacity(capacity);
-        let permit = workers.admission().admit_from(from, caller).ok_or(Failure::Busy)?;
+        let permit = workers.admission().admit(from, caller).ok_or(Failure::Busy)?;
         if self.conduct == Conduct::Closed {
             return Err(Failure::Busy);
         }
@@ -181,8 +181,7 @@ impl CallServer {
         // Release the slot before the final reply, so that the caller's next call finds it free.
         drop(admitted);
         miner_call_ended(result.as_ref().map(drop).map_err(|failure| *failure));
-        let last =
-            result.map_or_else(|failure| Reply::Failure(failure).encode(), |end| end.encode());
+        let last = result.map_or_else(Reply::Failure, Reply::End).encode();
         let _ = timeout(SEND_TIME, call.send(&last)).await;
     }
 
@@ -199,7 +198,7 @@ impl CallServer {
         }
     }
 
-    async fn answer(&self, call: &Admitted<'_>) -> Result<Ending, Failure> {
+    async fn answer(&self, call: &Admitted<'_>) -> Result<End, Failure> {
         let subnet = &call.call_state.subnet;
         let received = outbound::receive(call.call, subnet.input_limit, &self.budget).await;
         let (body, _held) = received.map_err(|failure| {
@@ -236,10 +235,10 @@ impl CallServer {
             call.send(&Reply::Vectors(output.vectors().to_vec())).await?;
         }
         let receipt = self.sign(digest, &canonical::output(&output));
-        Ok(Ending::new(End { finish, usage: output.usage, receipt }, output.usage_details()))
+        Ok(End { finish, usage: output.usage, receipt, details: output.usage_details() })
     }
 
-    async fn answer_task(&self, call: &Admitted<'_>, input: Bytes) -> Result<Ending, Failure> {
+    async fn answer_task(&self, call: &Admitted<'_>, input: Bytes) -> Result<End, Failure> {
         let digest = request_digest(&call.from, call.head.nonce, &self.node.task, &input);
         let output =
             call.with_heartbeats(self.node.forward(call.from, input.into(), call.limit)).await??;
@@ -249,7 +248,7 @@ impl CallServer {
         }
         let receipt = self.sign(digest, &output);
         call.send(&Reply::Output(output.into())).await?;
-        Ok(Ending::new(End { receipt, ..End::default() }, UsageDetails::default()))
+        Ok(End { receipt, ..End::default() })
     }
 
     fn model_for(&self, caller: Hotkey, request: &Request) -> Option<&ModelServer> {

@@ -8,12 +8,10 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
-use ganglion_gateway::internal::{
-    TaskOutcome, TaskReply, least_of_a_peer, parse_failure, run_task,
-};
+use ganglion_gateway::internal::{TaskOutcome, TaskReply, least_of_a_peer, run_task};
 use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{Dispatcher, Miner};
-use ganglion_services::tasks::{MINERS_MAX, TaskClient, TaskError, failure};
+use ganglion_services::tasks::{MINERS_MAX, TaskClient, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
 use tokio::time::Instant;
 
@@ -28,7 +26,9 @@ pub(crate) async fn ask(
 ) -> Result<TaskAnswers, NoAnswer> {
     let subnet = dispatcher.subnet();
     if subnet.miners.iter().all(|miner| miner.hotkey == subnet.me) {
-        return Err(NoAnswer::new(NoAnswerCause::Unavailable, TaskError::NoMiners.to_string()));
+        let message = "the subnet has no miner other than this node; send the task through another \
+                       node, or register a miner with `ganglion register`";
+        return Err(NoAnswer::new(NoAnswerCause::Unavailable, message));
     }
 
     // An overtaken request may outlive this call, so each one owns what it needs.
@@ -157,23 +157,11 @@ async fn exchange(
                 Item::from_bytes(&receipt, limits::ITEM_BYTES).ok().map(|item| item.to_proto());
             proto::TaskAnswer { output: output.into(), receipt }
         }
-        Err(Failure::Unsupported) => {
-            client.request(miner.hotkey, task, left()).await.map_err(|error| {
-                // Released miners send one refusal code for all failures, so only the text differs.
-                let kind = match parse_failure(&error.reason) {
-                    _ if error.is_busy => Failure::Busy,
-                    Some(Failure::Invalid) => Failure::Invalid,
-                    _ if left().is_zero() => Failure::Timeout,
-                    _ => Failure::Failed,
-                };
-                (kind, error.reason)
-            })?
-        }
         Err(failure) => return Err((failure, failure.to_string())),
     };
 
     client
-        .checked_text((miner.uid, miner.hotkey), task, answer, start)
+        .checked((miner.uid, miner.hotkey), task, answer, start)
         .map_err(|reason| (Failure::Receipt, reason))
 }
 
@@ -241,7 +229,10 @@ mod tests {
         let error = explained(&[Failure::Throttled], false, 0);
         assert!(error.message.contains("ends by itself after 20 times"), "{}", error.message);
         // Programs recognise the failure by its exact text.
-        assert_eq!(parse_failure(&error.failures[0].reason), Some(Failure::Throttled));
+        assert_eq!(
+            ganglion_gateway::internal::parse_failure(&error.failures[0].reason),
+            Some(Failure::Throttled)
+        );
 
         assert!(!explained(&[Failure::Declined], false, 0).message.contains("throttle"));
     }

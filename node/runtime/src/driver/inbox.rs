@@ -1,53 +1,19 @@
 //! Decides what the driver does next, so that messages and timers keep their order when it is behind.
 
-use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::Channel;
 
-use super::{DriverMessage, MAILBOX};
+use super::{Arrived, DriverMessage, MAILBOX};
 use crate::fair_queue::{FairQueue, Lane};
 
 /// Maximum time that the loop waits for a message before it runs its periodic checks.
 const IDLE: Duration = Duration::from_secs(1);
 /// The longest that a timer waits for earlier messages from outside the committee, which may be a flood.
 const BACKLOG: Duration = Duration::from_millis(25);
-
-/// When each message in the mailbox was put there. The released message has no field for that.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Arrivals(Arc<Mutex<VecDeque<Instant>>>);
-
-impl Arrivals {
-    fn lock(&self) -> MutexGuard<'_, VecDeque<Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Notes the time if `send` succeeds.
-    pub(super) fn stamp<E>(&self, send: impl FnOnce() -> Result<(), E>) -> Result<(), E> {
-        let mut times = self.lock();
-        send()?;
-        // A program that reads the mailbox itself takes no times.
-        if times.len() > MAILBOX {
-            times.pop_front();
-        }
-        times.push_back(Instant::now());
-        Ok(())
-    }
-
-    /// Returns the time of the message that was just taken from the mailbox.
-    pub(crate) fn take(&self) -> Instant {
-        self.lock().pop_front().unwrap_or_else(Instant::now)
-    }
-}
-
-#[derive(Debug)]
-pub(super) struct Arrived {
-    pub(super) at: Instant,
-    pub(super) message: DriverMessage,
-}
 
 #[derive(Debug)]
 pub(super) enum Next {
@@ -60,8 +26,7 @@ pub(super) enum Next {
 /// Operations, and all gossip and requests from outside the committee, wait in `lanes` until the
 /// mailbox has nothing else.
 pub(super) struct Inbox<'a> {
-    mailbox: &'a Receiver<DriverMessage>,
-    arrivals: &'a Arrivals,
+    mailbox: &'a Receiver<Arrived>,
     lanes: FairQueue<Arrived>,
     /// The oldest message without a lane.
     urgent: Option<Arrived>,
@@ -70,8 +35,8 @@ pub(super) struct Inbox<'a> {
 }
 
 impl<'a> Inbox<'a> {
-    pub(super) const fn new(mailbox: &'a Receiver<DriverMessage>, arrivals: &'a Arrivals) -> Self {
-        Self { mailbox, arrivals, lanes: FairQueue::new(), urgent: None, held_since: None }
+    pub(super) const fn new(mailbox: &'a Receiver<Arrived>) -> Self {
+        Self { mailbox, lanes: FairQueue::new(), urgent: None, held_since: None }
     }
 
     /// Waits for a message, or for the timer that is due at `timer`.
@@ -107,16 +72,15 @@ impl<'a> Inbox<'a> {
         state: impl Fn() -> Arc<State>,
     ) -> Result<(), RecvTimeoutError> {
         for _ in 0..MAILBOX {
-            let message = if self.urgent.is_some() {
+            let arrived = if self.urgent.is_some() {
                 break;
             } else if self.lanes.is_empty() {
                 self.mailbox.recv_timeout(wait)?
             } else {
-                let Ok(message) = self.mailbox.try_recv() else { break };
-                message
+                let Ok(arrived) = self.mailbox.try_recv() else { break };
+                arrived
             };
 
-            let arrived = Arrived { at: self.arrivals.take(), message };
             match lane_of(&arrived.message, &state) {
                 // The network counts a dropped message as expired, and refuses it if it is a request.
                 Some(lane) => drop(self.lanes.push(lane, arrived)),
@@ -162,7 +126,7 @@ mod tests {
         while Instant::now() < due {}
         driver.stop();
 
-        let mut inbox = Inbox::new(&mailbox, &driver.arrivals);
+        let mut inbox = Inbox::new(&mailbox);
         let mut next = |timer| inbox.next(timer, || unreachable!("these messages have no lane"));
         for _ in 0..2 {
             assert_matches!(next(Some(due)), Next::Message(_, arrived) if arrived.at < due);

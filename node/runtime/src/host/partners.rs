@@ -6,8 +6,8 @@ use std::sync::Arc;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_p2p::internal::{Needs, Neighbours};
+use ganglion_subnet::Input;
 use ganglion_subnet::internal::Routes;
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{Hotkey, Role};
 
 use super::NodeHost;
@@ -47,6 +47,6 @@ impl NodeHost {
         let Neighbours { serving, full, witnesses, is_carrier } = neighbours.as_ref().clone();
         self.neighbours = Some(neighbours);
         let routes = Routes { serving, full, witnesses, is_carrier };
-        self.push(Input::Extension(InputExtension::Routes(routes)));
+        self.push(Input::Routes(routes));
     }
 }

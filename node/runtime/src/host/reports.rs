@@ -5,12 +5,10 @@ use std::time::{Duration, Instant};
 
 use ganglion_http::stranded_text;
 use ganglion_persist::snapshots;
-use ganglion_services::internal::{
-    on_answers_dropped, on_lagged, on_signing_state, set_signing_reason,
-};
+use ganglion_services::internal::{on_answers_dropped, on_lagged};
 use ganglion_services::rounds;
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
-use ganglion_subnet::internal::Event;
+use ganglion_subnet::internal::SigningState;
 use ganglion_subnet::{Certified, MinerScore, Phase, Rejection, Report, Spoken, SyncProgress};
 use ganglion_types::{Fork, Hotkey, Role};
 
@@ -21,11 +19,6 @@ const SYNC_LOG: Duration = Duration::from_secs(5);
 
 impl NodeHost {
     pub(super) fn show(&mut self, report: Report) {
-        // The runner sends typed events, but an embedder's host may pass on their released reports.
-        if let Some(event) = Event::from_released(&report) {
-            return self.show_event(event);
-        }
-
         match report {
             Report::Item { kind, rejected } => {
                 let kind = kind.map(ganglion_types::Kind::name);
@@ -63,10 +56,15 @@ impl NodeHost {
                 });
             }
             Report::Scored { miners, void } => self.show_scored(miners, void),
-            // Only an embedder can give a reason that no `SigningState` has.
-            Report::Voting { active, reason } => {
-                self.log_signing(active, reason);
-                set_signing_reason(&self.view, active, reason);
+            Report::Lagged => on_lagged(&self.view),
+            Report::AnswersDropped(count) => {
+                on_answers_dropped(&self.view, u32::try_from(count).unwrap_or(u32::MAX));
+            }
+            Report::Signing { active, state } => {
+                if self.view.read(|now| (now.signing, now.signing_state)) != (active, state) {
+                    tracing::info!(target: LOG, active, reason = state.reason(), "signing");
+                }
+                self.view.set_signing(active, state);
             }
             Report::Following(progress) => self.show_sync_progress(progress),
             Report::Frozen(forks) => self.show_frozen(forks),
@@ -81,26 +79,6 @@ impl NodeHost {
         }
     }
 
-    pub(super) fn show_event(&self, event: Event) {
-        match event {
-            Event::Lagged => on_lagged(&self.view),
-            Event::AnswersDropped(count) => {
-                on_answers_dropped(&self.view, u32::try_from(count).unwrap_or(u32::MAX));
-            }
-            Event::Signing { active, state } => {
-                self.log_signing(active, state.reason());
-                on_signing_state(&self.view, active, state);
-            }
-        }
-    }
-
-    /// Logs a line, unless the view already shows the same.
-    fn log_signing(&self, active: bool, reason: &'static str) {
-        if self.view.read(|now| (now.signing, now.signing_reason)) != (active, reason) {
-            tracing::info!(target: LOG, active, reason, "signing");
-        }
-    }
-
     fn show_frozen(&self, forks: Vec<Fork>) {
         let reason = "an epoch has two certified cuts: this node is frozen and only serves requests; the committee must decide how to continue the subnet under a new id";
         for fork in &forks {
@@ -110,7 +88,7 @@ impl NodeHost {
             tracing::error!(target: LOG, %epoch, %first, %second, "two certified cuts");
         }
         tracing::error!(target: LOG, "{reason}");
-        set_signing_reason(&self.view, false, "frozen: two certified cuts of one epoch");
+        self.view.set_signing(false, SigningState::Frozen);
         self.view.update(|view| {
             for fork in forks {
                 view.forks.insert(fork.first.0.epoch, Some(Arc::new(fork)));

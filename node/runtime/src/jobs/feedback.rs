@@ -25,7 +25,7 @@ impl JobContext {
         let scores = self.view.rounds().latest_scores();
         let scores = scores.and_then(|scores| serde_json::to_value(scores).ok());
         if let Some(message) = worker_feedback(&within(track, feedback.clone()))
-            && let Err(error) = worker.feedback_with_scores(message, scores).await
+            && let Err(error) = worker.feedback(message, scores).await
         {
             tracing::debug!(target: LOG, %error, "failed to deliver feedback to the worker");
         }

@@ -30,7 +30,7 @@ use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
 use ganglion_subnet::internal::Backoff;
 use ganglion_subnet::internal::scoring::RoundResult;
-use ganglion_subnet::{Input, InputExtension, Job, JobId, Schedule};
+use ganglion_subnet::{Input, Job, JobId, Schedule};
 use ganglion_types::internal::TrackId;
 use ganglion_types::{Epoch, Payload, TaskSpec, Uid};
 use ganglion_worker::{Launch, WorkerError, WorkerHandle};
@@ -59,7 +59,6 @@ const CALL_BYTES: u32 = 32 << 20;
 struct JobContext {
     workers: Workers,
     driver: Driver,
-    delivery: Delivery,
     network: Network,
     blobs: Blobs,
     fetcher: Fetcher,
@@ -87,54 +86,19 @@ struct JobContext {
     state: Arc<State>,
 }
 
-/// The form in which the result of a scoring job reaches the participant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Delivery {
-    /// As one input, with the outcome of every answer.
-    Whole,
-    /// As the released inputs, which a program that calls [`run`] may read itself.
-    Released,
-}
-
 /// Runs jobs until the queue closes.
 pub async fn run(
-    jobs: mpsc::Receiver<Job>,
-    workers: Workers,
-    driver: Driver,
-    network: Network,
-    blobs: Blobs,
-    view: View,
-) {
-    serve(jobs, workers, driver, network, blobs, view, Delivery::Released).await;
-}
-
-/// Runs jobs until the queue closes, and sends each scoring job's result as a single input.
-#[doc(hidden)]
-pub async fn run_in_node(
-    jobs: mpsc::Receiver<Job>,
-    workers: Workers,
-    driver: Driver,
-    network: Network,
-    blobs: Blobs,
-    view: View,
-) {
-    serve(jobs, workers, driver, network, blobs, view, Delivery::Whole).await;
-}
-
-async fn serve(
     mut jobs: mpsc::Receiver<Job>,
     workers: Workers,
     driver: Driver,
     network: Network,
     blobs: Blobs,
     view: View,
-    delivery: Delivery,
 ) {
     let fetcher = Fetcher::new(network.clone(), blobs.bundles.spool.clone());
     let mut context = JobContext {
         workers,
         driver,
-        delivery,
         network,
         blobs,
         fetcher,
@@ -190,12 +154,12 @@ impl JobContext {
             Job::Score { job, made, responses, deadline_ms } if self.is_competition() => {
                 let deadline = self.scoring_deadline(after(deadline_ms));
                 let scores = self.evaluate(made, responses, deadline).await;
-                return self.send_scores(since, job, RoundResult::from_scores(&scores));
+                RoundResult::from_scores(&scores).into_input(job)
             }
             Job::Score { job, made, responses, deadline_ms } => {
                 let least = if self.is_marking() { 0 } else { 1_000 };
                 let deadline = self.scoring_deadline(after(deadline_ms.max(least)));
-                return self.send_scores(since, job, self.score(made, &responses, deadline).await);
+                self.score(made, &responses, deadline).await.into_input(job)
             }
             Job::Redraw { job, seed, round, count, as_bundle, deadline_ms } => {
                 let draw = Draw { seed, round, count, is_own: false };
@@ -204,12 +168,7 @@ impl JobContext {
             }
             Job::Mark { job, made, tasks, responses, deadline_ms } => {
                 let deadline = self.scoring_deadline(after(deadline_ms));
-                let result = self.mark(made, tasks, &responses, deadline).await;
-                match self.delivery {
-                    Delivery::Whole => result.into_input(job),
-                    // No other released input belongs to a marking job.
-                    Delivery::Released => Input::Scored { job, scores: result.scores() },
-                }
+                self.mark(made, tasks, &responses, deadline).await.into_input(job)
             }
             Job::Feedback(feedback) => return self.feedback(&feedback).await,
         };
@@ -217,31 +176,21 @@ impl JobContext {
         send_result(&self.driver, &self.view, since, done);
     }
 
-    fn send_scores(&self, since: u32, job: JobId, result: RoundResult) {
-        let inputs = match self.delivery {
-            Delivery::Whole => vec![result.into_input(job)],
-            Delivery::Released => result.into_released_inputs(job),
-        };
-        for input in inputs {
-            send_result(&self.driver, &self.view, since, input);
-        }
-    }
-
     /// Makes a validator's tasks, and tells the participant which tracks are excused or skipped.
     async fn begin_round(&self, job: JobId, draw: Draw, since: u32) -> Input {
         if let Some(excuse) = self.excuse() {
-            self.driver.input(Input::Extension(excuse));
+            self.driver.input(excuse);
         }
 
         let deadline = Instant::now() + Duration::from_millis(self.schedule().commit);
         let inputs = self.make_tasks(job, draw, deadline).await;
         if let Some(skipped) = self.skipped_tracks(job) {
-            send_result(&self.driver, &self.view, since, Input::Extension(skipped));
+            send_result(&self.driver, &self.view, since, skipped);
         }
 
         let launch = self.workers.scorer().map(WorkerHandle::launch);
         if inputs.is_empty() && launch.is_some_and(|launch| !matches!(launch, Launch::Run(_))) {
-            return Input::Extension(InputExtension::Abstain);
+            return Input::Abstain;
         }
         Input::TasksMade { job, inputs }
     }

@@ -7,7 +7,7 @@ use ganglion_base::units::show_seconds;
 use ganglion_consensus::internal::{TrackState, tracks};
 use ganglion_services::internal::assign_worker;
 use ganglion_services::rounds::{Cause, worker_problem};
-use ganglion_subnet::{InputExtension, JobId};
+use ganglion_subnet::{Input, JobId};
 use ganglion_types::internal::TrackId;
 use ganglion_types::marking::AUTHORS;
 use ganglion_types::{Digest, Epoch, Hotkey, Payload, limits};
@@ -152,10 +152,10 @@ impl JobContext {
     }
 
     /// Names the tracks for which `job` made no tasks, if there are any.
-    pub(super) fn skipped_tracks(&self, job: JobId) -> Option<InputExtension> {
+    pub(super) fn skipped_tracks(&self, job: JobId) -> Option<Input> {
         let active = tracks(&self.state).active().map(|(track, _)| track);
         let tracks: Vec<_> = active.filter(|track| self.tasks_of(job, *track).is_none()).collect();
-        (!tracks.is_empty()).then_some(InputExtension::TracksSkipped { tracks })
+        (!tracks.is_empty()).then_some(Input::TracksSkipped(tracks))
     }
 
     async fn publishable_tasks(&self, inputs: &Arc<Bundle>) -> std::io::Result<Vec<Payload>> {

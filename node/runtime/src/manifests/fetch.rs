@@ -24,7 +24,6 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// A fetched manifest whose hash matches the subnet id.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct Fetched {
     /// The manifest.
     pub manifest: Manifest,
@@ -34,7 +33,6 @@ pub struct Fetched {
 
 /// An error from fetching a manifest.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum FetchError {
     /// The network did not start.
     #[error("{0}")]
@@ -97,11 +95,12 @@ pub async fn fetch(
     mut warn: impl FnMut(&str),
 ) -> Result<Fetched, FetchError> {
     let bootnodes = invitation.bootnodes();
-    let (network, mut events) = p2p::internal::start_unlisted(p2p::Config {
+    let (network, mut events) = p2p::start(p2p::Config {
         bootnodes: bootnodes.clone(),
         discover: false,
         nat: p2p::Nat::None,
         relay: p2p::Relay::Off,
+        is_listed: false,
         ..p2p::Config::new(key, invitation.subnet)
     })
     .await?;

@@ -37,11 +37,11 @@ use ganglion_p2p as p2p;
 use ganglion_persist::internal::{Jump, adopt};
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_persist::snapshots::Checkpoint;
-use ganglion_services::internal::set_signing_reason;
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Repair, Store, StoreError};
+use ganglion_subnet::internal::SigningState;
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Participant};
 use ganglion_types::internal::refused::NOT_SERVED;
@@ -74,7 +74,7 @@ pub(super) struct DriverThread {
     pub(super) me: Hotkey,
     pub(super) identity: Who,
     pub(super) reader: SharedReader,
-    pub(super) mailbox: (Receiver<DriverMessage>, driver::Arrivals),
+    pub(super) mailbox: Receiver<driver::Arrived>,
     pub(super) checked: Arc<CheckedEpochs>,
     pub(super) pending_jump: PendingJump,
     pub(super) awaits_guidance: Arc<AtomicBool>,
@@ -124,13 +124,8 @@ impl DriverThread {
             host.writer().keep_history(self.history_epochs);
             let clock = host.clock();
             returning::guard(&mut participant, host.writer().reader(), &self.dir, self.checkpoint)?;
-            let (mut ended, mut result) = driver::run_guided(
-                participant,
-                host,
-                (&self.mailbox.0, &self.mailbox.1),
-                clock,
-                &self.awaits_guidance,
-            );
+            let (mut ended, mut result) =
+                driver::run(participant, host, &self.mailbox, clock, &self.awaits_guidance);
             if result.is_ok() {
                 let Some(jump) = self.pending_jump.take() else { return Ok(()) };
                 result = self.jump(&mut ended, &jump).map_err(Stopped::Store);
@@ -182,7 +177,7 @@ impl DriverThread {
     /// epochs.
     fn jump(&self, host: &mut NodeHost, jump: &Jump) -> Result<(), StoreError> {
         self.reader.close();
-        set_signing_reason(host.view(), false, "starting");
+        host.view().set_signing(false, SigningState::Starting);
         host.view().update(|view| {
             // Count this as a suspension, so that the new participant does not receive results of
             // the old participant's jobs.
@@ -236,9 +231,11 @@ impl DriverThread {
         let mut logged = Instant::now();
         loop {
             rest.view.turn();
-            let (mailbox, arrivals) = &self.mailbox;
-            let received = mailbox.recv_timeout(Duration::from_millis(200));
-            match received.inspect(|_| _ = arrivals.take()) {
+            match self
+                .mailbox
+                .recv_timeout(Duration::from_millis(200))
+                .map(|arrived| arrived.message)
+            {
                 // This stop message requests a snapshot sync. Discard the snapshot; the search
                 // is repeated once the node has resumed.
                 Ok(DriverMessage::Stop) if self.pending_jump.take().is_some() => {}
@@ -357,7 +354,7 @@ fn suspend(rest: &Rest, reason: &str) {
         "the disk rejects writes: signing is suspended until it is writable; reads are still served"
     );
     metrics::suspended(true);
-    set_signing_reason(&rest.view, false, "the disk rejects writes");
+    rest.view.set_signing(false, SigningState::Suspended);
     rest.view.update(|view| {
         view.storage = Some(reason.to_owned());
         view.suspensions = view.suspensions.saturating_add(1);
@@ -417,7 +414,7 @@ mod tests {
             me,
             identity,
             reader: reader.clone(),
-            mailbox: (mailbox, driver::Arrivals::default()),
+            mailbox,
             checked: Arc::default(),
             awaits_guidance: Arc::default(),
             checkpoint: None,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::TaskAnswers;
 use ganglion_consensus::ledger::State;
 use ganglion_http as http;
@@ -41,8 +42,14 @@ impl http::Submit for StillJoining {
 }
 
 impl http::AskMiners for StillJoining {
-    fn ask(&self, _: Vec<u8>, _: u16, _: Duration) -> BoxFuture<'_, Result<TaskAnswers, String>> {
-        Box::pin(async { Err(STILL_JOINING.into()) })
+    fn ask(
+        &self,
+        _: Option<String>,
+        _: Vec<u8>,
+        _: u16,
+        _: Duration,
+    ) -> BoxFuture<'_, Result<TaskAnswers, NoAnswer>> {
+        Box::pin(async { Err(NoAnswer::new(NoAnswerCause::Unavailable, STILL_JOINING)) })
     }
 }
 

@@ -304,7 +304,7 @@ async fn assemble(
         me,
         identity,
         reader: reader.clone(),
-        mailbox: (mailbox, driver.arrivals.clone()),
+        mailbox,
         checked: Arc::clone(&driver.checked),
         pending_jump: driver.pending_jump.clone(),
         awaits_guidance: Arc::clone(&driver.awaits_guidance),
@@ -397,7 +397,7 @@ impl Assembly {
 
         let bridge =
             bridge::run(self.events, network.clone(), driver.clone(), self.record_sender, server);
-        let jobs = jobs::run_in_node(
+        let jobs = jobs::run(
             self.job_receiver,
             workers.clone(),
             driver.clone(),

@@ -9,7 +9,6 @@ use ganglion_consensus::internal::tracks;
 use ganglion_consensus::ledger::State;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
-use ganglion_packs::internal::with_references;
 use ganglion_persist::restart::Who;
 use ganglion_services::internal::load_outcomes;
 use ganglion_services::metrics::DriverMetrics;
@@ -105,6 +104,7 @@ pub(super) fn network_config(
         archive: config.archive,
         nat: config.nat,
         relay: config.relay,
+        dials_private: ganglion_config::internal::dials_private(config),
         ..p2p::Config::new(hotkey.signing_key().clone(), subnet)
     })
 }
@@ -117,11 +117,8 @@ pub(super) async fn start_network(
     config: &Config,
     network: p2p::Config,
 ) -> Result<(p2p::Handle, tokio::sync::mpsc::Receiver<p2p::Event>), NodeError> {
-    let dials_private = ganglion_config::internal::dials_private(config);
     if network_faults::are_ordered(&config.data_dir) {
-        network_faults::start(&config.data_dir, network, dials_private).await
-    } else if dials_private {
-        Ok(p2p::internal::start_dialing_private(network).await?)
+        network_faults::start(&config.data_dir, network).await
     } else {
         Ok(p2p::start(network).await?)
     }
@@ -167,8 +164,10 @@ pub(super) fn workers(
         .map_err(unusable("worker_url"))?;
     let command = model
         .as_ref()
-        .map(|model| model.options.command(&program, &manifest.task.scorer))
-        .map(|command| Worker::Command(with_references(command, config.worker_references())));
+        .map(|model| {
+            model.options.command(&program, &manifest.task.scorer, config.worker_references())
+        })
+        .map(Worker::Command);
     let worker = command.as_ref().unwrap_or(&config.worker);
     let workers = Workers::start(worker, manifest, setup, &program, &dir)?.with_model_server(model);
     if let Some(worker) = workers.running() {

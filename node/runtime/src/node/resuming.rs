@@ -5,8 +5,8 @@ use std::time::Duration;
 use ganglion_p2p::internal::idle_pause;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
+use ganglion_subnet::Input;
 use ganglion_subnet::internal::{LOCAL_RESTORED, resume_mark};
-use ganglion_subnet::{Input, InputExtension};
 
 use crate::driver::{Driver, DriverMessage};
 
@@ -32,7 +32,7 @@ pub(super) async fn watch(view: View, reader: SharedReader, driver: Driver) {
             continue;
         }
         let (key, mark) = resume_mark(&view.read(|now| now.hotkey), epoch);
-        let input = Input::Extension(InputExtension::Resume(epoch));
+        let input = Input::Resume(epoch);
         if stored(key) == Some(mark) && driver.offer(DriverMessage::Input(input)) {
             resumed = Some(epoch);
         }

@@ -5,13 +5,12 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use ganglion_api::LeaderAnswer;
 use ganglion_api::internal::{NoAnswer, NoAnswerCause};
-use ganglion_api::types::TaskAnswer;
 use ganglion_api::types::TaskAnswers;
 use ganglion_http as http;
 use ganglion_http::SubmitError;
 use ganglion_services::tasks::{INPUT_BYTES, TaskClient};
+use ganglion_subnet::Input;
 use ganglion_subnet::supplied::Supplied;
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{Fork, ItemId, proto};
 
 use crate::bundles::Bundles;
@@ -34,7 +33,7 @@ impl http::Submit for Driver {
 
     fn supply(&self, vector: Supplied) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            self.input(Input::Extension(InputExtension::Supply(vector)));
+            self.input(Input::Supply(vector));
             self.flush().await;
         })
     }
@@ -49,33 +48,8 @@ pub(super) struct Tasks {
     pub(super) leader: Option<HostedLeader>,
 }
 
-/// Builds the tree that an embedding program expects. The text has been checked.
-fn parse_output(answer: &mut TaskAnswer) {
-    answer.output = answer.output_json.parse().unwrap_or_default();
-}
-
 impl http::AskMiners for Tasks {
     fn ask(
-        &self,
-        input: Vec<u8>,
-        miners: u16,
-        timeout: Duration,
-    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
-        Box::pin(async move {
-            let mut all = match self.ask_in_track(None, input, miners, timeout).await {
-                Ok(all) => all,
-                // Programs tell an invalid input from other failures by the empty list.
-                Err(NoAnswer { cause: NoAnswerCause::InvalidInput, failures, .. }) => {
-                    TaskAnswers { answers: Vec::new(), failures }
-                }
-                Err(error) => return Err(error.message),
-            };
-            all.answers.iter_mut().for_each(parse_output);
-            Ok(all)
-        })
-    }
-
-    fn ask_in_track(
         &self,
         track: Option<String>,
         input: Vec<u8>,
@@ -93,19 +67,6 @@ impl http::AskMiners for Tasks {
     }
 
     fn ask_leader(
-        &self,
-        input: Vec<u8>,
-        timeout: Duration,
-    ) -> Option<BoxFuture<'_, Result<LeaderAnswer, String>>> {
-        let asked = self.ask_leader_for_text(input, timeout)?;
-        Some(Box::pin(async move {
-            let mut leader = asked.await.map_err(|error| error.message)?;
-            parse_output(&mut leader.answer);
-            Ok(leader)
-        }))
-    }
-
-    fn ask_leader_for_text(
         &self,
         input: Vec<u8>,
         timeout: Duration,

@@ -46,9 +46,11 @@ impl PackageStore for Packages {
         let schedule = &policy.schedule;
         let allowed = &self.0.host.allowed;
 
-        let mut packages = SubnetPackages::default();
-        packages.current = schedule.current.map(|id| status(&policy, allowed, id));
-        packages.upcoming = schedule.upcoming().map(|next| upgrade(&policy, allowed, next));
+        let mut packages = SubnetPackages {
+            current: schedule.current.map(|id| status(&policy, allowed, id)),
+            upcoming: schedule.upcoming().map(|next| upgrade(&policy, allowed, next)),
+            ..SubnetPackages::default()
+        };
         let others = schedule.upgrades.iter().skip(packages.upcoming.iter().len());
         packages.proposed = others.map(|next| upgrade(&policy, allowed, next)).collect();
         packages

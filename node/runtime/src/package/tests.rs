@@ -9,7 +9,7 @@ use std::time::Duration;
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_config::home::Home;
 use ganglion_config::package::{saved_archive, withdraw};
-use ganglion_config::settings::{ConfigArgs, Explorer, ExtraConfigArgs, resolve_with};
+use ganglion_config::settings::{ConfigArgs, Explorer, resolve};
 use ganglion_http::PackageStore as _;
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_sandbox::archive;
@@ -83,10 +83,12 @@ impl Subnet {
             let memory = serde_json::json!({"consented": [self.digest().to_hex()]});
             fs::write(dir.path().join("packages/memory.json"), memory.to_string()).unwrap();
         }
-        let args = ConfigArgs { data_dir: Some(dir.path().into()), ..ConfigArgs::default() };
-        let mut more = ExtraConfigArgs::default();
-        more.package_worker = Some("validator".into());
-        let config = resolve_with(&args, &more, &Home::new(Some(dir.path().into())), &|_| None);
+        let args = ConfigArgs {
+            data_dir: Some(dir.path().into()),
+            package_worker: Some("validator".into()),
+            ..ConfigArgs::default()
+        };
+        let config = resolve(&args, &Home::new(Some(dir.path().into())), &|_| None);
         let network = p2p::Config::new(key(number), *self.state.subnet());
         let network = p2p::Config { bootnodes: self.addresses.clone(), ..network };
         let (network, mut events) = Box::pin(p2p::start(network)).await.unwrap();
@@ -288,8 +290,7 @@ async fn a_node_serves_exactly_the_archive_without_consenting_to_run_it() {
     }
     assert!(response.body().await == subnet.archive);
 
-    let mut closed = Explorer::default();
-    closed.download_rate = 0;
+    let closed = Explorer { download_rate: 0, ..Explorer::default() };
     let site = newcomer.site(closed).await;
     assert_eq!(site.status_for_all(ROUTE).await, 403);
     assert_eq!(site.downloads().await["package"]["state"], "not_offered");

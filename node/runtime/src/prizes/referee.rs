@@ -12,9 +12,7 @@ use ganglion_services::internal::prizes::{
     refereed, write_prize_file,
 };
 use ganglion_services::notices::Level;
-use ganglion_types::{
-    Body, Canonical as _, Coldkey, Epoch, ExtensionOp, Item, Operation, RegistryOp,
-};
+use ganglion_types::{Body, Canonical as _, Coldkey, Epoch, Item, Operation, RegistryOp};
 use tokio::runtime::Handle;
 
 use super::ledger::{self, Parent};
@@ -211,8 +209,8 @@ impl Task {
             return;
         }
 
-        let record = ExtensionOp::SetRecord { name: REFEREE_RECORD.into(), value: value.into() };
-        let operation = Operation::Extension(record);
+        let record = Operation::SetRecord { name: REFEREE_RECORD.into(), value: value.into() };
+        let operation = record;
         let op = RegistryOp { signer: hotkey.public(), nonce: own.nonce, valid_until, operation };
         let item = Item::sign(*state.subnet(), Body::RegistryOp(op), hotkey.signing_key());
         match self.runtime.block_on(submit.submit(item.to_bytes())) {

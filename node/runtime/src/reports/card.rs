@@ -143,14 +143,15 @@ impl Card {
 
 fn point(row: PointRow, columns: &Columns) -> ProgressPoint {
     let (epoch, score, stake, hotkey, version, values) = row;
-    let mut point = ProgressPoint::default();
-    point.epoch = epoch;
-    point.score_ppm = score.min(MILLION);
-    point.reporting_stake_ppm = stake.min(MILLION);
-    point.hotkey = hotkey.filter(|text| text.len() <= 64 && text.parse::<Hotkey>().is_ok());
-    point.task_version = if is_id(&version) { version } else { String::new() };
-    point.metrics = columns.unpack(&values).into_iter().filter_map(metric_value).collect();
-    point
+    ProgressPoint {
+        epoch,
+        score_ppm: score.min(MILLION),
+        reporting_stake_ppm: stake.min(MILLION),
+        hotkey: hotkey.filter(|text| text.len() <= 64 && text.parse::<Hotkey>().is_ok()),
+        task_version: if is_id(&version) { version } else { String::new() },
+        metrics: columns.unpack(&values).into_iter().filter_map(metric_value).collect(),
+        ..ProgressPoint::default()
+    }
 }
 
 /// Decodes a peer's card and returns the metrics in its history. Exposed for the fuzz targets.

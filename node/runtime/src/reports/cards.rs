@@ -92,10 +92,10 @@ impl Cards {
         }
 
         let test_data = validators.iter().filter_map(|(validator, _)| {
-            let mut row = ValidatorData::default();
-            row.uid = state.uid_of(validator)?.get();
-            row.data_id = current(validator)?.data.clone()?;
-            Some(row)
+            Some(ValidatorData {
+                uid: state.uid_of(validator)?.get(),
+                data_id: current(validator)?.data.clone()?,
+            })
         });
         let test_data = test_data.collect();
 

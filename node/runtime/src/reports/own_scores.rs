@@ -42,12 +42,7 @@ impl OwnScores {
     }
 
     pub(super) fn all(&self) -> Vec<RoundScore> {
-        let row = |(epoch, score): (&u64, &f64)| {
-            let mut row = RoundScore::default();
-            row.epoch = *epoch;
-            row.score = *score;
-            row
-        };
+        let row = |(epoch, score): (&u64, &f64)| RoundScore { epoch: *epoch, score: *score };
         lock(&self.by_epoch).iter().map(row).collect()
     }
 }

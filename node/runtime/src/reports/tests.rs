@@ -334,10 +334,7 @@ fn a_ruined_mean_on_a_card_is_hidden_but_a_large_metric_is_not() {
 }
 
 fn point(epoch: u64, score_ppm: u32) -> ProgressPoint {
-    let mut point = ProgressPoint::default();
-    point.epoch = epoch;
-    point.score_ppm = score_ppm;
-    point
+    ProgressPoint { epoch, score_ppm, ..ProgressPoint::default() }
 }
 
 #[test]

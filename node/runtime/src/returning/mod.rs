@@ -27,7 +27,7 @@ use ganglion_services::view::View;
 use ganglion_storage::internal::gaps;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::internal::Guidance;
-use ganglion_subnet::{Input, InputExtension, Participant};
+use ganglion_subnet::{Input, Participant};
 use ganglion_types::{Canonical as _, Cut, limits};
 use tokio::sync::oneshot;
 
@@ -219,7 +219,7 @@ impl Host {
 
     async fn guide(&self, guidance: Guidance) {
         let driver = self.driver.clone();
-        let message = DriverMessage::Input(Input::Extension(InputExtension::Guide(guidance)));
+        let message = DriverMessage::Input(Input::Guide(guidance));
         // The task fails only if the runtime is shutting down.
         let _ = tokio::task::spawn_blocking(move || driver.send_blocking(message)).await;
     }

@@ -14,8 +14,8 @@ use ganglion_types::op::PowChallenge;
 use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex, commitment};
 use ganglion_types::{
-    Body, Competition, Digest, ExtensionOp, GenesisParticipant, Item, Manifest, Operation,
-    PayoutRules, Rao, RegistryOp,
+    Body, Competition, Digest, GenesisParticipant, Item, Manifest, Operation, PayoutRules, Rao,
+    RegistryOp,
 };
 use ganglion_watchdog::WATCHDOG;
 use tempfile::TempDir;
@@ -146,7 +146,7 @@ impl Subnet {
         let challenge = PowChallenge::for_submission(&subnet, &author, nonce, &commitment, size);
         let difficulty = self.state.submission_difficulty().unwrap();
         let pow_nonce = (0..).find(|tried| challenge.is_solved_by(*tried, difficulty)).unwrap();
-        let operation = Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce });
+        let operation = Operation::Submit { commitment, size, pow_nonce };
         let (signer, valid_until) = (*author.as_bytes(), self.state.next_epoch());
         let op = RegistryOp { signer, nonce, valid_until, operation };
         self.close(vec![Item::sign(subnet, Body::RegistryOp(op), &key(number))]);

@@ -31,7 +31,6 @@ const COPY_BYTES: usize = 64 * 1024;
 
 /// An error in packing or unpacking a submission.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ArchiveError {
     /// The archive is larger than allowed.
     #[error("{}", self.about("the submission"))]

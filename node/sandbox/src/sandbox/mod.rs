@@ -26,7 +26,6 @@ pub trait Batch: Send {
     fn answered(&mut self, answer: Answer) -> impl Future<Output = io::Result<()>> + Send;
 
     /// Returns the latest input's step number, if it is an observation in an episode.
-    #[doc(hidden)]
     fn episode_step(&self) -> Option<u32> {
         None
     }
@@ -34,7 +33,6 @@ pub trait Batch: Send {
 
 /// The result of evaluating a submission.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Evaluation {
     /// The submission's failure. If set, the submission scores 0 and its answers do not count.
     pub failure: Option<Failure>,
@@ -53,7 +51,6 @@ pub struct Evaluation {
     pub usage: Option<Usage>,
     /// The last lines of standard error when the submission failed, or else at its first unanswered
     /// task.
-    #[doc(hidden)]
     pub log: Vec<String>,
 }
 

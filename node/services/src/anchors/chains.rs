@@ -9,7 +9,6 @@ use ganglion_chain::Anchor;
 use ganglion_config::settings::{AnchorBackend, EvmConfig, SubstrateConfig};
 
 use super::StartError;
-pub use crate::compat::open;
 
 /// Options for opening a chain backend.
 #[derive(Clone, Copy, Debug)]
@@ -35,7 +34,7 @@ impl Options<'_> {
 ///
 /// # Errors
 /// An invalid key or address, an unusable index file, or a chain that this program was built without.
-pub fn open_with(
+pub fn open(
     backend: &AnchorBackend,
     hotkey: Option<&SigningKey>,
     options: Options<'_>,

@@ -10,7 +10,6 @@ const RANGE_GAS: f64 = 73_104.0;
 
 /// The cost of a day's anchors for the node that pays. A slow chain gets fewer, larger anchors.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-#[non_exhaustive]
 pub struct DailyCost {
     /// The setting `anchor_every`.
     pub every: u64,

@@ -35,8 +35,6 @@ pub use status::{AnchorStatus, FlightSeen};
 pub use task::Task;
 use tokio::sync::mpsc;
 
-#[allow(deprecated, reason = "released name")]
-pub use crate::compat::{Board, LibraryCuts, Shelf};
 use crate::shared_reader::SharedReader;
 use crate::view::View;
 
@@ -232,7 +230,7 @@ pub fn start(
                 tip_floor: fees.tip_floor,
                 dir: Some(&dir),
             };
-            let anchor = chains::open_with(external, Some(hotkey.signing_key()), options)?;
+            let anchor = chains::open(external, Some(hotkey.signing_key()), options)?;
             if let Some(limit) = fees.daily_budget {
                 let path = file::path(&dir, anchor.chain(), "budget");
                 budget = Some(budget::Budget::open(path, limit)?);

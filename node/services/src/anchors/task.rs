@@ -10,7 +10,7 @@ use ganglion_chain::internal::{
     Continuity, ResetWatch, parked_reason, rewind, set_publishers, set_read_only, settled_blocks,
 };
 use ganglion_chain::outbox::{
-    Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, carry_out_with,
+    Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, carry_out,
 };
 use ganglion_chain::{Anchor, AnchorError, Effort, Medium as _, Publisher, Reason, Survey};
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};
@@ -339,7 +339,7 @@ impl Task {
         let effort = if self.rank == 0 { Effort::Quick } else { Effort::Thorough };
         let anchor = self.anchor.as_ref();
         let cuts = &self.cuts;
-        let reply = carry_out_with(anchor, cuts, self.subnet, request.clone(), effort).await;
+        let reply = carry_out(anchor, cuts, self.subnet, request.clone(), effort).await;
         tokio::task::block_in_place(|| self.apply_budget(&request, reply))
     }
 

@@ -12,7 +12,7 @@ use super::chains::{self, Options};
 /// Opens a chain whose searches see only the `wanted` anchors, so that others cannot hide them.
 ///
 /// # Errors
-/// See [`chains::open_with`].
+/// See [`chains::open`].
 pub fn open_for_reading(
     backend: &AnchorBackend,
     wanted: Wanted,
@@ -28,5 +28,5 @@ pub fn open_for_reading(
 
     // This names the missing feature.
     drop(wanted);
-    chains::open_with(backend, None, Options::COMMAND)
+    chains::open(backend, None, Options::COMMAND)
 }

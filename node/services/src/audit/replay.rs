@@ -187,15 +187,11 @@ impl<'a> Replay<'a> {
     }
 
     /// Executes the next epoch and advances to its state, without comparing its roots with the
-    /// certified ones.
+    /// certified ones. Also returns the receipts of its operations.
     ///
     /// # Errors
     /// Any [`AuditError`] except [`AuditError::Diverged`].
-    pub fn advance(&mut self) -> Result<Replayed, AuditError> {
-        self.advance_with_receipts().map(|(replayed, _)| replayed)
-    }
-
-    fn advance_with_receipts(&mut self) -> Result<(Replayed, Vec<Receipt>), AuditError> {
+    pub fn advance(&mut self) -> Result<(Replayed, Vec<Receipt>), AuditError> {
         let epoch = self.state.next_epoch();
         let last = Epoch::new(self.reader.certified().map_or(0, |(_, last)| last));
         let bytes = self.reader.bundle(epoch.get())?;
@@ -224,7 +220,7 @@ impl<'a> Replay<'a> {
     /// See [`AuditError`].
     pub fn go_to(&mut self, epoch: Epoch) -> Result<Replayed, AuditError> {
         loop {
-            let replayed = self.advance()?;
+            let (replayed, _) = self.advance()?;
             if replayed.cut.epoch >= epoch {
                 return Ok(replayed);
             }
@@ -419,7 +415,7 @@ pub fn receipts(
 ) -> Result<Vec<Receipt>, AuditError> {
     let mut replay = Replay::towards(reader, manifest, epoch)?;
     loop {
-        let (replayed, receipts) = replay.advance_with_receipts()?;
+        let (replayed, receipts) = replay.advance()?;
         if replayed.roots != roots_in(&replayed.cut) {
             return Err(AuditError::Diverged { epoch: replayed.cut.epoch });
         }

@@ -1,6 +1,6 @@
 //! Error codes for ledger rule violations. A rule without a code does not compile.
 
-use ganglion_consensus::ledger::{ExtensionRefusal, Failure, Inadmissible};
+use ganglion_consensus::ledger::{Failure, Inadmissible, Refusal};
 
 use ganglion_base::diagnostics::Code;
 
@@ -93,40 +93,39 @@ pub const fn failed(rule: &Failure) -> Code {
     }
 }
 
-const fn extension(rule: &ExtensionRefusal) -> Code {
+const fn extension(rule: &Refusal) -> Code {
     match rule {
-        ExtensionRefusal::NoRecords => Code::RULE_NO_RECORDS,
-        ExtensionRefusal::RecordLimit { .. } => Code::RULE_RECORD_LIMIT,
-        ExtensionRefusal::RecordRate => Code::RULE_RECORD_RATE,
-        ExtensionRefusal::NoCompetition => Code::RULE_NO_COMPETITION,
-        ExtensionRefusal::SubmissionSize { .. } => Code::RULE_SUBMISSION_SIZE,
-        ExtensionRefusal::NotMiner => Code::RULE_NOT_MINER,
-        ExtensionRefusal::Frozen { .. } => Code::RULE_FROZEN,
-        ExtensionRefusal::NoLinks => Code::RULE_NO_LINKS,
-        ExtensionRefusal::AlreadyLinked => Code::RULE_ALREADY_LINKED,
-        ExtensionRefusal::NotLinked => Code::RULE_NOT_LINKED,
-        ExtensionRefusal::LinkTooSoon { .. } => Code::RULE_LINK_TOO_SOON,
-        ExtensionRefusal::LinkUnregistered => Code::RULE_LINK_UNREGISTERED,
-        ExtensionRefusal::NotOnChain => Code::RULE_NOT_ON_CHAIN,
-        ExtensionRefusal::KeyInUse => Code::RULE_KEY_IN_USE,
-        ExtensionRefusal::LinkSlashed => Code::RULE_LINK_SLASHED,
-        ExtensionRefusal::LastLink => Code::RULE_LAST_LINK,
-        ExtensionRefusal::NoHeartbeat => Code::RULE_NO_HEARTBEAT,
-        ExtensionRefusal::NoApproval => Code::RULE_NO_APPROVAL,
-        ExtensionRefusal::NotAdmitted => Code::RULE_NOT_ADMITTED,
-        ExtensionRefusal::AlreadyAdmitted => Code::RULE_ALREADY_ADMITTED,
-        ExtensionRefusal::NoRestaking => Code::RULE_NO_RESTAKING,
-        ExtensionRefusal::OldRules => Code::RULE_OLD_RULES,
-        ExtensionRefusal::NotProposer => Code::RULE_NOT_PROPOSER,
-        ExtensionRefusal::LedgerFull => Code::RULE_LEDGER_FULL,
-        ExtensionRefusal::RevisionFinal => Code::RULE_REVISION_FINAL,
-        ExtensionRefusal::ColdkeyOnly => Code::RULE_COLDKEY_ONLY,
-        ExtensionRefusal::NoHotkeyVotes => Code::RULE_NO_HOTKEY_VOTES,
-        ExtensionRefusal::NoTrack => Code::RULE_NO_TRACK,
-        ExtensionRefusal::TracksNeedRules => Code::RULE_TRACKS_NEED_RULES,
-        ExtensionRefusal::NotRevocable => Code::RULE_NOT_REVOCABLE,
-        ExtensionRefusal::RevokeNeedsRules => Code::RULE_REVOKE_NEEDS_RULES,
-        _ => Code::RULE_RULES,
+        Refusal::NoRecords => Code::RULE_NO_RECORDS,
+        Refusal::RecordLimit { .. } => Code::RULE_RECORD_LIMIT,
+        Refusal::RecordRate => Code::RULE_RECORD_RATE,
+        Refusal::NoCompetition => Code::RULE_NO_COMPETITION,
+        Refusal::SubmissionSize { .. } => Code::RULE_SUBMISSION_SIZE,
+        Refusal::NotMiner => Code::RULE_NOT_MINER,
+        Refusal::Frozen { .. } => Code::RULE_FROZEN,
+        Refusal::NoLinks => Code::RULE_NO_LINKS,
+        Refusal::AlreadyLinked => Code::RULE_ALREADY_LINKED,
+        Refusal::NotLinked => Code::RULE_NOT_LINKED,
+        Refusal::LinkTooSoon { .. } => Code::RULE_LINK_TOO_SOON,
+        Refusal::LinkUnregistered => Code::RULE_LINK_UNREGISTERED,
+        Refusal::NotOnChain => Code::RULE_NOT_ON_CHAIN,
+        Refusal::KeyInUse => Code::RULE_KEY_IN_USE,
+        Refusal::LinkSlashed => Code::RULE_LINK_SLASHED,
+        Refusal::LastLink => Code::RULE_LAST_LINK,
+        Refusal::NoHeartbeat => Code::RULE_NO_HEARTBEAT,
+        Refusal::NoApproval => Code::RULE_NO_APPROVAL,
+        Refusal::NotAdmitted => Code::RULE_NOT_ADMITTED,
+        Refusal::AlreadyAdmitted => Code::RULE_ALREADY_ADMITTED,
+        Refusal::NoRestaking => Code::RULE_NO_RESTAKING,
+        Refusal::OldRules => Code::RULE_OLD_RULES,
+        Refusal::NotProposer => Code::RULE_NOT_PROPOSER,
+        Refusal::LedgerFull => Code::RULE_LEDGER_FULL,
+        Refusal::RevisionFinal => Code::RULE_REVISION_FINAL,
+        Refusal::ColdkeyOnly => Code::RULE_COLDKEY_ONLY,
+        Refusal::NoHotkeyVotes => Code::RULE_NO_HOTKEY_VOTES,
+        Refusal::NoTrack => Code::RULE_NO_TRACK,
+        Refusal::TracksNeedRules => Code::RULE_TRACKS_NEED_RULES,
+        Refusal::NotRevocable => Code::RULE_NOT_REVOCABLE,
+        Refusal::RevokeNeedsRules => Code::RULE_REVOKE_NEEDS_RULES,
     }
 }
 
@@ -162,7 +161,7 @@ mod tests {
         let receipt = include_str!("../../../../consensus/src/ledger/receipt.rs");
         let mut seen = 0;
         for (source, head) in
-            [(admission, "Inadmissible::"), (receipt, "Failure::"), (receipt, "ExtensionRefusal::")]
+            [(admission, "Inadmissible::"), (receipt, "Failure::"), (receipt, "Refusal::")]
         {
             for (variant, constant) in arms(here, head).filter(|arm| arm.0 != "Extension(rule)") {
                 let named = arms(source, "Self::").find(|arm| arm.0 == variant);

@@ -40,7 +40,6 @@ use crate::lag::LAGGING;
 use crate::notices::Level;
 use crate::outcomes::{self, Observation, Work};
 use crate::quorum::{stake_to_certify, stake_to_halt};
-use crate::signing::signing_state;
 use crate::view::{Snapshot, View};
 
 /// Bounds on the grace period for inclusion lists after the deadline, which is otherwise a quarter
@@ -61,7 +60,6 @@ const CLOCK_EPOCHS: u32 = 3;
 
 /// Whether this node is up to date, and which validators it sees online.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Condition {
     /// Whether the node's state is the subnet's latest, as far as it can tell.
     pub current: bool,
@@ -70,7 +68,6 @@ pub struct Condition {
     /// The stake that scores, if the node is current and there is something to score.
     pub scoring: Option<Scoring>,
     /// The same for each track.
-    #[doc(hidden)]
     pub track_scoring: BTreeMap<TrackId, Scoring>,
 }
 
@@ -143,13 +140,11 @@ impl Monitor {
     }
 
     /// Records the id of the inclusion list that this node has published in the open epoch.
-    #[doc(hidden)]
     pub const fn published_list(&mut self, id: ItemId) {
         self.own_work.list = Some(id);
     }
 
     /// Records that a cut with these items was executed and produced `state`.
-    #[doc(hidden)]
     pub fn executed(&mut self, state: &State, items: &[Item]) {
         self.scorers.record(state, items);
         self.track_scorers.record(state, items);
@@ -204,7 +199,7 @@ impl Monitor {
         if can_observe {
             self.listen(now, progress);
             // Nobody else can sign while this node waits for its peers after a restart.
-            if decides_alone && signing_state(&self.view) == Some(SigningState::Probing) {
+            if decides_alone && self.view.read(|now| now.signing_state) == SigningState::Probing {
                 self.out_of_contact_at = now.mono;
             }
             let able_at = self.out_of_contact_at.max(self.founders_ready_at(epoch_ms));
@@ -262,9 +257,9 @@ impl Monitor {
         let is_heard = presence.is_none_or(Presence::can_certify);
         let me = self.me.to_string();
         let lacks_only_me = presence.is_some_and(|it| it.missing.iter().all(|it| it.hotkey == me));
-        let signing = signing_state(&self.view);
+        let signing = self.view.read(|now| now.signing_state);
 
-        let mut text = if signing == Some(SigningState::TakingOver) && (is_heard || lacks_only_me) {
+        let mut text = if signing == SigningState::TakingOver && (is_heard || lacks_only_me) {
             format!("{}. {TAKING_OVER}", halted_at(&self.state))
         } else if is_lagging && is_heard {
             format!(
@@ -274,7 +269,7 @@ impl Monitor {
         } else {
             halt_text(&self.state, presence, in_contact)
         };
-        if signing.is_some_and(SigningState::is_mute) {
+        if signing.is_mute() {
             text.insert_str(0, MUTE);
         }
 

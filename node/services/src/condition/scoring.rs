@@ -78,8 +78,8 @@ impl ScoringTracker {
         let mut members: Vec<_> = self.0.iter().collect();
         members.sort_by_key(|(uid, _)| Reverse(stake(**uid)));
 
-        let mut scoring = Scoring::default();
-        scoring.total_rao = Amount(state.committee_stake().get());
+        let mut scoring =
+            Scoring { total_rao: Amount(state.committee_stake().get()), ..Scoring::default() };
         for (uid, last) in members {
             if state.epoch().get().saturating_sub(last.epoch.get()) >= idle_epochs(state) {
                 scoring.stopped_rao.0 += stake(*uid);

@@ -3,8 +3,8 @@
 use ganglion_subnet::Stranded;
 use ganglion_types::internal::Rules;
 use ganglion_types::{
-    Body, Change, Digest, Epoch, ExtensionOp, GenesisParticipant, Item, Manifest, Operation,
-    Parameter, RegistryOp, RegistrySource, Role,
+    Body, Change, Digest, Epoch, GenesisParticipant, Item, Manifest, Operation, Parameter,
+    RegistryOp, RegistrySource, Role,
 };
 
 use super::*;
@@ -33,8 +33,7 @@ impl Node {
         manifest.participants = (1..=validators).map(validator).collect();
         manifest.epoch_ms = epoch_ms;
         let view = View::new(hotkey(me), State::genesis(Arc::new(manifest)).unwrap());
-        let mut progress = ClosingProgress::default();
-        progress.peers = 1;
+        let progress = ClosingProgress { peers: 1, ..ClosingProgress::default() };
         let (monitor, unreachable) = (Monitor::new(view.clone()), Vec::new());
         let (now, deadline) = (0, epoch_ms);
         Self { monitor, view, progress, unreachable, peers_answer: true, now, deadline, epoch_ms }
@@ -229,7 +228,7 @@ fn connected_founders_are_not_reported_while_they_may_listen_for_their_keys() {
 #[test]
 fn a_sole_founder_that_waits_to_sign_is_not_told_to_relaunch() {
     let mut node = Node::new(1, 1, 12_000);
-    crate::signing::on_signing_state(&node.view, false, SigningState::TakingOver);
+    node.view.set_signing(false, SigningState::TakingOver);
     node.wait(120_000);
 
     let notices = node.view.notices().list();
@@ -373,7 +372,7 @@ fn vote_notice_names_the_hotkey_with_an_external_registry() {
         signer: *hotkey(1).as_bytes(),
         nonce: 0,
         valid_until: Epoch::new(9),
-        operation: Operation::Extension(ExtensionOp::ByHotkey(Box::new(revise))),
+        operation: Operation::ByHotkey(Box::new(revise)),
     };
     let item = Item::sign(*state.subnet(), Body::RegistryOp(op), &key(1));
     let state = close(&state, vec![item]).state;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use ganglion_storage::{PARTS, sizes};
+use ganglion_storage::{group_names, sizes};
 use metrics::{counter, gauge};
 
 use super::{float, float64};
@@ -51,7 +51,7 @@ pub async fn watch_disk(dir: PathBuf) {
 fn measure(dir: &Path) {
     match sizes(dir) {
         Ok(sizes) => {
-            for part in PARTS {
+            for part in group_names() {
                 let group = sizes.groups.iter().find(|group| group.name == part);
                 let bytes = group.map_or(0, |group| group.bytes);
                 gauge!(PART, "part" => part.replace(' ', "_")).set(float64(bytes));
@@ -86,8 +86,11 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("certificates-00000000.log"), [1; 300]).unwrap();
         std::fs::create_dir(dir.path().join("state.corrupt-1")).unwrap();
+        std::fs::create_dir(dir.path().join("prizes")).unwrap();
+        std::fs::write(dir.path().join("prizes/referee.json"), "{}").unwrap();
         let text = exported(dir.path());
         for line in [
+            "ganglion_store_bytes{part=\"prizes\"} 2",
             "ganglion_store_bytes{part=\"certificate_log\"} 300",
             "ganglion_store_bytes{part=\"tables\"} 0",
             "ganglion_store_set_aside 1",

@@ -24,7 +24,7 @@ Regenerate it with `GANGLION_REFERENCE=1 cargo test --workspace --lib --test it 
 #[must_use]
 pub fn page() -> String {
     let mut page = HEAD.to_owned();
-    for section in SECTIONS.into_iter().filter(|section| !section.metrics.is_empty()) {
+    for section in SECTIONS.iter().filter(|section| !section.metrics.is_empty()) {
         let _ = write!(page, "\n## {}\n\n", section.title);
         if !section.text.is_empty() {
             let _ = write!(page, "{}\n\n", section.text);

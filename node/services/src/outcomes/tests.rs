@@ -9,8 +9,8 @@ use ganglion_subnet::internal::Draft;
 use ganglion_subnet::{Now, RoundEvent, VoidReason};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
-    Body, Coldkey, Competition, Digest, ExtensionOp, Item, ItemId, Manifest, Operation,
-    PayoutRules, RegistryOp, Sheet, Uid, WeightCommit, WeightReveal, Weights, op, proto, sign,
+    Body, Coldkey, Competition, Digest, Item, ItemId, Manifest, Operation, PayoutRules, RegistryOp,
+    Sheet, Uid, WeightCommit, WeightReveal, Weights, op, proto, sign,
 };
 use tempfile::TempDir;
 
@@ -86,8 +86,7 @@ impl Node {
         });
         events::finish(&self.view, state.next_epoch(), || 1);
 
-        let mut progress = ClosingProgress::default();
-        progress.peers = 1;
+        let progress = ClosingProgress { peers: 1, ..ClosingProgress::default() };
         self.monitor.answered(now);
         self.monitor.assess(now, 12_000, &progress, &[], &[]);
     }
@@ -390,8 +389,8 @@ fn a_contestant_has_the_certified_score_of_its_entry_and_no_work_that_is_due() {
         competition.work = 1;
         competition.time_limit_ms = 500;
     });
-    let submit = ExtensionOp::Submit { commitment: Digest::new([3; 32]), size: 1, pow_nonce: 0 };
-    node.operate(MINER, Operation::Extension(submit));
+    let submit = Operation::Submit { commitment: Digest::new([3; 32]), size: 1, pow_nonce: 0 };
+    node.operate(MINER, submit);
     assert_eq!(node.value("ganglion_own_score"), None);
 
     let mut reveals = Vec::new();

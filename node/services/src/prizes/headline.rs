@@ -1,25 +1,23 @@
 //! Decides which prize is the headline, and says of each what is still to be won.
 
-use ganglion_api::internal::{PrizeEntry, PrizeList, PrizesReport};
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::State;
 use ganglion_types::extensions::MILLION;
 
-use super::Refereed;
-use super::names::{chain_name, chain_text, round_tokens};
-use super::report::{Listed, Phase, listed, prizes_report};
+use super::names::round_tokens;
+use super::report::{Listed, Phase};
 
 impl Listed<'_> {
     /// Returns the least units that time has yet to release to miners. What is released already
     /// belongs to earlier entries, even while it is unsettled.
-    fn remaining(&self, state: &State, now: u64) -> u128 {
+    pub(super) fn remaining(&self, state: &State, now: u64) -> u128 {
         let offer = &self.offer;
         let rest = offer.released(offer.ends_at).saturating_sub(offer.released(now));
         let burn = state.hyperparameters().extensions.payout.map_or(0, |payout| payout.burn);
         rest * u128::from(MILLION.saturating_sub(burn)) / u128::from(MILLION)
     }
 
-    fn summary(&self, remaining: u128, now: u64) -> String {
+    pub(super) fn summary(&self, remaining: u128, now: u64) -> String {
         let offer = &self.offer;
         let amount = self.token().amount(offer.amount);
         let [start, end] = [offer.start, offer.ends_at].map(|time| show_time(time * 1_000));
@@ -59,51 +57,19 @@ pub(super) fn headline(prizes: &[Listed<'_>], state: &State, now: u64) -> Option
     comparable.max_by_key(|(_, it)| it.remaining(state, now)).map(|(position, _)| position)
 }
 
-/// Builds the response of `GET /v1/prizes` at the time `now`, in seconds.
-#[must_use]
-pub fn prize_list(state: &State, own: Option<&Refereed>, now: u64) -> PrizeList {
-    let all = listed(state, own);
-    let headline = headline(&all, state, now);
-    let PrizesReport { subnet, parent, prizes, referees, fit } = prizes_report(state, own, now);
-
-    let entries = all.iter().zip(prizes).enumerate().map(|(position, (prize, row))| {
-        let token = prize.token();
-        let phase = prize.shown_phase(now);
-        let remaining = prize.remaining(state, now);
-        let credible = (prize.is_confirmed() && prize.offer.is_funded).then_some(remaining);
-        PrizeEntry {
-            row,
-            headline: headline == Some(position),
-            state: phase.name().into(),
-            state_text: phase.text(&prize.offer),
-            confirmed: prize.is_confirmed(),
-            stopped: prize.offer.is_stopped(),
-            remaining: credible.map(|units| token.exact(units)),
-            remaining_text: credible.map(|units| token.amount(units)),
-            amount_text: token.amount(prize.offer.amount),
-            chain_name: chain_name(prize.chain_id).map(String::from),
-            chain_text: chain_text(prize.chain_id),
-            token_name: token.name.map(String::from),
-            token_text: token.text(),
-            claimed_symbol: token.claim,
-            summary: prize.summary(remaining, now),
-        }
-    });
-    PrizeList { subnet, parent, prizes: entries.collect(), referees, fit }
-}
-
 #[cfg(test)]
 mod tests {
+    use ganglion_api::internal::PrizeRow;
     use ganglion_chain::internal::prize::{Account, Holdings, Summary, Terms};
 
+    use super::super::Refereed;
     use super::super::record::Offer;
-    use super::super::report::DAY;
     use super::super::report::tests::{OFFER, state_with};
-    use super::*;
+    use super::super::report::{DAY, prizes_report};
 
     /// Returns the headline after a day. Nodes 1 and 2 have 56 and 44 % of the stake.
-    fn headline_of(records: &[(u8, &[Offer])], own: Option<&Refereed>) -> Option<PrizeEntry> {
-        let mut all = prize_list(&state_with(records), own, DAY).prizes;
+    fn headline_of(records: &[(u8, &[Offer])], own: Option<&Refereed>) -> Option<PrizeRow> {
+        let mut all = prizes_report(&state_with(records), own, DAY).prizes;
         all.retain(|prize| prize.headline);
         assert!(all.len() < 2, "{all:?}");
         all.pop()
@@ -115,11 +81,11 @@ mod tests {
         let invented = Offer { address: Account([9; 20]), ends_at: 40 * DAY, ..inflated };
         let lies = [inflated, invented];
         assert_eq!(headline_of(&[(2, &lies)], None), None);
-        let listed = prize_list(&state_with(&[(2, &lies)]), None, DAY).prizes;
+        let listed = prizes_report(&state_with(&[(2, &lies)]), None, DAY).prizes;
         assert_eq!((&listed[0].state[..], &listed[0].remaining), ("unconfirmed", &None));
 
         let real = headline_of(&[(1, &[OFFER]), (2, &lies)], None).unwrap();
-        assert_eq!((real.remaining.as_deref(), real.row.checked), (Some("6960"), false));
+        assert_eq!((real.remaining.as_deref(), real.checked), (Some("6960"), false));
         assert!(real.summary.starts_with("6,960 of 7,200 tokens still to be won"), "{real:?}");
     }
 
@@ -127,9 +93,9 @@ mod tests {
     fn only_a_majority_can_report_that_a_prize_has_ended() {
         let ended = [Offer { ends_at: DAY, ..OFFER }];
         for (node, state) in [(1, "ended"), (2, "unconfirmed")] {
-            let listed = prize_list(&state_with(&[(node, &ended)]), None, DAY).prizes;
+            let listed = prizes_report(&state_with(&[(node, &ended)]), None, DAY).prizes;
             assert_eq!(listed[0].state, state);
-            assert!(listed[0].row.offer.contains(&format!("; {state}")), "{listed:?}");
+            assert!(listed[0].offer.contains(&format!("; {state}")), "{listed:?}");
         }
     }
 

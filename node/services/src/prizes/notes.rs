@@ -132,7 +132,7 @@ impl Notes {
 #[cfg(test)]
 mod tests {
     use ganglion_chain::internal::prize::Account;
-    use ganglion_types::{Body, ExtensionOp, Item, Manifest, Operation, RegistryOp};
+    use ganglion_types::{Body, Item, Manifest, Operation, RegistryOp};
 
     use super::*;
     use crate::fixture::{self, hotkey, key};
@@ -150,12 +150,12 @@ mod tests {
 
     fn publish(state: &mut State, notes: &mut Notes, carrier: u8, value: &str) {
         let uid = state.uid_of(&hotkey(carrier)).unwrap();
-        let record = ExtensionOp::SetRecord { name: Note::RECORD.into(), value: value.into() };
+        let record = Operation::SetRecord { name: Note::RECORD.into(), value: value.into() };
         let op = RegistryOp {
             signer: *hotkey(carrier).as_bytes(),
             nonce: state.participant(uid).unwrap().nonce,
             valid_until: state.next_epoch(),
-            operation: Operation::Extension(record),
+            operation: record,
         };
         let item = Item::sign(*state.subnet(), Body::RegistryOp(op), &key(carrier));
         *state = State::clone(&fixture::close(state, vec![item]).state);

@@ -13,7 +13,8 @@ use ganglion_types::PayoutRules;
 use ganglion_types::internal::Rules;
 
 use super::Refereed;
-use super::names::Token;
+use super::headline::headline;
+use super::names::{Token, chain_name, chain_text};
 use super::record::{Offer, REFEREE_RECORD, RefereeRecord};
 
 const PRIZES_MAX: usize = 8;
@@ -201,7 +202,7 @@ impl Listed<'_> {
         Token::new(self.chain_id, self.offer.token, self.offer.decimals, symbol)
     }
 
-    fn row(&self, state: &State, now: u64) -> PrizeRow {
+    fn row(&self, state: &State, now: u64, headline: bool) -> PrizeRow {
         let Self { chain_id, offer, reading, stake, reporters } = *self;
         let source = match reading {
             Some(_) => "this node checked it on the chain".into(),
@@ -211,6 +212,10 @@ impl Listed<'_> {
                 (stake + 100) / 10_000
             ),
         };
+        let token = self.token();
+        let phase = self.shown_phase(now);
+        let remaining = self.remaining(state, now);
+        let credible = (self.is_confirmed() && offer.is_funded).then_some(remaining);
         PrizeRow {
             address: offer.address.to_string(),
             chain_id,
@@ -223,6 +228,20 @@ impl Listed<'_> {
             reporting_stake_ppm: stake,
             offer: offer_text(&offer, chain_id, now, self.is_confirmed()),
             source,
+            headline,
+            state: phase.name().into(),
+            state_text: phase.text(&offer),
+            confirmed: self.is_confirmed(),
+            stopped: offer.is_stopped(),
+            remaining: credible.map(|units| token.exact(units)),
+            remaining_text: credible.map(|units| token.amount(units)),
+            amount_text: token.amount(offer.amount),
+            chain_name: chain_name(chain_id).map(String::from),
+            chain_text: chain_text(chain_id),
+            token_name: token.name.map(String::from),
+            token_text: token.text(),
+            claimed_symbol: token.claim,
+            summary: self.summary(remaining, now),
         }
     }
 }
@@ -262,10 +281,14 @@ pub(super) fn listed<'a>(state: &State, own: Option<&'a Refereed>) -> Vec<Listed
 /// Describes the prizes and their referees at the time `now`, in seconds.
 #[must_use]
 pub fn prizes_report(state: &State, own: Option<&Refereed>, now: u64) -> PrizesReport {
+    let all = listed(state, own);
+    let headline = headline(&all, state, now);
+    let rows =
+        all.iter().enumerate().map(|(at, prize)| prize.row(state, now, headline == Some(at)));
     PrizesReport {
         subnet: state.subnet().to_hex(),
         parent: state.manifest().succession().map(|parent| parent.subnet.to_hex()),
-        prizes: listed(state, own).iter().map(|prize| prize.row(state, now)).collect(),
+        prizes: rows.collect(),
         referees: records(state).into_iter().map(|(row, _)| row).collect(),
         fit: fit(state),
     }
@@ -274,7 +297,7 @@ pub fn prizes_report(state: &State, own: Option<&Refereed>, now: u64) -> PrizesR
 #[cfg(test)]
 pub(super) mod tests {
     use ganglion_chain::internal::prize::Account;
-    use ganglion_types::{Body, ExtensionOp, Item, Manifest, Operation, RegistryOp};
+    use ganglion_types::{Body, Item, Manifest, Operation, RegistryOp};
 
     use super::*;
     use crate::fixture::{self, hotkey, key};
@@ -298,15 +321,9 @@ pub(super) mod tests {
         let state = State::genesis(manifest.into()).unwrap();
         let items = records.iter().map(|&(number, offers)| {
             let value = RefereeRecord::new(1, Account([number; 20]), offers.to_vec()).to_string();
-            let record =
-                ExtensionOp::SetRecord { name: REFEREE_RECORD.into(), value: value.into() };
+            let record = Operation::SetRecord { name: REFEREE_RECORD.into(), value: value.into() };
             let (signer, valid_until) = (*hotkey(number).as_bytes(), state.next_epoch());
-            let op = RegistryOp {
-                signer,
-                nonce: 0,
-                valid_until,
-                operation: Operation::Extension(record),
-            };
+            let op = RegistryOp { signer, nonce: 0, valid_until, operation: record };
             Item::sign(*state.subnet(), Body::RegistryOp(op), &key(number))
         });
         State::clone(&fixture::close(&state, items.collect()).state)
@@ -346,7 +363,7 @@ pub(super) mod tests {
         let time = (1 << 40) - 1;
         let absurd = Offer { decimals: 255, start: time, ends_at: time, notice: time, ..OFFER };
         assert_eq!(reported(&[(1, absurd)]).len(), 1);
-        let list = crate::prizes::headline::prize_list(&state_with(&[(1, &[absurd])]), None, DAY);
+        let list = prizes_report(&state_with(&[(1, &[absurd])]), None, DAY);
         assert!(!list.prizes[0].headline);
     }
 }

@@ -1,16 +1,16 @@
 //! Proof files, which let anyone verify one row of one epoch without a node or keys
 //! (`docs/spec/proofs.md`).
 //!
-//! Start with [`check_with_header`]: it takes bytes and a checkpoint, and returns the proven row or
+//! Start with [`check`]: it takes bytes and a checkpoint, and returns the proven row or
 //! a [`Refusal`].
 //!
 //! ```
 //! use ganglion_consensus::proof::Checkpoint;
-//! use ganglion_services::proof::{Refusal, check_with_header};
+//! use ganglion_services::proof::{Refusal, check};
 //!
 //! // The checkpoint must come from a source that you trust, not from the file.
 //! fn print_claim(file: &[u8], trusted: Checkpoint) -> Result<(), Refusal> {
-//!     let (proof, proven, _) = check_with_header(file, trusted)?;
+//!     let (proof, proven, _) = check(file, trusted)?;
 //!     println!("{} had uid {} in epoch {}", proof.hotkey, proven.uid, proven.epoch);
 //!     Ok(())
 //! }
@@ -33,8 +33,6 @@ use serde::{Deserialize, Deserializer, Serialize};
 pub use build::{BuildError, build};
 pub use fork::{ForkError, fork};
 pub use header::HeaderProof;
-
-pub use crate::compat::check;
 
 /// Schema identifier of the proof format specified in `docs/spec/proofs.md`.
 pub const SCHEMA: &str = "ganglion/proof/1";
@@ -172,6 +170,8 @@ pub struct ProofFile {
     pub checkpoint: Checkpoint,
     /// The decoded proof.
     pub proof: EpochProof,
+    /// The proof of the result's header, if the file has one.
+    pub header: Option<HeaderProof>,
 }
 
 impl ProofFile {
@@ -179,14 +179,14 @@ impl ProofFile {
     #[must_use]
     pub fn to_json(proof: &EpochProof) -> String {
         let mut text =
-            serde_json::to_string_pretty(&Self::to_value_with(proof, None)).unwrap_or_default();
+            serde_json::to_string_pretty(&Self::to_value(proof, None)).unwrap_or_default();
         text.push('\n');
         text
     }
 
     /// Converts a proof to a JSON value, with an optional proof of the result's header.
     #[must_use]
-    pub fn to_value_with(proof: &EpochProof, header: Option<&HeaderProof>) -> serde_json::Value {
+    pub fn to_value(proof: &EpochProof, header: Option<&HeaderProof>) -> serde_json::Value {
         let links = proof.links.iter().map(|link| Link {
             cut: hex(&link.cut.to_bytes()),
             certificate: link.certificate.as_ref().map(|certificate| hex(&certificate.to_bytes())),
@@ -221,10 +221,6 @@ impl ProofFile {
     /// # Errors
     /// See [`Refusal`].
     pub fn parse(bytes: &[u8]) -> Result<Self, Refusal> {
-        Self::parse_with_header(bytes).map(|(file, _)| file)
-    }
-
-    fn parse_with_header(bytes: &[u8]) -> Result<(Self, Option<HeaderProof>), Refusal> {
         if bytes.len() > FILE_BYTES_MAX {
             return Err(Refusal::Size);
         }
@@ -327,7 +323,7 @@ impl Raw {
         })
     }
 
-    fn decode(self) -> Result<(ProofFile, Option<HeaderProof>), Refusal> {
+    fn decode(self) -> Result<ProofFile, Refusal> {
         let links = self.links.iter().enumerate().map(|(at, link)| {
             let field = |name| format!("links[{at}].{name}");
             Ok(EpochLink {
@@ -348,7 +344,7 @@ impl Raw {
         let header = self.header.map(|(row, merkle)| {
             canonical("header.merkle".into(), &merkle).map(|merkle| HeaderProof { row, merkle })
         });
-        Ok((ProofFile { checkpoint: self.checkpoint, proof }, header.transpose()?))
+        Ok(ProofFile { checkpoint: self.checkpoint, proof, header: header.transpose()? })
     }
 }
 
@@ -369,11 +365,11 @@ fn canonical<T: Canonical>(field: String, bytes: &[u8]) -> Result<T, Refusal> {
 ///
 /// # Errors
 /// The first failed check, in the order of `docs/spec/proofs.md`.
-pub fn check_with_header(
+pub fn check(
     bytes: &[u8],
     checkpoint: Checkpoint,
 ) -> Result<(EpochProof, Proven, Option<ResultExtensions>), Refusal> {
-    let (ProofFile { checkpoint: claimed, proof }, header) = ProofFile::parse_with_header(bytes)?;
+    let ProofFile { checkpoint: claimed, proof, header } = ProofFile::parse(bytes)?;
     if claimed != checkpoint {
         let Checkpoint { epoch, cut } = claimed;
         return Err(ProofError::Checkpoint { epoch, cut }.into());

@@ -22,7 +22,6 @@ pub struct Measured {
 
 impl Round {
     /// Records what the scorer found for a miner.
-    #[doc(hidden)]
     pub fn miner_measured(&mut self, miner: Hotkey, measured: Measured) {
         self.measured.insert(miner, measured);
     }

@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub use cause::{Cause, current_problem, worker_problem};
-use ganglion_api::rounds::{LatestScores, RoundProblem, RoundReport, RoundWithScores};
+use ganglion_api::rounds::{LatestScores, RoundProblem, RoundReport};
 use ganglion_types::{Epoch, Hotkey};
 pub use own_scores::{VALIDATORS_MAX, first_wanted, receive_rows, update_notice, zero_problem};
 pub use round::{Outcome, Round};
@@ -78,11 +78,6 @@ impl RoundLog {
     /// Returns reports for up to `limit` rounds, newest first.
     pub fn reports(&self, limit: usize) -> Vec<RoundReport> {
         self.rounds().iter().rev().take(limit).map(Round::report).collect()
-    }
-
-    /// Returns reports like [`Self::reports`], including the scores and their reasons.
-    pub fn reports_with_scores(&self, limit: usize) -> Vec<RoundWithScores> {
-        self.rounds().iter().rev().take(limit).map(Round::report_with_scores).collect()
     }
 
     /// Returns this miner's scores in the newest round that validators have reported on.

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use ganglion_api::rounds::{
-    MinerOutcome, MinerReasons, MinerRound, RoundProblem, RoundReport, RoundWithScores,
-    ScoreReason, ValidatorRound, ValidatorScore,
+    MinerOutcome, MinerReasons, MinerRound, RoundProblem, RoundReport, ScoreReason, ValidatorRound,
+    ValidatorScore,
 };
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
@@ -316,19 +316,14 @@ impl Round {
         self.reported.iter().map(|report| report.score.clone()).collect()
     }
 
-    pub(super) fn report_with_scores(&self) -> RoundWithScores {
+    fn reasons_by_uid(&self) -> Vec<MinerReasons> {
         let of_miner = |(hotkey, reasons): (&Hotkey, &Vec<ScoreReason>)| {
-            let mut entry = MinerReasons::default();
-            entry.uid = self.miners.get(hotkey)?.uid;
-            entry.reasons = reasons.clone();
-            (!reasons.is_empty()).then_some(entry)
+            let uid = self.miners.get(hotkey)?.uid;
+            (!reasons.is_empty()).then(|| MinerReasons { uid, reasons: reasons.clone() })
         };
-        let mut round = RoundWithScores::default();
-        round.report = self.report();
-        round.scores = self.scores();
-        round.miner_reasons = self.reasons.iter().filter_map(of_miner).collect();
-        round.miner_reasons.sort_by_key(|entry| entry.uid);
-        round
+        let mut all: Vec<_> = self.reasons.iter().filter_map(of_miner).collect();
+        all.sort_by_key(|entry| entry.uid);
+        all
     }
 
     pub(super) fn report(&self) -> RoundReport {
@@ -345,6 +340,8 @@ impl Round {
             problems: self.problems(),
             miner: (self.role == Some(Role::Miner)).then(|| self.mined.clone()),
             validator,
+            scores: self.scores(),
+            miner_reasons: self.reasons_by_uid(),
         }
     }
 }

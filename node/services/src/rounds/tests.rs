@@ -173,11 +173,11 @@ fn zero_score_notice_is_stake_weighted_escalates_and_clears() {
     assert!(notice(&miner, 2, row(4, 1_000_000, &[])).is_some());
     assert!(notice(&miner, 1, row(5, 1_000_000, &[])).is_some());
     assert_eq!(zero_problem(&miner).unwrap().cause, "scored_zero");
-    let rounds = miner.rounds().reports_with_scores(ROUNDS_MAX);
-    let shown = |epoch| rounds.iter().find(|round| round.report.epoch == epoch).unwrap();
+    let rounds = miner.rounds().reports(ROUNDS_MAX);
+    let shown = |epoch| rounds.iter().find(|round| round.epoch == epoch).unwrap();
     assert_eq!(shown(3).scores.iter().map(|score| score.mean).collect::<Vec<_>>(), [0.0, 1.0]);
-    assert_eq!(shown(3).report.problems[0].cause, "scored_zero");
-    assert!(shown(1).report.problems.is_empty() && shown(5).scores.is_empty());
+    assert_eq!(shown(3).problems[0].cause, "scored_zero");
+    assert!(shown(1).problems.is_empty() && shown(5).scores.is_empty());
     assert_eq!(notice(&miner, 1, row(4, 1, &[])), None);
 }
 

@@ -4,7 +4,7 @@ use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_api::gateways::Gateways;
 use ganglion_consensus::ledger::{GATEWAYS_MAX, GATEWAYS_RECORD};
-use ganglion_types::{ExtensionOp, Operation};
+use ganglion_types::Operation;
 use serde_json::json;
 
 use crate::cli::Global;
@@ -82,10 +82,8 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
         _ => String::new(),
     };
     let value = gateways.join(" ").into();
-    let record = ExtensionOp::SetRecord { name: GATEWAYS_RECORD.into(), value };
-    sender.send(&signer, Operation::Extension(record), |_| {
-        Ok(balances::summary(caveat, "gateways", json!(gateways)))
-    })
+    let record = Operation::SetRecord { name: GATEWAYS_RECORD.into(), value };
+    sender.send(&signer, record, |_| Ok(balances::summary(caveat, "gateways", json!(gateways))))
 }
 
 /// Returns the gateway list after adding or removing the `named` hotkeys.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_api::condition::StatusReport;
+use ganglion_api::types::Status;
 use ganglion_base::internal::pause;
 use serde_json::Value;
 
@@ -17,8 +17,8 @@ use crate::units::show_bytes;
 const STALL_MAX: Duration = Duration::from_secs(30);
 
 /// Describes the node's sync progress. Returns `None` if its ledger is current.
-pub(crate) fn progress(report: &StatusReport) -> Option<String> {
-    let status = &report.status;
+pub(crate) fn progress(report: &Status) -> Option<String> {
+    let status = &report;
     if let Some(join) = &status.joining {
         let received = show_bytes(join.bytes);
         let all = show_bytes(join.bytes_all);
@@ -44,8 +44,8 @@ pub(crate) fn synced_status(client: &Client) -> Result<Value, Failure> {
     let mut progressed = Instant::now();
     loop {
         let value = unless_busy(|| client.get_value("/v1/status"))?;
-        let report: StatusReport = client.typed(value.clone())?;
-        let status = &report.status;
+        let report: Status = client.typed(value.clone())?;
+        let status = &report;
         let reached = (status.epoch, status.joining.as_ref().map(|join| (join.cut, join.bytes)));
         if last.replace(reached) != Some(reached) {
             progressed = Instant::now();

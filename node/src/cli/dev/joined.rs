@@ -174,7 +174,7 @@ impl Joined {
         let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
         let scorer = match server_options(&self.config.serving) {
             _ if crate::models::builtin(name).is_err() => Vec::new(),
-            Some(server) => server.command(&ganglion, name),
+            Some(server) => server.command(&ganglion, name, &[]),
             None => vec![name.clone()],
         };
 

@@ -93,14 +93,14 @@ impl Project {
     ) -> Result<Vec<Standings>, Failure> {
         let mut lineup = Lineup::of_package(manifest.clone(), installed, data);
         lineup.reader = reader;
-        let Some(Tested { mut spec, parts, .. }) = self.tested.clone() else {
+        let Some(Tested { mut spec, .. }) = self.tested.clone() else {
             adjust(&mut lineup)?;
             return self.play_with_front_page(&lineup).await;
         };
 
         let _services = testnet::start_services(&mut spec, &Layout::new(&installed.dir)?).await?;
         let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
-        testnet::line_up(&mut lineup, &spec, &parts, &self.dir, &ganglion);
+        testnet::line_up(&mut lineup, &spec, &self.dir, &ganglion);
         adjust(&mut lineup)?;
         // A contestant who tests an entry cannot change the page.
         if !lineup.is_whole {

@@ -30,7 +30,7 @@ use crate::cli::join::enroll::{Enrollment, Step, poll};
 use crate::cli::join::{keys, nodes, package, summary, terminal};
 use crate::cli::package::declared::consent_of;
 use crate::cli::{Global, output};
-use crate::config::{Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, Source};
+use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
 use crate::diagnostics::Code;
 use crate::files::{self, Access};
 use crate::invitation::Invitation;
@@ -87,8 +87,6 @@ pub(crate) struct NodeArgs {
     no_run: bool,
     #[command(flatten)]
     config: ConfigArgs,
-    #[command(flatten)]
-    extra: ExtraConfigArgs,
 }
 
 /// What `join` needs to know about a founder.
@@ -101,17 +99,8 @@ pub(super) struct Founding {
 
 impl NodeArgs {
     pub(crate) fn into_join(self) -> JoinArgs {
-        let Self { coldkey, no_password, yes, allow_code, no_run, config, extra } = self;
-        JoinArgs {
-            coldkey,
-            no_password,
-            yes,
-            allow_code,
-            no_run,
-            config,
-            extra,
-            ..JoinArgs::default()
-        }
+        let Self { coldkey, no_password, yes, allow_code, no_run, config } = self;
+        JoinArgs { coldkey, no_password, yes, allow_code, no_run, config, ..JoinArgs::default() }
     }
 }
 
@@ -399,7 +388,7 @@ impl Enrollment {
 
         // A node that returns must first learn which package is in force.
         poll(client, |report| match syncing::progress(&report) {
-            Some(text) if report.status.behind.is_some() => Ok(Step::Waiting(text)),
+            Some(text) if report.behind.is_some() => Ok(Step::Waiting(text)),
             _ => Ok(Step::Done(())),
         })?;
         let package = package::fetched(self, client)?;
@@ -435,8 +424,8 @@ impl Enrollment {
         let founders: Vec<String> = founders.map(|entry| entry.hotkey.to_string()).collect();
         let mut first = None;
         poll(client, |report| {
-            let epoch = report.status.epoch;
-            if report.status.behind.is_some()
+            let epoch = report.epoch;
+            if report.behind.is_some()
                 && let Some(text) = syncing::progress(&report)
             {
                 first = None;
@@ -452,7 +441,7 @@ impl Enrollment {
             let peers: Vec<Peer> = client.get("/v1/peers").unwrap_or_default();
             let here =
                 1 + peers.iter().filter(|it| it.connected && founders.contains(&it.hotkey)).count();
-            let listening = if here == founders.len() && !report.status.signing {
+            let listening = if here == founders.len() && !report.signing {
                 " Each first makes sure that no other node uses its key, for up to four epoch lengths."
             } else {
                 ""

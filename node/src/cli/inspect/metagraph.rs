@@ -4,8 +4,7 @@ use clap::Args;
 use comfy_table::{Cell, Color};
 
 use super::{marking, payout, registry};
-use crate::api::competition::MetagraphReport;
-use crate::api::types::MetagraphRow;
+use crate::api::types::{Metagraph, MetagraphRow};
 use crate::cli::common::api::{ApiArgs, Rows, share, short, short_hash, short_units};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
@@ -45,14 +44,12 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
     if global.json {
         return freshness.print_json(value);
     }
-    let graph: MetagraphReport = client.typed(output::escaped(value))?;
-    freshness
-        .at(graph.metagraph.epoch)
-        .print(&(text(&graph, args.long) + registry::units_note(&client)))
+    let graph: Metagraph = client.typed(output::escaped(value))?;
+    freshness.at(graph.epoch).print(&(text(&graph, args.long) + registry::units_note(&client)))
 }
 
-fn text(report: &MetagraphReport, long: bool) -> String {
-    let graph = &report.metagraph;
+fn text(report: &Metagraph, long: bool) -> String {
+    let graph = &report;
     let standings = report.payout.standings;
     let marked: Vec<_> =
         graph.rows.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();

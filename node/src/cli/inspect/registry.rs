@@ -7,10 +7,7 @@ use std::num::NonZeroU64;
 use clap::Subcommand;
 use comfy_table::Cell;
 #[cfg(feature = "substrate")]
-use ganglion_chain::{
-    AnchorError,
-    internal::{RegistryError, read_registry},
-};
+use ganglion_chain::AnchorError;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 
@@ -181,7 +178,10 @@ fn read(args: &ShowArgs, genesis: [u8; 32]) -> Result<ExternalRegistry, Failure>
     let runtime =
         runtime.map_err(|error| Failure::environment(Code::SYSTEM_REFUSED, error.to_string()))?;
     let registry = runtime.block_on(async {
-        let registry = read_registry(&reader, args.height).await?;
+        let registry = match args.height {
+            Some(height) => reader.at(height).await?,
+            None => reader.newest().await?,
+        };
         if args.height.is_none()
             && let Some(lag) = reader.lag().await?
         {
@@ -193,25 +193,17 @@ fn read(args: &ShowArgs, genesis: [u8; 32]) -> Result<ExternalRegistry, Failure>
 }
 
 #[cfg(feature = "substrate")]
-fn failed(error: RegistryError) -> Failure {
-    let message = |error| AnchorError::from(error).to_string();
+fn failed(error: AnchorError) -> Failure {
+    let message = error.to_string();
     match error {
-        RegistryError::ConsensusMode(_) => Failure::check(Code::CHAIN_CONSENSUS, message(error)),
-        RegistryError::NodeBehind(_) => Failure::environment(Code::CHAIN_REFUSED, message(error))
-            .with_hint(
-                "Wait until the chain's node has synced and finalizes blocks, or use another.",
-            ),
-        RegistryError::Other(error) => {
-            let message = error.to_string();
-            match error {
-                AnchorError::Unreachable(_) => {
-                    Failure::environment(Code::CHAIN_UNREACHABLE, message)
-                }
-                AnchorError::WrongChain { .. } => Failure::input(Code::CHAIN_OTHER, message),
-                AnchorError::Mismatch(_) => Failure::check(Code::CHAIN_MISMATCH, message),
-                _ => Failure::input(Code::CHAIN_REFUSED, message),
-            }
-        }
+        AnchorError::ConsensusMode(_) => Failure::check(Code::CHAIN_CONSENSUS, message),
+        AnchorError::NodeBehind(_) => Failure::environment(Code::CHAIN_REFUSED, message).with_hint(
+            "Wait until the chain's node has synced and finalizes blocks, or use another.",
+        ),
+        AnchorError::Unreachable(_) => Failure::environment(Code::CHAIN_UNREACHABLE, message),
+        AnchorError::WrongChain { .. } => Failure::input(Code::CHAIN_OTHER, message),
+        AnchorError::Mismatch(_) => Failure::check(Code::CHAIN_MISMATCH, message),
+        _ => Failure::input(Code::CHAIN_REFUSED, message),
     }
 }
 

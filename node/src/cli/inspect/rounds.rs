@@ -9,8 +9,8 @@ use ganglion_api::submissions::SubmissionReports;
 use ganglion_api::types::Status;
 
 use crate::api::rounds::{
-    LatestScores, MinerReasons, RoundScore, RoundWithScores, RoundsWithScores, ScoreReason,
-    ValidatorRound, ValidatorScore,
+    LatestScores, MinerReasons, RoundReport, RoundScore, Rounds, ScoreReason, ValidatorRound,
+    ValidatorScore,
 };
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::common::clock::EpochClock;
@@ -48,7 +48,7 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
         }
         return output::print_json(&value);
     }
-    let rounds: RoundsWithScores = client.typed(output::escaped(value))?;
+    let rounds: Rounds = client.typed(output::escaped(value))?;
     let Some((reports, clock)) = submission else { return output::print(&text(&rounds)) };
     let now =
         rounds.problem.map(|problem| format!("Now: {}.\n\n", problem.message)).unwrap_or_default();
@@ -63,7 +63,7 @@ fn own_submission(client: &Client) -> Option<(SubmissionReports, EpochClock)> {
     Some((reports, EpochClock::of(&status)))
 }
 
-fn text(rounds: &RoundsWithScores) -> String {
+fn text(rounds: &Rounds) -> String {
     let mut text = String::new();
     if let Some(problem) = &rounds.problem {
         let _ = writeln!(text, "Now: {}.\n", problem.message);
@@ -72,7 +72,7 @@ fn text(rounds: &RoundsWithScores) -> String {
         text.push_str("No rounds yet. Only a miner's or a validator's node takes part in them.\n");
     }
 
-    for RoundWithScores { report: round, scores, .. } in &rounds.rounds {
+    for round @ RoundReport { scores, .. } in &rounds.rounds {
         let running = if round.finished { "" } else { " (running)" };
         let scored = range(scores).map(|range| format!("; scored {range}")).unwrap_or_default();
         let _ = writeln!(text, "Epoch {}{running}: {}{scored}", round.epoch, round.summary);
@@ -90,12 +90,10 @@ fn text(rounds: &RoundsWithScores) -> String {
         let _ = writeln!(text, "\nScore over time: {}", history_line(&rounds.score_history));
     }
 
-    let sent_tasks = |round: &&RoundWithScores| {
-        round.report.finished
-            && round.report.validator.as_ref().is_some_and(|validator| validator.tasks > 0)
+    let sent_tasks = |round: &&RoundReport| {
+        round.finished && round.validator.as_ref().is_some_and(|validator| validator.tasks > 0)
     };
-    if let Some(RoundWithScores { report, miner_reasons, .. }) =
-        rounds.rounds.iter().find(sent_tasks)
+    if let Some(report @ RoundReport { miner_reasons, .. }) = rounds.rounds.iter().find(sent_tasks)
         && let Some(validator) = &report.validator
     {
         let table = miners(validator, miner_reasons);
@@ -194,7 +192,7 @@ mod tests {
         });
         let latest = json!({"epoch": 7, "median": 0.0, "scores": scores});
         let answer = output::escaped(json!({"rounds": [round], "latest_scores": latest}));
-        let rounds: RoundsWithScores = serde_json::from_value(answer).unwrap();
+        let rounds: Rounds = serde_json::from_value(answer).unwrap();
         let text = text(&rounds);
         for part in ["all answered; scored 0.000 to 0.500", r"3x \u{1b}[2J<b>old</b>", "1x late"] {
             assert!(text.contains(part), "{part} is not in {text}");

@@ -283,8 +283,7 @@ mod tests {
     #[test]
     fn a_newcomer_is_told_if_the_score_to_beat_is_out_of_reach() {
         let text = |score_ppm| {
-            let mut ranking = Ranking::default();
-            ranking.score_to_beat_ppm = Some(score_ppm);
+            let ranking = Ranking { score_to_beat_ppm: Some(score_ppm), ..Ranking::default() };
             let board = serde_json::json!({
                 "epoch": 1, "cut": "", "mode": "live", "rule": [], "margin_ppm": 0,
                 "burned_pay_rao": 0, "challengers": [], "queue": [], "decided": [],

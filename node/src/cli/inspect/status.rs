@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_api::competition::show_percent;
-use ganglion_api::condition::{NoticeLevel, Scoring, StatusReport};
+use ganglion_api::condition::{NoticeLevel, Scoring};
 use ganglion_api::internal::{IntendedRole, OwnOutcomes, OwnTrack};
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::internal::counted;
@@ -14,7 +14,7 @@ use ganglion_services::internal::{reached_text, unreachable_text};
 use serde_json::json;
 
 use crate::api::Client;
-use crate::api::rounds::RoundsWithScores;
+use crate::api::rounds::Rounds;
 use crate::api::types::{Amount, JoinStatus, Ready, Status, SyncStatus};
 use crate::cli::common::api::{ApiArgs, short_hash, short_units};
 use crate::cli::common::clock::EpochClock;
@@ -60,12 +60,12 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&value);
     }
-    let status: StatusReport = client.typed(value)?;
+    let status: Status = client.typed(value)?;
     let ready: Ready = client.readiness()?;
     // An older node has no round report.
-    let rounds: RoundsWithScores = client.get("/v1/rounds?limit=2").unwrap_or_default();
+    let rounds: Rounds = client.get("/v1/rounds?limit=2").unwrap_or_default();
     let prizes = prize::lines(&client).into_iter().chain(prize::missing_payee(&client));
-    let more = entry(&client, &status.status).into_iter().chain(prizes);
+    let more = entry(&client, &status).into_iter().chain(prizes);
     let more = more.map(|(name, value)| format!("{name:10} {}\n", text::line(&value)));
     output::print(&(text(&status, &ready, &rounds) + &more.collect::<String>()))
 }
@@ -153,8 +153,8 @@ fn duty(own: &OwnOutcomes, now: u64) -> String {
     role.to_owned() + &ages.collect::<String>()
 }
 
-fn epoch(report: &StatusReport) -> String {
-    let status = &report.status;
+fn epoch(report: &Status) -> String {
+    let status = &report;
     if status.phase == "joining" {
         return "none yet: this node is joining".into();
     }
@@ -188,8 +188,8 @@ fn signing(status: &Status) -> String {
     if status.signing { "yes".into() } else { format!("no: {}", status.signing_reason) }
 }
 
-fn stake(report: &StatusReport) -> String {
-    let status = &report.status;
+fn stake(report: &Status) -> String {
+    let status = &report;
     if status.phase == "joining" {
         return "unknown until this node has joined".into();
     }
@@ -225,7 +225,7 @@ fn scoring(stake: &Scoring) -> String {
 
 /// Returns the node's notices with their codes, which the manual uses, followed by any readiness
 /// reasons and warnings that do not duplicate a notice.
-fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)> {
+fn findings(report: &Status, ready: &Ready) -> Vec<(&'static str, String)> {
     let notices = report.notices.iter().map(|notice| {
         let label = match notice.level {
             NoticeLevel::Problem => "PROBLEM",
@@ -242,8 +242,8 @@ fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)>
     notices.chain(reasons.chain(warnings).chain(unpaid).filter(is_new)).collect()
 }
 
-fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> String {
-    let status = &report.status;
+fn text(report: &Status, ready: &Ready, rounds: &Rounds) -> String {
+    let status = &report;
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:10} {}", text::line(&value));
@@ -275,7 +275,7 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     }
     line("signing", signing(status));
     line("worker", worker(status));
-    let mut reports = rounds.rounds.iter().map(|round| &round.report);
+    let mut reports = rounds.rounds.iter();
     if let Some(round) = reports.find(|round| round.finished) {
         line("round", format!("{}: {}", round.epoch, round.summary));
     }

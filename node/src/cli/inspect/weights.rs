@@ -4,8 +4,7 @@ use clap::Args;
 use comfy_table::Cell;
 use serde_json::json;
 
-use crate::api::competition::EpochReport;
-use crate::api::types::{Status, WeightsRow};
+use crate::api::types::{EpochDetail, Status, WeightsRow};
 use crate::cli::common::api::{ApiArgs, Rows, share, short, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
@@ -44,8 +43,8 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         let message = format!("the weights of epoch {epoch} are no longer kept by this node");
         Failure::input(Code::WEIGHTS_PRUNED, message)
     };
-    let report = client.get::<EpochReport>(&format!("/v1/epochs/{epoch}"));
-    let EpochReport { detail, gaps, .. } = report.map_err(|error| match error.status() {
+    let report = client.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"));
+    let detail: EpochDetail = report.map_err(|error| match error.status() {
         Some(410) => pruned(),
         _ => with_hint(error, 404, "List the epochs with `ganglion epoch list`."),
     })?;
@@ -53,7 +52,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         return Err(pruned());
     }
 
-    let mut unknown = gaps.weights_unknown;
+    let mut unknown = detail.summary.gaps.weights_unknown;
     unknown.retain(|unknown| args.uid.is_none_or(|uid| uid == *unknown));
     let wanted = |row: &&WeightsRow| args.uid.is_none_or(|uid| row.uid == uid);
     let rows: Vec<&WeightsRow> = detail.weights.iter().filter(wanted).collect();

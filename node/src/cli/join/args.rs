@@ -9,7 +9,7 @@ use ganglion_types::{Digest, Rao};
 
 use crate::cli::founder::Founding;
 use crate::cli::package::declared::consent_of;
-use crate::config::{ConfigArgs, ExtraConfigArgs};
+use crate::config::ConfigArgs;
 
 /// Maximum length of a display name, in bytes.
 const NAME_BYTES_MAX: usize = 64;
@@ -101,8 +101,6 @@ pub(crate) struct JoinArgs {
     pub(crate) no_run: bool,
     #[command(flatten)]
     pub(crate) config: ConfigArgs,
-    #[command(flatten)]
-    pub(crate) extra: ExtraConfigArgs,
     /// Set by `founder` and `launch`.
     #[arg(skip)]
     pub(crate) founding: Option<Founding>,

@@ -3,7 +3,6 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_api::condition::StatusReport;
 use ganglion_api::seats::Seats;
 use ganglion_base::internal::pause;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
@@ -84,7 +83,7 @@ pub(super) fn wait<T>(mut step: impl FnMut() -> Result<Step<T>, Failure>) -> Res
 /// Polls the node's status until `step` is done, retrying on transient API errors.
 pub(crate) fn poll<T>(
     client: &Client,
-    mut step: impl FnMut(StatusReport) -> Result<Step<T>, Failure>,
+    mut step: impl FnMut(Status) -> Result<Step<T>, Failure>,
 ) -> Result<T, Failure> {
     wait(|| match client.get("/v1/status") {
         Err(error) if error.is_transient() => Ok(Step::Waiting("waiting for the node".into())),
@@ -129,7 +128,7 @@ impl Enrollment {
         }
 
         let status = poll(&client, |report| {
-            Ok(syncing::progress(&report).map_or(Step::Done(report.status), Step::Waiting))
+            Ok(syncing::progress(&report).map_or(Step::Done(report), Step::Waiting))
         })?;
         let enrolled = self.enroll(&client);
         key_cache::forget_coldkey();
@@ -335,7 +334,7 @@ impl Enrollment {
             }
         }
 
-        poll(client, |report| match report.status.genesis_time {
+        poll(client, |report| match report.genesis_time {
             time if time > now_ms() => {
                 key_cache::drop_coldkey_for_now();
                 Ok(Step::Waiting(format!("the subnet starts at {}", show_time(time))))
@@ -356,7 +355,7 @@ impl Enrollment {
                 output::note(&format!("Registering again in the next epoch: {cause}"));
                 let epoch = client.get::<Status>("/v1/status")?.epoch;
                 poll(client, |report| {
-                    if report.status.epoch > epoch {
+                    if report.epoch > epoch {
                         return Ok(Step::Done(()));
                     }
                     Ok(Step::Waiting("waiting for the next epoch to register".into()))
@@ -399,7 +398,7 @@ impl Enrollment {
     pub(crate) fn wait_for_worker(&self, client: &Client) -> Result<(), Failure> {
         package::wait_until_prepared(self, client)?;
         let mut failing_since = None;
-        poll(client, |StatusReport { status, .. }| match status.worker.as_str() {
+        poll(client, |status| match status.worker.as_str() {
             "failing"
                 if failing_since.get_or_insert_with(Instant::now).elapsed()
                     > WORKER_FAILING_MAX =>

@@ -132,7 +132,7 @@ pub(crate) fn manifest_in(given: &std::path::Path) -> Result<Manifest, Failure> 
 }
 
 pub(crate) fn resolve(global: &Global, args: &JoinArgs) -> Result<Config, Failure> {
-    operate::config::resolve_with(global, &args.config, &args.extra)
+    operate::config::resolve(global, &args.config)
 }
 
 /// Whether a service or a container configures and starts the node.
@@ -336,7 +336,7 @@ pub(crate) fn prepare(
         }
     }
     nodes::choose_ports(&mut args.config, &config, &others, invitation);
-    init::store_settings(global, &args.config, &args.extra)?;
+    init::store_settings(global, &args.config)?;
     drop((nodes_lock, lock));
 
     crate::cli::service::offer_key(&args.config, &config);

@@ -53,7 +53,7 @@ pub(super) fn select_worker(
     }
     // A revision can add a package to any subnet that has task params.
     params.ok_or_else(|| no_program(role))?;
-    args.extra.package_worker = Some(role.name().into());
+    args.config.package_worker = Some(role.name().into());
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use ganglion_api::about::SubnetReport;
+use ganglion_api::about::SubnetInfo;
 use ganglion_api::competition::Leaderboard;
 use ganglion_api::seats::Seats;
 use ganglion_base::text::line;
@@ -87,7 +87,7 @@ pub(super) fn ledger_rows(
     role: Option<Role>,
 ) -> Result<Vec<(&'static str, String)>, Failure> {
     let status: Status = unless_busy(|| client.get("/v1/status"))?;
-    let report: SubnetReport = unless_busy(|| client.get("/v1/subnet"))?;
+    let report: SubnetInfo = unless_busy(|| client.get("/v1/subnet"))?;
     let Metagraph { rows: mut members, .. } = unless_busy(|| client.get("/v1/metagraph"))?;
     let miners = members.iter().filter(|row| row.role == "miner").count();
     members.retain(|row| row.role == "validator" && row.permit && row.stake_rao.0 > 0);
@@ -98,7 +98,7 @@ pub(super) fn ledger_rows(
     let mut schedule =
         format!("epoch {}; every {epoch}, {emission} units are emitted", status.epoch);
     if !report.external_weights {
-        schedule += &format!("; answers are due after {}", show_ms(report.info.commit_deadline_ms));
+        schedule += &format!("; answers are due after {}", show_ms(report.commit_deadline_ms));
     }
     let total = status.stake_total_rao;
     let percent =
@@ -136,7 +136,7 @@ pub(super) fn ledger_rows(
     let tracks = crate::cli::subnet::tracks::in_force(client)?;
     rows.extend(targets(client, &tracks).map(|target| ("to beat", target)));
     rows.extend(crate::cli::prize::lines(client));
-    let models = Model::all(&report.info.task, report.info.task_params.as_ref(), &tracks);
+    let models = Model::all(&report.task, report.task_params.as_ref(), &tracks);
     if models.iter().map(Model::rows).ne(Model::all_of(manifest).iter().map(Model::rows)) {
         rows.push((
             "revised",

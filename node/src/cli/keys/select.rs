@@ -9,7 +9,7 @@ use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::operate::{config, init};
 use crate::cli::{Global, output, service};
-use crate::config::{ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME};
+use crate::config::{ConfigArgs, FILE_NAME, MANIFEST_NAME};
 use crate::diagnostics::Code;
 use crate::files::{self, Access};
 use crate::keys::{KeyFile, KeyKind, PasswordSource};
@@ -62,7 +62,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
         let text = files::read_text(&config.manifest, crate::manifest::BYTES_MAX)?;
         files::write_atomic(&copy, text.as_bytes(), Access::Shared, false)?;
     }
-    init::store_settings(global, &settings, &ExtraConfigArgs::default())?;
+    init::store_settings(global, &settings)?;
 
     for name in ["GANGLION_HOTKEY", "GANGLION_PASSWORD_FILE"] {
         if std::env::var_os(name).is_some() {

@@ -19,7 +19,7 @@ use crate::cli::founder::{NodeArgs, line};
 use crate::cli::join::args::JoinArgs;
 use crate::cli::join::{nodes, terminal};
 use crate::cli::model::Model;
-use crate::cli::operate::config::resolve_with;
+use crate::cli::operate::config::resolve;
 use crate::cli::package::pack::require_no_test_data;
 use crate::cli::subnet::tested;
 use crate::cli::subnet::tested::Tested;
@@ -139,7 +139,7 @@ fn host_of(
 ) -> Result<Host, Failure> {
     let mut flags = join.config.clone();
     flags.node = nodes::name(global, &flags, &local_nodes::all(global), manifest.subnet_id());
-    let host = Host::of(&resolve_with(global, &flags, &join.extra)?);
+    let host = Host::of(&resolve(global, &flags)?);
     if host.test_data().is_none() {
         check_data(&project.packed.project, None)?;
     }

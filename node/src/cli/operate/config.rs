@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, ExtraConfigArgs, Shown, Source, all_settings};
+use crate::config::{self, Config, ConfigArgs, SETTINGS, Shown, Source};
 
 /// Inspect a node's configuration.
 #[derive(Debug, Subcommand)]
@@ -20,35 +20,16 @@ URLs and in the worker's command are shown as ***.
 Examples:
   ganglion config show --node v1
   GANGLION_API=127.0.0.1:0 ganglion config show --node v1 --json")]
-    Show(SettingArgs),
-}
-
-/// The flags of all settings.
-#[derive(Clone, Debug, clap::Args)]
-#[group(skip)]
-pub(crate) struct SettingArgs {
-    #[command(flatten)]
-    pub(crate) general: ConfigArgs,
-    #[command(flatten)]
-    pub(crate) extra: ExtraConfigArgs,
+    Show(ConfigArgs),
 }
 
 pub(crate) fn run(global: &Global, command: ConfigCommand) -> Result<(), Failure> {
     let ConfigCommand::Show(args) = command;
-    show(global, &resolve_with(global, &args.general, &args.extra)?)
+    show(global, &resolve(global, &args)?)
 }
 
 /// Resolves the node's settings from flags, the environment and `node.toml`.
 pub(crate) fn resolve(global: &Global, args: &ConfigArgs) -> Result<Config, Failure> {
-    resolve_with(global, args, &ExtraConfigArgs::default())
-}
-
-/// Resolves the node's settings, including the flags in `extra`.
-pub(crate) fn resolve_with(
-    global: &Global,
-    args: &ConfigArgs,
-    extra: &ExtraConfigArgs,
-) -> Result<Config, Failure> {
     let mut args = args.clone();
     // `-v` and `-q` are shorthands for `--log-level`, with a flag's precedence.
     let level = match (global.quiet, global.verbose) {
@@ -59,7 +40,7 @@ pub(crate) fn resolve_with(
     };
     args.log_level = args.log_level.or(level.map(str::to_owned));
     let env = crate::last_run::environment(&args, &global.home());
-    let mut config = config::resolve_with(&args, extra, &global.home(), &env)?;
+    let mut config = config::resolve(&args, &global.home(), &env)?;
     config.follow_relaunch();
     Ok(config)
 }
@@ -112,7 +93,7 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
 }
 
 fn redacted(shown: &Shown) -> Shown {
-    let setting = all_settings().iter().find(|setting| setting.field.key == shown.key);
+    let setting = SETTINGS.iter().find(|setting| setting.field.key == shown.key);
     let mut values = setting.map(|setting| setting.redact(&shown.values)).unwrap_or_default();
 
     // A command that the file gives as a list is one value.

@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::cli::common::local_nodes::shared_hotkey_warning;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{ConfigArgs, ExtraConfigArgs};
+use crate::config::ConfigArgs;
 use crate::diagnostics::Code;
 use crate::doctor::{self, Level, Report};
 
@@ -34,8 +34,6 @@ pub(crate) struct DoctorArgs {
     strict: bool,
     #[command(flatten)]
     config: ConfigArgs,
-    #[command(flatten)]
-    extra: ExtraConfigArgs,
 }
 
 pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
@@ -45,7 +43,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
 
     let home = global.home();
     let env = crate::last_run::environment(&args.config, &home);
-    let mut config = crate::config::resolve_with(&args.config, &args.extra, &home, &env);
+    let mut config = crate::config::resolve(&args.config, &home, &env);
     if let Ok(config) = &mut config {
         let bootnodes = config.bootnodes.clone();
         config.follow_relaunch();

@@ -14,9 +14,7 @@ use crate::cli::common::{address, local_nodes};
 use crate::cli::exit::Failure;
 use crate::cli::wallet::role::RoleFlag;
 use crate::cli::{Global, output};
-use crate::config::{
-    self, Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source,
-};
+use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source};
 use crate::diagnostics::Code;
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::files::{self, Access};
@@ -48,8 +46,6 @@ pub(crate) struct InitArgs {
     role: Option<RoleFlag>,
     #[command(flatten)]
     config: ConfigArgs,
-    #[command(flatten)]
-    extra: ExtraConfigArgs,
 }
 
 /// A data directory that is ready for its store.
@@ -92,7 +88,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     let data_dir = args.config.data_dir(&home)?;
     let file = data_dir.join(FILE_NAME);
     let check = || -> Result<_, Failure> {
-        let config = config::resolve_with(&args.config, &args.extra, &home, &env)?;
+        let config = config::resolve(&args.config, &home, &env)?;
         let manifest = manifest::load(&config.manifest)?;
         let hotkey = read_hotkey(&config, global)?;
         if file.exists() && !args.force {
@@ -124,24 +120,18 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
 }
 
 /// Merges these flags into `node.toml`, and keeps its comments. The caller must hold [`lock_settings`].
-pub(crate) fn store_settings(
-    global: &Global,
-    args: &ConfigArgs,
-    extra: &ExtraConfigArgs,
-) -> Result<(), Failure> {
+pub(crate) fn store_settings(global: &Global, args: &ConfigArgs) -> Result<(), Failure> {
     let dir = args.data_dir(&global.home())?;
     // Ignore the environment, which would override the file's values.
-    let settings = |args: &ConfigArgs, extra: &ExtraConfigArgs| {
-        stored_settings(&config::resolve_with(args, extra, &global.home(), &|_| None)?, true)
+    let settings = |args: &ConfigArgs| {
+        stored_settings(&config::resolve(args, &global.home(), &|_| None)?, true)
     };
     let node = args.node.clone();
     let data_dir = args.data_dir.clone();
     let no_flags = ConfigArgs { node, data_dir, ..ConfigArgs::default() };
     let file = dir.join(FILE_NAME);
-    let given = settings(args, extra)?;
-    if file.exists()
-        && settings(&no_flags, &ExtraConfigArgs::default()).is_ok_and(|existing| existing == given)
-    {
+    let given = settings(args)?;
+    if file.exists() && settings(&no_flags).is_ok_and(|existing| existing == given) {
         return Ok(());
     }
     Ok(write_settings(&file, &given)?)

@@ -25,9 +25,7 @@ use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
 use crate::cli::operate::{config, init, recover};
 use crate::cli::{Global, output};
-use crate::config::{
-    Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME, Source, Worker,
-};
+use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::diagnostics::Code;
 use crate::files;
 use crate::keys::KeyFile;
@@ -293,7 +291,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         }
         bootnodes.truncate(ganglion_p2p::limits::BOOTNODES_MAX);
         let settings = ConfigArgs { bootnodes, ..args.node.settings() };
-        init::store_settings(global, &settings, &ExtraConfigArgs::default())?;
+        init::store_settings(global, &settings)?;
     }
 
     if !config.data_dir.join(FILE_NAME).exists() && config.bootnodes.is_empty() && !peers.is_empty()

@@ -15,7 +15,7 @@ use crate::cli::common::meter::Meter;
 use crate::cli::exit::Failure;
 use crate::cli::package::declared::{self, Declared, consent_of};
 use crate::cli::{Global, output, signals};
-use crate::config::{Conduct, Config, ConfigArgs, ExtraConfigArgs};
+use crate::config::{Conduct, Config, ConfigArgs};
 use crate::diagnostics::Code;
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::keys::{KeyFile, KeyKind};
@@ -57,22 +57,12 @@ pub(crate) struct RunArgs {
     behaviour: Option<Behaviour>,
     #[command(flatten)]
     config: ConfigArgs,
-    #[command(flatten)]
-    extra: ExtraConfigArgs,
 }
 
 impl RunArgs {
     /// Creates the arguments that run an existing node with these settings.
     pub(crate) fn of(config: ConfigArgs) -> Self {
-        let extra = ExtraConfigArgs::default();
-        Self {
-            init: false,
-            allow_code: None,
-            exit_with_stdin: false,
-            behaviour: None,
-            config,
-            extra,
-        }
+        Self { init: false, allow_code: None, exit_with_stdin: false, behaviour: None, config }
     }
 }
 
@@ -95,10 +85,8 @@ fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
             .with_hint("Start that service instead."));
     }
 
-    let mut config = handover::before_run(
-        || super::config::resolve_with(global, &settings, &args.extra),
-        &mut Meter::new(),
-    )?;
+    let mut config =
+        handover::before_run(|| super::config::resolve(global, &settings), &mut Meter::new())?;
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = super::config::load_manifest(&config)?;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use clap::Args;
 use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
 use ganglion_subtensor::internal::{Aliases, Endpoint, Node, Options, serve};
-use ganglion_types::{ExtensionOp, Hotkey, Operation, SubnetId};
+use ganglion_types::{Hotkey, Operation, SubnetId};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
@@ -98,11 +98,11 @@ impl Node for LocalNode {
     }
 
     fn set_record(&self, name: &str, value: &[u8]) -> Result<(), String> {
-        let record = ExtensionOp::SetRecord { name: name.into(), value: value.into() };
+        let record = Operation::SetRecord { name: name.into(), value: value.into() };
         let sent = Sender::new(&self.global, &self.send).and_then(|mut sender| {
             sender.is_silent = true;
             let (signer, _) = sender.hotkey(&self.hotkey)?;
-            sender.send(&signer, Operation::Extension(record), |_| Ok(Default::default()))
+            sender.send(&signer, record, |_| Ok(Default::default()))
         });
         sent.map_err(|failure| failure.render().split_whitespace().collect::<Vec<_>>().join(" "))
     }

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use ganglion_api::internal::{PrizeEntry, PrizeList, PrizePay, PrizePayReport};
+use ganglion_api::internal::{PrizePay, PrizePayReport, PrizeRow, PrizesReport};
 use ganglion_base::text::line;
 use ganglion_chain::internal::prize::Account;
 use serde_json::{Value, json};
@@ -11,24 +11,18 @@ use serde_json::{Value, json};
 use crate::api::Client;
 
 /// Returns the node's prizes, with the headline first.
-pub(super) fn list(client: &Client) -> PrizeList {
-    let mut list: PrizeList = client.get("/v1/prizes").unwrap_or_default();
+pub(super) fn list(client: &Client) -> PrizesReport {
+    let mut list: PrizesReport = client.get("/v1/prizes").unwrap_or_default();
     list.prizes.sort_by_key(|prize| !prize.headline);
     list
 }
 
 /// Describes a prize in names and values.
-pub(super) fn rows(prize: &PrizeEntry) -> Vec<(&'static str, String)> {
-    let row = &prize.row;
-    let mut rows = if prize.summary.is_empty() {
-        // Release 0.6.0 has only this sentence.
-        vec![("prize", row.offer.clone())]
-    } else {
-        let token = format!("in {} on {}", prize.token_text, prize.chain_text);
-        vec![("prize", prize.summary.clone()), ("", token)]
-    };
-    let advice = if row.checked { "" } else { ". `ganglion prize show --rpc URL` checks it" };
-    rows.push(("", format!("at {}; {}{advice}", row.address, row.source)));
+pub(super) fn rows(prize: &PrizeRow) -> Vec<(&'static str, String)> {
+    let token = format!("in {} on {}", prize.token_text, prize.chain_text);
+    let mut rows = vec![("prize", prize.summary.clone()), ("", token)];
+    let advice = if prize.checked { "" } else { ". `ganglion prize show --rpc URL` checks it" };
+    rows.push(("", format!("at {}; {}{advice}", prize.address, prize.source)));
     rows.into_iter().map(|(name, value)| (name, line(&value).into_owned())).collect()
 }
 
@@ -42,7 +36,7 @@ pub(crate) fn headline(client: &Client) -> String {
 pub(crate) struct Pay {
     pub(super) prizes: Vec<PrizePay>,
     /// The prizes of a node that is too old to know the pay.
-    untold: Vec<PrizeEntry>,
+    untold: Vec<PrizeRow>,
 }
 
 impl Pay {

@@ -10,7 +10,7 @@ use ganglion_config::package::{self, Consent};
 use ganglion_project::internal::{Host, Reader};
 use ganglion_types::internal::{Rules, Tracks};
 use ganglion_types::package::{PARAM, PackageId};
-use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, TaskParams};
+use ganglion_types::{Epoch, Manifest, Operation, TaskParams};
 
 use self::merge::{Merge, Versions};
 use crate::api::types::RevisionRow;
@@ -107,19 +107,17 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     })?;
     node.warn_of_unfit_data(&project.packed.project);
 
-    let delay = voter.report.pending.revision_delay;
+    let delay = voter.report.revision_delay;
     let notice = show_ms(delay.saturating_mul(manifest.epoch_ms));
     let summary = format!("{changes}\nIt takes effect {notice} after it is approved.");
     output::note(&summary);
     let proposal = |voter: &Voter<'_>| {
-        let effective = Epoch::new(voter.report.pending.epoch.saturating_add(delay));
+        let effective = Epoch::new(voter.report.epoch.saturating_add(delay));
         let params = params.clone();
         let tracks = tracks.clone();
         match (has_new_code, has_new_tracks) {
-            (false, _) => Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }),
-            (true, true) => {
-                Operation::Extension(ExtensionOp::ReviseTask { effective, params, tracks })
-            }
+            (false, _) => Operation::ReviseTracks { effective, tracks },
+            (true, true) => Operation::ReviseTask { effective, params, tracks },
             (true, false) => Operation::ReviseTaskParams { effective, params },
         }
     };
@@ -160,13 +158,13 @@ fn launched(project: &Project, node: &Joined) -> Result<Manifest, Failure> {
 
 /// Returns the params of the last revision that is decided and will precede this proposal.
 fn decided_params(voter: &Voter<'_>) -> Result<Option<TaskParams>, Failure> {
-    let rows = voter.report.pending.revisions.iter().filter(|row| precedes(voter, row));
+    let rows = voter.report.revisions.iter().filter(|row| precedes(voter, row));
     let all = rows.filter_map(|row| Some(((row.effective, row.id), row.task_params.as_ref()?)));
     all.max_by_key(|(order, _)| *order).map(|(_, json)| task_params::from_json(json)).transpose()
 }
 
 fn precedes(voter: &Voter<'_>, row: &RevisionRow) -> bool {
-    let pending = &voter.report.pending;
+    let pending = &voter.report;
     let earliest = pending.epoch.saturating_add(pending.revision_delay).saturating_add(1);
     row.decided_at.is_some() && row.effective <= earliest
 }
@@ -269,7 +267,7 @@ fn describe(
     let code = Diff::of(old, diff::of_packed(&project.packed)?).summary(9);
     let mut text = format!("code     {code}\nparams   {}", params_change(current, proposed, 9));
 
-    let rivals = voter.report.pending.revisions.iter().filter(|row| !precedes(voter, row));
+    let rivals = voter.report.revisions.iter().filter(|row| !precedes(voter, row));
     for row in rivals.filter(|row| row.task_params.is_some()) {
         text += &format!(
             "\nNote: revision {} also replaces the code and params, so one of the two will be lost.",

@@ -4,10 +4,9 @@ use std::convert::Infallible;
 use std::fmt::Write as _;
 use std::mem::take;
 
-use ganglion_api::condition::StatusReport;
-use ganglion_api::internal::RevisionsReport;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_api::types::{Revisions, Status};
 use ganglion_base::text::line;
 use ganglion_types::internal::Tracks;
 use ganglion_types::package::PackageId;
@@ -81,9 +80,9 @@ pub(super) struct Matters {
 }
 
 impl Matters {
-    pub(super) fn read(client: &Client, status: &StatusReport) -> Result<Self, Failure> {
-        let report: RevisionsReport = client.get("/v1/revisions")?;
-        let clock = EpochClock::of(&status.status);
+    pub(super) fn read(client: &Client, status: &Status) -> Result<Self, Failure> {
+        let report: Revisions = client.get("/v1/revisions")?;
+        let clock = EpochClock::of(status);
         let current = client.get::<InForce>("/v1/parameters")?.task_params;
         let current = current.as_ref().map(from_json).transpose()?.unwrap_or_default();
 
@@ -109,7 +108,7 @@ impl Matters {
             let heading = super::last_upgrade(last, clock);
             all.push(Matter { tracks, ..Matter::new(last.id, Stage::InForce, heading, change) });
         }
-        for row in &report.pending.revisions {
+        for row in &report.revisions {
             let tracks = tracks::proposed(&report, row.id)?.map(|to| between(&table, to));
             let change = match (&row.task_params, &tracks) {
                 (Some(params), _) => Change::Upgrade(current.clone(), from_json(params)?),
@@ -122,7 +121,7 @@ impl Matters {
         }
 
         let rows = client.get::<Metagraph>("/v1/metagraph")?.rows;
-        let own = rows.iter().find(|row| row.hotkey == status.status.hotkey);
+        let own = rows.iter().find(|row| row.hotkey == status.hotkey);
         let coldkey = own.filter(|row| row.permit && row.stake_rao.0 > 0).map(|row| &row.coldkey);
         // A subnet without a package has no such route.
         let packages: SubnetPackages = client.get("/v1/package").unwrap_or_default();
@@ -180,7 +179,7 @@ impl Matters {
     }
 }
 
-fn heading(row: &RevisionRow, report: &RevisionsReport, clock: EpochClock) -> String {
+fn heading(row: &RevisionRow, report: &Revisions, clock: EpochClock) -> String {
     let id = row.id;
     if row.decided_at.is_some() {
         return format!(
@@ -225,15 +224,15 @@ impl Matter {
         };
     }
 
-    fn add_warning(&mut self, client: &Client, report: &RevisionsReport) {
+    fn add_warning(&mut self, client: &Client, report: &Revisions) {
         let subject = if self.stage == Stage::InForce { "undoing it" } else { "this revision" };
         let found = report.lead_risks.iter().find(|risky| risky.id == self.id);
         self.warning = found.map(|risky| revision_text(client, subject, &risky.risks));
     }
 
     /// Notes who has voted. `coldkey` is that of this node's validator, if it has a seat.
-    fn add_votes(&mut self, report: &RevisionsReport, coldkey: Option<&String>) {
-        let row = report.pending.revisions.iter().find(|row| row.id == self.id);
+    fn add_votes(&mut self, report: &Revisions, coldkey: Option<&String>) {
+        let row = report.revisions.iter().find(|row| row.id == self.id);
         let mut approvals = row.iter().flat_map(|row| &row.approvals);
         let revocable = report.revocable.iter().find(|row| row.id == self.id);
         self.has_voted = match self.stage {
@@ -372,15 +371,15 @@ impl Matter {
 /// without its params being in force.
 pub(super) fn is_cancelled(
     client: &Client,
-    before: &RevisionsReport,
-    after: &RevisionsReport,
+    before: &Revisions,
+    after: &Revisions,
     id: u64,
 ) -> Result<bool, Failure> {
-    let Some(row) = before.pending.revisions.iter().find(|row| row.id == id) else {
+    let Some(row) = before.revisions.iter().find(|row| row.id == id) else {
         return Ok(false);
     };
     let now: InForce = client.get("/v1/parameters")?;
     let has_missed = row.task_params.is_some() && row.task_params != now.task_params;
-    let is_gone = after.pending.revisions.iter().all(|row| row.id != id);
-    Ok(is_gone && (after.pending.epoch < row.effective || has_missed))
+    let is_gone = after.revisions.iter().all(|row| row.id != id);
+    Ok(is_gone && (after.epoch < row.effective || has_missed))
 }

@@ -6,12 +6,12 @@ mod matters;
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_api::condition::StatusReport;
-use ganglion_api::internal::{LastUpgrade, RevisionsReport};
+use ganglion_api::internal::LastUpgrade;
+use ganglion_api::types::{Revisions, Status};
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent};
+use ganglion_types::Operation;
 use ganglion_types::package::PackageId;
-use ganglion_types::{ExtensionOp, Operation};
 use serde_json::json;
 
 use self::matters::{Matter, Matters, Stage};
@@ -95,7 +95,7 @@ struct Review<'a> {
 
 pub(crate) fn run(global: &Global, args: &ReviewArgs) -> Result<(), Failure> {
     let client = args.sign.sign.send.api.client(global)?;
-    let status: StatusReport = client.typed(synced_status(&client)?)?;
+    let status: Status = client.typed(synced_status(&client)?)?;
     let matters = Matters::read(&client, &status)?;
     let review = Review { global, args, client };
 
@@ -254,8 +254,8 @@ impl Review<'_> {
 
     fn undo(&self, id: u64) -> Result<(), Failure> {
         let voter = Voter::new(self.global, &self.args.sign)?;
-        voter.send(Operation::Extension(ExtensionOp::Revoke { revision: id }), |sender| {
-            let after: RevisionsReport = sender.client.get("/v1/revisions")?;
+        voter.send(Operation::Revoke { revision: id }, |sender| {
+            let after: Revisions = sender.client.get("/v1/revisions")?;
             let last = after.last_upgrade.as_ref().filter(|last| last.id == id);
             let open = after.revocable.iter().find(|row| row.id == id);
             let (outcome, text) = match (open, last) {

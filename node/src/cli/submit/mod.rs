@@ -14,12 +14,12 @@ use ganglion_api::submissions::{SubmissionDetail, SubmissionReports};
 use ganglion_base::exit::Failure;
 use ganglion_base::internal::{Listing, pause};
 use ganglion_base::text::line;
-use ganglion_consensus::ledger::ExtensionRefusal;
+use ganglion_consensus::ledger::Refusal;
 use ganglion_sandbox::internal::list_submission;
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::internal::Declaration;
 use ganglion_types::submission::{SubmissionIndex, commitment};
-use ganglion_types::{ExtensionOp, Hotkey, Operation};
+use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
 
 use self::preflight::Preflight;
@@ -299,7 +299,7 @@ fn current(
             Err(Failure::check(Code::RULE_FROZEN, message).with_hint(hint))
         }
         (status @ ("on_trial" | "leading"), false) => {
-            let refusal = ExtensionRefusal::Frozen { is_leading: status == "leading" };
+            let refusal = Refusal::Frozen { is_leading: status == "leading" };
             Err(Failure::check(Code::RULE_FROZEN, format!("cannot submit: {refusal}")))
         }
         _ => Ok(None),
@@ -354,8 +354,8 @@ fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), 
 fn warn_of_lead(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), Failure> {
     let hotkey = own_hotkey(sender)?;
     let commitment = commitment(&hotkey, &index.digest());
-    let draft = ExtensionOp::Submit { commitment, size: index.size(), pow_nonce: 0 };
-    sender.warn_of(*hotkey.as_bytes(), Operation::Extension(draft))
+    let draft = Operation::Submit { commitment, size: index.size(), pow_nonce: 0 };
+    sender.warn_of(*hotkey.as_bytes(), draft)
 }
 
 /// Prints what would stop `enter` for want of a key. A dry run also serves to list files on a

@@ -10,7 +10,7 @@ use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::exit::Failure;
 use ganglion_base::internal::pause;
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{Digest, ExtensionOp, Operation, RegistryOp};
+use ganglion_types::{Digest, Operation, RegistryOp};
 
 use crate::api::types::Status;
 use crate::cli::common::progress::ProgressLine;
@@ -72,7 +72,7 @@ impl Recorder<'_> {
 
     const fn operation(&self, pow_nonce: u64) -> Operation {
         let Self { commitment, size, .. } = *self;
-        Operation::Extension(ExtensionOp::Submit { commitment, size, pow_nonce })
+        Operation::Submit { commitment, size, pow_nonce }
     }
 
     fn send(&self, journal: &Journal, signed: Signed, difficulty: u64) -> Result<(), Failure> {

@@ -1,7 +1,6 @@
 //! Checks a revision's side effects, and warns proposers and voters before they sign.
 
 use ganglion_api::Client;
-use ganglion_api::internal::ParametersReport;
 use ganglion_api::seats::Seats;
 use ganglion_project::internal::check_pinned;
 use ganglion_types::internal::{Declaration, Rules, Unit};
@@ -55,8 +54,8 @@ pub(super) fn check_rules(now: &InForce, changes: &[Change]) -> Result<(), Failu
 }
 
 /// Refuses changes after which validators would score nothing, or warns if the node cannot tell.
-pub(super) fn check_validators(now: &ParametersReport, changes: &[Change]) -> Result<(), Failure> {
-    let more = proposed(changes, CORES).filter(|new| Some(*new) > in_force(&now.in_force, CORES));
+pub(super) fn check_validators(now: &InForce, changes: &[Change]) -> Result<(), Failure> {
+    let more = proposed(changes, CORES).filter(|new| Some(*new) > in_force(now, CORES));
     if let Some(cores) = more.filter(|cores| *cores > 1) {
         output::note(&format!(
             "Warning: validators with fewer than {cores} cores will stop scoring."
@@ -74,7 +73,7 @@ pub(super) fn check_validators(now: &ParametersReport, changes: &[Change]) -> Re
             return Err(Failure::check(Code::WORKER_FEATURE, message)
                 .with_hint("Remove that feature from the validators' worker first."));
         }
-        None if in_force(&now.in_force, MARKS) == Some(0) => output::note(
+        None if in_force(now, MARKS) == Some(0) => output::note(
             "Note: cross-marking stops all tasks if the validators' worker has `weigh` or \
              `live_data`. Only a validator's node can check that.",
         ),
@@ -193,14 +192,12 @@ fn is_extension(declaration: &Declaration) -> bool {
 
 /// Returns one line per period, counted in epochs, whose duration changes directly or through
 /// `epoch_length`.
-pub(super) fn durations(now: &ParametersReport, changes: &[Change]) -> Vec<String> {
-    let after = |declaration| {
-        proposed(changes, declaration).or_else(|| in_force(&now.in_force, declaration))
-    };
+pub(super) fn durations(now: &InForce, changes: &[Change]) -> Vec<String> {
+    let after = |declaration| proposed(changes, declaration).or_else(|| in_force(now, declaration));
     let lines = now.descriptions.iter().filter_map(|described| {
         let declaration = Declaration::of(described.number)
             .filter(|declaration| declaration.unit == Unit::Epochs)?;
-        let old = in_force(&now.in_force, declaration)?;
+        let old = in_force(now, declaration)?;
         let new = after(declaration)?;
         let ms = new.checked_mul(after(EPOCH_LENGTH)?).filter(|ms| *ms > 0);
         let is_time = old == 0 || described.duration_ms.is_some();
@@ -212,7 +209,7 @@ pub(super) fn durations(now: &ParametersReport, changes: &[Change]) -> Vec<Strin
     lines.collect()
 }
 
-pub(super) fn note_durations(now: &ParametersReport, changes: &[Change]) {
+pub(super) fn note_durations(now: &InForce, changes: &[Change]) {
     let lines = durations(now, changes);
     if !lines.is_empty() {
         output::note(&format!(

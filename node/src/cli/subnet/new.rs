@@ -106,7 +106,7 @@ fn new_task(
     extensions: &Extensions,
     base: Option<&Manifest>,
 ) -> Result<TaskSpec, Failure> {
-    let mut task = models::default_task_with(&args.task, args.scorer.as_deref());
+    let mut task = models::default_task(&args.task, args.scorer.as_deref());
     task.scorer = args.scorer.clone().unwrap_or(task.scorer);
     if let Some(base) = base {
         task = base.task.clone();

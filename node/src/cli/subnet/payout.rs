@@ -187,11 +187,13 @@ impl PayoutFlags {
         payout.hold = self.hold.unwrap_or(if is_slow { EXTERNAL_HOLD } else { payout.hold });
         payout.burn = self.burn.unwrap_or(payout.burn);
         payout.burn_uid = self.burn_uid.map(Uid::new).or(payout.burn_uid);
-        let mut extensions = Extensions::default();
-        extensions.payout = (payout != PayoutRules::OFF).then_some(payout);
-        extensions.external_weights = self.external_weights || base.external_weights;
-        extensions.links = self.links || base.links;
-        extensions.records_per_uid = NEW_RECORDS_PER_UID.max(base.records_per_uid);
+        let mut extensions = Extensions {
+            payout: (payout != PayoutRules::OFF).then_some(payout),
+            external_weights: self.external_weights || base.external_weights,
+            links: self.links || base.links,
+            records_per_uid: NEW_RECORDS_PER_UID.max(base.records_per_uid),
+            ..Extensions::default()
+        };
         let table = self.limits(base.competition.unwrap_or(Competition::DEFAULT));
         if self.competition || base.competition.is_some() {
             extensions.competition = Some(table);

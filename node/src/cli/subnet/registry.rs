@@ -1,7 +1,7 @@
 //! `[registry]` in `subnet new`, and the warnings for a subnet that follows a chain.
 
 use clap::Args;
-use ganglion_api::internal::RevisionsReport;
+use ganglion_api::types::Revisions;
 use ganglion_types::internal::{Declaration, Rules};
 use ganglion_types::{Change, Digest, Manifest, RegistrySource};
 
@@ -53,7 +53,7 @@ pub(super) fn warnings(manifest: &Manifest) -> Vec<String> {
 }
 
 /// Warns of changes that cost the subnet TAO.
-pub(super) fn warn_of_revision(report: &RevisionsReport, changes: &[Change]) {
+pub(super) fn warn_of_revision(report: &Revisions, changes: &[Change]) {
     const COSTLY: [(u32, &str); 2] = [
         (Declaration::known("payout.burn").number, BURN_COST),
         (Declaration::known("payout.leader").number, FULL_BURN),

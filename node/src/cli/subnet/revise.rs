@@ -3,12 +3,12 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_api::internal::{ParametersReport, RevisionsReport};
+use ganglion_api::types::{InForce, Revisions};
 use ganglion_base::text::line;
 use ganglion_config::internal::TrackChanges;
 use ganglion_consensus::internal::closes_registration;
 use ganglion_consensus::ledger::OWNER_DELAY;
-use ganglion_types::{Change, Epoch, ExtensionOp, Operation, Parameter, ParameterClass};
+use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
 use super::revisions::support;
@@ -61,10 +61,10 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let changes = parameters::parse_all(&args.changes)?;
     let voter = Voter::new(global, &args.sign)?;
     let sender = &voter.sender;
-    let before = &voter.report.pending;
+    let before = &voter.report;
     let signer = voter.signer.address();
-    let report: ParametersReport = sender.client.get("/v1/parameters")?;
-    let now = &report.in_force;
+    let report: InForce = sender.client.get("/v1/parameters")?;
+    let now = &report;
 
     consequences::check_rules(now, &changes)?;
     payout::check_revision(now, &changes)?;
@@ -113,7 +113,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let effective = Epoch::new(effective);
     let operation = match (params, tracks) {
         (Some(params), _) => Operation::ReviseTaskParams { effective, params },
-        (_, Some(tracks)) => Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }),
+        (_, Some(tracks)) => Operation::ReviseTracks { effective, tracks },
         (None, None) => Operation::Revise { effective, changes },
     };
     send_proposal(&voter, operation)
@@ -121,15 +121,15 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
 
 /// Signs a proposal, and reports what has become of it.
 pub(crate) fn send_proposal(voter: &Voter<'_>, operation: Operation) -> Result<(), Failure> {
-    let before = &voter.report.pending;
+    let before = &voter.report;
     let signer = voter.signer.address();
     voter.send(operation, |sender| {
-        let after: RevisionsReport = sender.client.get("/v1/revisions")?;
+        let after: Revisions = sender.client.get("/v1/revisions")?;
         // Find our revision: the newest one by this signer that did not exist before.
         let known = |id: u64| before.revisions.iter().any(|revision| revision.id == id);
         let mine = |revision: &&RevisionRow| revision.proposer == signer && !known(revision.id);
         Ok(revision_summary(
-            after.pending.revisions.iter().rfind(mine),
+            after.revisions.iter().rfind(mine),
             &after,
             EpochClock::now(&sender.client)?,
         ))
@@ -147,9 +147,9 @@ pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure
 
 pub(crate) fn send_approval(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
     voter.send(Operation::Approve { revision: id }, |sender| {
-        let after: RevisionsReport = sender.client.get("/v1/revisions")?;
+        let after: Revisions = sender.client.get("/v1/revisions")?;
         Ok(revision_summary(
-            after.pending.revisions.iter().find(|revision| revision.id == id),
+            after.revisions.iter().find(|revision| revision.id == id),
             &after,
             EpochClock::now(&sender.client)?,
         ))
@@ -158,7 +158,7 @@ pub(crate) fn send_approval(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
 
 pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
     let voter = Voter::new(global, &args.sign)?;
-    let operation = Operation::Extension(ExtensionOp::Withdraw { revision: args.id });
+    let operation = Operation::Withdraw { revision: args.id };
     voter.send(operation, |_| {
         Ok(balances::summary(
             format!("Revision {} is withdrawn.", args.id),
@@ -185,7 +185,7 @@ fn approval_note(
         return "The owner alone decides this.".into();
     }
 
-    let state = &voter.report.pending;
+    let state = &voter.report;
     let mut text = if !names.is_empty() {
         format!(
             "{} {} decided by the committee: this revision",
@@ -227,7 +227,7 @@ const fn verb(names: usize) -> &'static str {
 /// Describes whether a revision is pending or decided.
 fn revision_summary(
     revision: Option<&RevisionRow>,
-    report: &RevisionsReport,
+    report: &Revisions,
     clock: EpochClock,
 ) -> Summary {
     let Some(revision) = revision else {

@@ -4,7 +4,8 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::internal::{ParametersReport, RevisionsReport, TrackRule};
+use ganglion_api::internal::TrackRule;
+use ganglion_api::types::Revisions;
 use serde_json::{Value, json};
 
 use super::fields::with_duration;
@@ -46,8 +47,8 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
         }
         return print(value, "ganglion/parameters/1");
     }
-    let report: ParametersReport = client.get("/v1/parameters")?;
-    let all = &report.in_force;
+    let report: InForce = client.get("/v1/parameters")?;
+    let all = &report;
     let mut rows = Rows::new(&["NAME", ">VALUE", "UNIT", "CHANGED BY", ">AT GENESIS"]);
     let shown = |row: &&crate::api::types::ParameterRow| !args.changed || row.text != row.genesis;
     for row in all.parameters.iter().filter(shown) {
@@ -73,13 +74,13 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
 
     let value = client.get_value("/v1/revisions")?;
     // Keep an unescaped copy for comparing task params, which are escaped when rendered.
-    let exact: RevisionsReport = client.typed(value.clone())?;
-    let report: RevisionsReport = client.typed(output::escaped(value))?;
-    let all = &report.pending;
+    let exact: Revisions = client.typed(value.clone())?;
+    let report: Revisions = client.typed(output::escaped(value))?;
+    let all = &report;
     let clock = EpochClock::now(&client)?;
 
     let mut text = String::new();
-    for (revision, row) in all.revisions.iter().zip(&exact.pending.revisions) {
+    for (revision, row) in all.revisions.iter().zip(&exact.revisions) {
         let changes = match tracks::pending(&client, &exact, row.id)? {
             Some(table) if row.task_params.is_some() => {
                 format!("{}  and tracks\n{table}", changes(&client, row)?)
@@ -114,10 +115,10 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     output::print(&text)
 }
 
-fn voters(report: &RevisionsReport) -> String {
+fn voters(report: &Revisions) -> String {
     if report.hotkey_voters.is_empty() {
         let mut rows = Rows::new(&["COLDKEY", ">STAKE"]);
-        for voter in &report.pending.approvers {
+        for voter in &report.approvers {
             rows.add([Cell::new(&voter.coldkey), Cell::new(units(voter.stake_rao))]);
         }
         return rows.render();
@@ -150,23 +151,18 @@ pub(crate) fn changes(client: &Client, revision: &RevisionRow) -> Result<String,
         .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
         .collect();
     let mut text = format!("{}\n", ganglion_base::text::line(&changes.join(", ")));
-    let now: ParametersReport = client.get("/v1/parameters")?;
+    let now: InForce = client.get("/v1/parameters")?;
     let proposed = consequences::changes_of(revision);
     for line in consequences::durations(&now, &proposed) {
         let _ = writeln!(text, "  period     {line}");
     }
-    if let Some(warning) = super::payout::leader_rule_warning(&now.in_force, &proposed) {
+    if let Some(warning) = super::payout::leader_rule_warning(&now, &proposed) {
         let _ = writeln!(text, "  warning    {warning}");
     }
     Ok(text)
 }
 
-fn describe(
-    text: &mut String,
-    revision: &RevisionRow,
-    report: &RevisionsReport,
-    clock: EpochClock,
-) {
+fn describe(text: &mut String, revision: &RevisionRow, report: &Revisions, clock: EpochClock) {
     let proposer = short(&revision.proposer);
     let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", revision.proposed_at);
     if let Some(epoch) = revision.decided_at {
@@ -190,8 +186,8 @@ fn describe(
 }
 
 /// Compares the stake of some votes with what decides.
-pub(crate) fn support(stake: Amount, report: &RevisionsReport) -> String {
-    let two_thirds = Amount(report.pending.needed_rao.0.saturating_sub(1));
+pub(crate) fn support(stake: Amount, report: &Revisions) -> String {
+    let two_thirds = Amount(report.needed_rao.0.saturating_sub(1));
     format!(
         "has the votes of {} units of stake, and needs more than {}",
         units(stake),

@@ -7,7 +7,7 @@ use ganglion_project::internal::Reader;
 use ganglion_testnet::behaviour::Behaviour;
 use ganglion_testnet::internal::{missing_submission, package_dir, submission_of};
 use ganglion_testnet::setup::base_manifest;
-use ganglion_testnet::spec::{Entrants, Flags, Model, Spec};
+use ganglion_testnet::spec::{Flags, Model, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
 
 use crate::cli::exit::Failure;
@@ -103,24 +103,22 @@ pub(crate) struct Tested {
     /// Its manifest, with placeholders for the participants.
     pub(crate) manifest: Manifest,
     pub(crate) spec: Spec,
-    pub(crate) parts: Entrants,
 }
 
 impl Tested {
     pub(crate) fn load(path: &Path) -> Result<Self, Failure> {
-        let (spec, parts) = Spec::load_with_entrants(Some(path), &Flags::default())?;
-        Ok(Self { manifest: base_manifest(&spec)?, spec, parts })
+        let spec = Spec::load(Some(path), &Flags::default())?;
+        Ok(Self { manifest: base_manifest(&spec)?, spec })
     }
 
     pub(crate) fn package(&self) -> Option<PathBuf> {
-        package_dir(&self.parts)
+        package_dir(&self.spec)
     }
 
     /// Fails if a submission that a local run needs cannot be read. Only honest miners are run.
     pub(crate) fn require_submissions(&self) -> Result<(), Failure> {
         let mut played = self.spec.nodes.iter().filter(|node| node.behaviour == Behaviour::Honest);
-        let missing =
-            played.find_map(|node| missing_submission(&self.spec, &self.parts, &node.name));
+        let missing = played.find_map(|node| missing_submission(&self.spec, &node.name));
         let Some(missing) = missing else { return Ok(()) };
         let message = format!("cannot {}: {}", missing.action, missing.error);
         Err(Failure::input(Code::EVALUATION_FILES, message).with_hint(missing.hint))
@@ -130,7 +128,7 @@ impl Tested {
     pub(crate) fn inputs(&self, dir: &Path) -> Vec<PathBuf> {
         let mut paths = Vec::new();
         for node in &self.spec.nodes {
-            paths.extend(submission_of(&self.parts, &node.name));
+            paths.extend(submission_of(&self.spec, &node.name));
             if let Some(Model::Command(words)) = &node.model {
                 // What follows an option may be a log, which would start a local run after each
                 // local run.

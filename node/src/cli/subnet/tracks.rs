@@ -1,8 +1,7 @@
 //! Tracks in the commands of `ganglion subnet`.
 
-use ganglion_api::internal::{
-    LastUpgrade, RevisionsReport, TrackRule, TracksReport, track_changes,
-};
+use ganglion_api::internal::{LastUpgrade, TrackRule, TracksReport, track_changes};
+use ganglion_api::types::Revisions;
 use ganglion_base::text::line;
 use ganglion_config::internal::{TrackChanges, list_shares, render_tracks};
 use ganglion_types::internal::{Track, TrackId, Tracks};
@@ -24,8 +23,8 @@ pub(crate) fn in_force(client: &Client) -> Result<Tracks, Failure> {
 }
 
 /// The tracks after all revisions that are already decided.
-pub(crate) fn decided(client: &Client, report: &RevisionsReport) -> Result<Tracks, Failure> {
-    let mut rows: Vec<_> = report.pending.revisions.iter().collect();
+pub(crate) fn decided(client: &Client, report: &Revisions) -> Result<Tracks, Failure> {
+    let mut rows: Vec<_> = report.revisions.iter().collect();
     rows.sort_by_key(|row| (row.effective, row.id));
 
     let mut tracks = in_force(client)?;
@@ -88,7 +87,7 @@ pub(super) fn proposal(voter: &Voter<'_>, changes: &TrackChanges) -> Result<Trac
 }
 
 /// Returns the tracks that a pending revision proposes, if any.
-pub(crate) fn proposed(report: &RevisionsReport, id: u64) -> Result<Option<Tracks>, Failure> {
+pub(crate) fn proposed(report: &Revisions, id: u64) -> Result<Option<Tracks>, Failure> {
     let own = report.proposed_tracks.iter().find(|own| own.id == id);
     own.map(|own| from_rules(own.tracks.iter())).transpose()
 }
@@ -101,7 +100,7 @@ pub(crate) fn restored(now: &Tracks, last: &LastUpgrade) -> Result<Tracks, Failu
 /// Describes a pending revision, if it replaces the tracks.
 pub(super) fn pending(
     client: &Client,
-    report: &RevisionsReport,
+    report: &Revisions,
     id: u64,
 ) -> Result<Option<String>, Failure> {
     let Some(tracks) = proposed(report, id)? else { return Ok(None) };

@@ -3,7 +3,7 @@
 //! A revision replaces all task params, and the package is one of them. So a revision that is meant to
 //! change something else could undo an upgrade.
 
-use ganglion_api::internal::ParametersReport;
+use ganglion_api::types::InForce;
 use ganglion_types::TaskParams;
 use ganglion_types::package::{PARAM, PackageId};
 
@@ -96,14 +96,14 @@ fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
 }
 
 /// Warns of a revision's consequences, and returns the parameters in force.
-pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<ParametersReport, Failure> {
-    let revision = voter.report.pending.revisions.iter().find(|row| row.id == id);
-    let now: ParametersReport = voter.sender.client.get("/v1/parameters")?;
+pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<InForce, Failure> {
+    let revision = voter.report.revisions.iter().find(|row| row.id == id);
+    let now: InForce = voter.sender.client.get("/v1/parameters")?;
     let changes = revision.map(consequences::changes_of).unwrap_or_default();
     consequences::check_validators(&now, &changes)?;
-    consequences::check_test_data(&voter.sender.client, &now.in_force, &changes)?;
-    consequences::warn_of_privacy(&now.in_force, &changes);
-    super::payout::warn_of_leader_rule(&now.in_force, &changes);
+    consequences::check_test_data(&voter.sender.client, &now, &changes)?;
+    consequences::warn_of_privacy(&now, &changes);
+    super::payout::warn_of_leader_rule(&now, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);
     Ok(now)
@@ -111,11 +111,11 @@ pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<ParametersReport,
 
 /// Prints a revision's effects on periods and task params before the voter approves it.
 pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
-    let waiting = &voter.report.pending;
+    let waiting = &voter.report;
     let revision = waiting.revisions.iter().find(|row| row.id == id);
     let now = warn_voter(voter, id)?;
     let Some(proposed) = revision.and_then(|row| row.task_params.as_ref()) else { return Ok(()) };
-    let current = now.in_force.task_params.unwrap_or_default();
+    let current = now.task_params.unwrap_or_default();
     let current = from_json(&current)?;
     let proposed = from_json(proposed)?;
     output::note(format!("Revision {id}: {}", describe(&current, &proposed)).trim_end());

@@ -1,8 +1,8 @@
 //! The key that proposes a revision, or votes on it.
 
 use clap::Args;
-use ganglion_api::internal::RevisionsReport;
-use ganglion_types::{ExtensionOp, Operation};
+use ganglion_api::types::Revisions;
+use ganglion_types::Operation;
 
 use crate::api::types::Amount;
 use crate::cli::Global;
@@ -29,13 +29,13 @@ pub(crate) struct VoterArgs {
 pub(crate) struct Voter<'a> {
     pub(crate) sender: Sender<'a>,
     pub(super) signer: Signer,
-    pub(crate) report: RevisionsReport,
+    pub(crate) report: Revisions,
 }
 
 impl<'a> Voter<'a> {
     pub(crate) fn new(global: &'a Global, args: &'a VoterArgs) -> Result<Self, Failure> {
         let sender = Sender::new(global, &args.sign.send)?;
-        let report: RevisionsReport = sender.client.get("/v1/revisions")?;
+        let report: Revisions = sender.client.get("/v1/revisions")?;
         let signer = match &args.hotkey {
             Some(_) if report.hotkey_voters.is_empty() => return Err(no_hotkey_votes(&report)),
             Some(name) => sender.hotkey(name)?.0,
@@ -63,7 +63,7 @@ impl<'a> Voter<'a> {
         summarise: impl FnOnce(&Sender<'a>) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
         if self.signer.kind == KeyKind::Hotkey {
-            let operation = Operation::Extension(ExtensionOp::ByHotkey(Box::new(operation)));
+            let operation = Operation::ByHotkey(Box::new(operation));
             return self.sender.send(&self.signer, operation, summarise);
         }
         let sent = self.sender.send(&self.signer, operation, summarise);
@@ -75,7 +75,7 @@ impl<'a> Voter<'a> {
         let address = self.signer.address();
         let hotkeys = &self.report.hotkey_voters;
         let voters: Vec<_> = if hotkeys.is_empty() {
-            let coldkeys = self.report.pending.approvers.iter();
+            let coldkeys = self.report.approvers.iter();
             coldkeys.map(|voter| (&voter.coldkey, &voter.coldkey, voter.stake_rao)).collect()
         } else {
             hotkeys.iter().map(|voter| (&voter.hotkey, &voter.coldkey, voter.stake_rao)).collect()
@@ -95,13 +95,13 @@ impl<'a> Voter<'a> {
 
 /// Returns whether the subnet follows an external registry but only coldkeys can vote. Such
 /// coldkeys may be unable to sign.
-pub(super) const fn may_be_stuck(report: &RevisionsReport) -> bool {
+pub(super) const fn may_be_stuck(report: &Revisions) -> bool {
     report.follows_registry && report.hotkey_voters.is_empty()
 }
 
 /// Builds the error for `--hotkey` where hotkeys cannot vote. Checking locally avoids a needless
 /// package upload, and a decoding error on older nodes.
-fn no_hotkey_votes(report: &RevisionsReport) -> Failure {
+fn no_hotkey_votes(report: &Revisions) -> Failure {
     if report.follows_registry {
         let message = "cannot vote with a node key under rules = 1: if the validators' coldkeys are \
                        sr25519, the subnet needs a new launch to be revised";
@@ -114,7 +114,7 @@ fn no_hotkey_votes(report: &RevisionsReport) -> Failure {
 
 /// Replaces the hint for an unusable coldkey if the subnet follows an external registry, where the
 /// default hint does not apply.
-fn with_voter_hint(failure: Failure, report: &RevisionsReport) -> Failure {
+fn with_voter_hint(failure: Failure, report: &Revisions) -> Failure {
     let unusable = [
         Code::NO_SUCH_KEY,
         Code::NOT_FOUND,

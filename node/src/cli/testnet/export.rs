@@ -55,10 +55,9 @@ fn repository(text: &str) -> Result<String, String> {
 }
 
 pub(super) fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
-    let (spec, parts) = Spec::load_with_entrants(args.file.as_deref(), &Flags::default())?;
+    let spec = Spec::load(args.file.as_deref(), &Flags::default())?;
     let export = Export {
         spec,
-        parts,
         target: if args.compose.is_some() { Target::Compose } else { Target::Kubernetes },
         dir: args.compose.or(args.kubernetes).unwrap_or_default(),
         genesis_ms: deployment::genesis_in(args.genesis_in),

@@ -43,21 +43,21 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         epoch_ms: args.epoch_length,
         learner: false,
     };
-    let (spec, parts) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
+    let spec = Spec::load(args.file.as_deref(), &flags)?;
 
     if internal::has_neurons(&spec) {
         output::note(
             "Warning: this leaves out the neurons, with their wallets, settings and reserved addresses. Only `ganglion testnet up` runs them.",
         );
-    } else if internal::needs_export(&spec, &parts) {
+    } else if internal::needs_export(&spec) {
         output::note(
             "Warning: this leaves out the package, submissions and services. `ganglion testnet export` includes them.",
         );
     }
-    if internal::has_chain(&parts) {
+    if internal::has_chain(&spec) {
         output::note("Warning: this leaves out the chain. Only `ganglion testnet up` runs it.");
     }
-    if internal::has_events(&parts) {
+    if internal::has_events(&spec) {
         output::note("Warning: this leaves out the events. Only `ganglion testnet up` runs them.");
     }
 
@@ -67,7 +67,7 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         genesis_ms: deployment::genesis_in(args.genesis_in),
         uid: args.uid,
     };
-    let written = internal::write_bundle(&bundle, &parts)?;
+    let written = deployment::write(&bundle)?;
 
     let dir = bundle.dir.display().to_string();
     if global.json {

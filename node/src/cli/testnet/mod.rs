@@ -264,16 +264,19 @@ pub(crate) fn run(global: &Global, command: TestnetCommand) -> Result<(), Failur
     done
 }
 
-/// Runs the testnet. Returns a summary if it has a fixed number of epochs.
-async fn up(global: &Global, args: &UpArgs) -> Result<Option<internal::Summary>, Failure> {
+/// Runs the testnet. Returns a report if it has a fixed number of epochs.
+async fn up(
+    global: &Global,
+    args: &UpArgs,
+) -> Result<Option<ganglion_testnet::report::Report>, Failure> {
     let flags = Flags {
         validators: args.validators,
         miners: args.miners,
         epoch_ms: args.epoch_length,
         learner: args.learner,
     };
-    let (spec, mut entrants) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
-    internal::set_host(&mut entrants, &args.host, global.home().path())?;
+    let mut spec = Spec::load(args.file.as_deref(), &flags)?;
+    internal::set_host(&mut spec, &args.host, global.home().path())?;
     let epochs = spec.length(args.epochs);
     if args.reports.is_wanted() && epochs.is_none() {
         let message = "--junit and --html need --epochs: they are written when the testnet ends";
@@ -293,7 +296,7 @@ async fn up(global: &Global, args: &UpArgs) -> Result<Option<internal::Summary>,
     };
     let stop = signals::intercept(STOP_GRACE);
     let stop = async { stop.requested().await.description() };
-    Ok(internal::up(options, entrants, stop).await?)
+    Ok(Box::pin(ganglion_testnet::up::run(options, stop)).await?)
 }
 
 async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
@@ -302,14 +305,14 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     let Some(run) = run.transpose() else { return Ok(()) };
     let written = reports::write(files, args.file.as_deref(), &run);
 
-    let summary = run?;
+    let report = run?;
     if global.json {
-        output::print_json(&serde_json::to_value(&summary).map_err(anyhow::Error::new)?)?;
+        output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?)?;
     } else {
-        output::print(&format!("\n{}", summary.text()))?;
+        output::print(&format!("\n{}", report.text()))?;
     }
     written?;
-    match &summary.report.failures[..] {
+    match &report.failures[..] {
         [] => Ok(()),
         [only] => Err(Failure::check(Code::TESTNET_FAILED, only.as_str())),
         [first, rest @ ..] => {
@@ -421,9 +424,8 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
         let words = paths::command::expand_home(&words)?;
         paths::command::portable(&words, std::path::Path::new("."))?
     };
-    let order = Order::AddMiner { command, name: args.name };
-    let request = internal::Request { order, track: args.track };
-    let value = request.send(&args.dir.layout()?, output::note).await?;
+    let order = Order::AddMiner { command, name: args.name, track: args.track };
+    let value = control::give(&args.dir.layout()?, &order, output::note).await?;
     if global.json {
         return output::print_json(&value);
     }

@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_testnet::internal::{Format, ReportFile, Summary};
+use ganglion_testnet::internal::{Format, ReportFile};
+use ganglion_testnet::report::Report;
 
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
@@ -59,7 +60,7 @@ impl ReportArgs {
 pub(super) fn write(
     files: Vec<ReportFile>,
     input: Option<&Path>,
-    run: &Result<Summary, Failure>,
+    run: &Result<Report, Failure>,
 ) -> Result<(), Failure> {
     let title = input.map_or_else(|| "default testnet".into(), Path::to_string_lossy);
     let error = run.as_ref().err().map(Failure::render).unwrap_or_default();

@@ -1,13 +1,13 @@
 //! Human-readable descriptions of operations.
 
 use ganglion_consensus::ledger::{GATEWAYS_RECORD, gateways_in};
-use ganglion_types::{Canonical as _, Change, Epoch, ExtensionOp, Operation, Parameter};
+use ganglion_types::{Canonical as _, Change, Epoch, Operation, Parameter};
 
 use crate::parameters;
 
 /// Describes an operation as an imperative phrase without a full stop.
 pub(crate) fn operation_text(operation: &Operation) -> String {
-    match operation.inner() {
+    match operation {
         Operation::Stake { hotkey, amount } => format!("stake {amount} units on {hotkey}"),
         Operation::Unstake { hotkey, amount } => format!("unstake {amount} units from {hotkey}"),
         Operation::Transfer { to, amount } => format!("transfer {amount} units to {to}"),
@@ -32,7 +32,39 @@ pub(crate) fn operation_text(operation: &Operation) -> String {
                 params.encoded_len()
             )
         }
-        Operation::Extension(extension) => extension_text(extension),
+        Operation::SetRecord { name, value } if name == GATEWAYS_RECORD => {
+            let gateways: Vec<_> = gateways_in(value).iter().map(ToString::to_string).collect();
+            if gateways.is_empty() {
+                return "authorise no gateway".into();
+            }
+            format!("authorise the gateways {}", gateways.join(", "))
+        }
+        Operation::SetRecord { name, value } if value.is_empty() => {
+            format!("delete the record {name}")
+        }
+        Operation::SetRecord { name, value } => {
+            format!("set the record {name} ({} bytes)", value.len())
+        }
+        Operation::Submit { commitment, size, .. } => {
+            format!("submit {commitment} ({size} bytes)")
+        }
+        Operation::Link(link) if link.revoke => format!("revoke the link of {}", link.hotkey),
+        Operation::Link(link) => format!("link {} to the signer", link.hotkey),
+        Operation::Withdraw { revision } => format!("withdraw revision {revision}"),
+        Operation::Revoke { revision } => format!("vote to undo revision {revision}"),
+        Operation::Admit { hotkey } => format!("approve the admission of {hotkey}"),
+        Operation::Restake { hotkey, on } => {
+            format!("{} restaking the pay of {hotkey}", if *on { "start" } else { "stop" })
+        }
+        Operation::SetTrack { track } => format!("mine on track {track}"),
+        Operation::ReviseTracks { effective, .. } => {
+            format!("propose a change of tracks from epoch {effective} on")
+        }
+        Operation::ReviseTask { effective, .. } => {
+            format!("propose task params and tracks from epoch {effective} on")
+        }
+        Operation::Heartbeat => "heartbeat".into(),
+        Operation::ByHotkey(inner) => operation_text(inner),
         Operation::Approve { revision } => format!("approve revision {revision}"),
         Operation::ObserveRegistry { point } => {
             format!("observe the registry of block {} of another chain", point.height)
@@ -40,43 +72,6 @@ pub(crate) fn operation_text(operation: &Operation) -> String {
         Operation::ProvideRegistry { registry } => {
             format!("show the registry of block {} of another chain", registry.height())
         }
-    }
-}
-
-fn extension_text(operation: &ExtensionOp) -> String {
-    match operation {
-        ExtensionOp::SetRecord { name, value } if name == GATEWAYS_RECORD => {
-            let gateways: Vec<_> = gateways_in(value).iter().map(ToString::to_string).collect();
-            if gateways.is_empty() {
-                return "authorise no gateway".into();
-            }
-            format!("authorise the gateways {}", gateways.join(", "))
-        }
-        ExtensionOp::SetRecord { name, value } if value.is_empty() => {
-            format!("delete the record {name}")
-        }
-        ExtensionOp::SetRecord { name, value } => {
-            format!("set the record {name} ({} bytes)", value.len())
-        }
-        ExtensionOp::Submit { commitment, size, .. } => {
-            format!("submit {commitment} ({size} bytes)")
-        }
-        ExtensionOp::Link(link) if link.revoke => format!("revoke the link of {}", link.hotkey),
-        ExtensionOp::Link(link) => format!("link {} to the signer", link.hotkey),
-        ExtensionOp::Withdraw { revision } => format!("withdraw revision {revision}"),
-        ExtensionOp::Revoke { revision } => format!("vote to undo revision {revision}"),
-        ExtensionOp::Admit { hotkey } => format!("approve the admission of {hotkey}"),
-        ExtensionOp::Restake { hotkey, on } => {
-            format!("{} restaking the pay of {hotkey}", if *on { "start" } else { "stop" })
-        }
-        ExtensionOp::SetTrack { track } => format!("mine on track {track}"),
-        ExtensionOp::ReviseTracks { effective, .. } => {
-            format!("propose a change of tracks from epoch {effective} on")
-        }
-        ExtensionOp::ReviseTask { effective, .. } => {
-            format!("propose task params and tracks from epoch {effective} on")
-        }
-        other => other.name().replace('_', " "),
     }
 }
 

@@ -1,8 +1,7 @@
 //! `ganglion stake`, `unstake` and `transfer`: moving a coldkey's funds.
 
 use clap::Args;
-use ganglion_api::Client;
-use ganglion_api::internal::LedgerReport;
+use ganglion_api::{Client, Ledger};
 use ganglion_types::{Hotkey, Operation, Rao};
 
 use super::balances;
@@ -113,7 +112,7 @@ impl StakeMove {
 /// Warns if the ledger is so large that opening an entry burns a fee.
 fn warn_of_fee(client: &Client, opening: &str) {
     // Older nodes report no fee, and charge none.
-    let fee = client.get::<LedgerReport>("/v1/ledger").ok().and_then(|all| all.opening_fee_rao);
+    let fee = client.get::<Ledger>("/v1/ledger").ok().and_then(|all| all.opening_fee_rao);
     if let Some(fee) = fee.filter(|fee| fee.0 > 0) {
         output::note(&format!(
             "Warning: the ledger is large, so about {} units of {opening} are burned.",

@@ -6,12 +6,13 @@
 use std::sync::atomic::Ordering;
 
 use clap::Args;
-use ganglion_api::internal::{LeadAtRisk, OpForecast, RevisionRisks};
+use ganglion_api::internal::{LeadAtRisk, RevisionRisks};
+use ganglion_api::types::OpCheck;
 use ganglion_base::text::line;
 use ganglion_types::{Operation, RegistryOp};
 
 use super::nonces::valid_until;
-use super::sending::{Sender, forecast};
+use super::sending::{Sender, check};
 use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
@@ -29,7 +30,7 @@ pub(crate) struct LeadArgs {
 
 impl Sender<'_> {
     /// Warns of a checked operation's effects, once per command, and asks before it ends a lead.
-    pub(super) fn warn(&self, forecast: &OpForecast) -> Result<(), Failure> {
+    pub(super) fn warn(&self, forecast: &OpCheck) -> Result<(), Failure> {
         let has_effects = !forecast.ends_leads.is_empty() || forecast.revision_risks.is_some();
         if !has_effects || self.has_warned.swap(true, Ordering::Relaxed) {
             return Ok(());
@@ -44,7 +45,7 @@ impl Sender<'_> {
         let valid_until = valid_until(&self.status, false);
         let op = RegistryOp { signer, nonce: 0, valid_until, operation };
         // A node that cannot check the draft will say so when it gets the operation itself.
-        forecast(&self.client, self.subnet, &op).map_or(Ok(()), |found| self.warn(&found))
+        check(&self.client, self.subnet, &op).map_or(Ok(()), |found| self.warn(&found))
     }
 
     /// Returns whether this command has warned of a lead or a revision.
@@ -62,7 +63,7 @@ impl Sender<'_> {
 pub(super) fn warn(
     global: &Global,
     client: &Client,
-    forecast: &OpForecast,
+    forecast: &OpCheck,
     may_ask: bool,
 ) -> Result<(), Failure> {
     if let Some(risks) = &forecast.revision_risks {

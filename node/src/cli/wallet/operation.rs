@@ -9,7 +9,7 @@ use serde_json::json;
 use super::describe::operation_text;
 use super::journal::{Entry, Journal};
 use super::lead_warning::{self, LeadArgs};
-use super::sending::{forecast, unless_busy};
+use super::sending::{check, unless_busy};
 use super::signed::Signed;
 use super::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use crate::api::types::{OpStatus, Status};
@@ -77,7 +77,7 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
         return report(global, (&op, &status), Some(&signed), entry);
     }
     // The signer may have taken the lead since it signed.
-    if let Ok(found) = forecast(&client, signed.subnet(), &signed.op) {
+    if let Ok(found) = check(&client, signed.subnet(), &signed.op) {
         lead_warning::warn(global, &client, &found, !args.lead.yes)?;
     }
     let flags = args.api.flags(global);

@@ -7,7 +7,7 @@ use clap::Args;
 use ganglion_api::internal::{PayeesReport, PrizesReport};
 use ganglion_api::submissions::Records;
 use ganglion_chain::internal::prize::{Account, Note};
-use ganglion_types::{Coldkey, ExtensionOp, Operation};
+use ganglion_types::{Coldkey, Operation};
 use serde_json::json;
 
 use super::balances;
@@ -315,8 +315,8 @@ pub(crate) fn publish(
     let value = note.to_string();
     let own: Records = unless_busy(|| client.get(&format!("/v1/records?participant={}", row.uid)))?;
     if !own.records.iter().any(|it| it.name == Note::RECORD && it.value.as_ref() == Some(&value)) {
-        let record = ExtensionOp::SetRecord { name: Note::RECORD.into(), value: value.into() };
-        sender.send(&signer, Operation::Extension(record), |_| {
+        let record = Operation::SetRecord { name: Note::RECORD.into(), value: value.into() };
+        sender.send(&signer, record, |_| {
             Ok(balances::summary(describe(&note), "payee", to_json(&note)))
         })?;
     } else if !sender.is_silent {

@@ -3,8 +3,8 @@
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_api::submissions::Records;
+use ganglion_types::Operation;
 use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
-use ganglion_types::{ExtensionOp, Operation};
 use serde_json::json;
 
 use super::balances;
@@ -94,10 +94,8 @@ fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure
                 .with_hint("List the records with `ganglion record list`."));
         }
     }
-    let record = ExtensionOp::SetRecord { name: args.name.clone(), value: value.into() };
-    sender.send(&signer, Operation::Extension(record), |_| {
-        Ok(balances::summary("", "name", json!(args.name)))
-    })
+    let record = Operation::SetRecord { name: args.name.clone(), value: value.into() };
+    sender.send(&signer, record, |_| Ok(balances::summary("", "name", json!(args.name))))
 }
 
 /// Fetches all pages of records. `filter` is a query prefix that is empty or ends with `&`.

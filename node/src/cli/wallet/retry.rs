@@ -1,7 +1,7 @@
 //! Makes a repeated command safe: it follows the operation of an earlier run that ended without
 //! knowing the outcome, and signs a new one only if that had no effect.
 
-use ganglion_types::{ExtensionOp, Operation};
+use ganglion_types::Operation;
 
 use super::journal::Journal;
 use super::sending::{Sender, Signer};
@@ -72,17 +72,17 @@ fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
             Operation::ReviseTaskParams { params: other, .. },
         ) => first == other,
         (
-            Operation::Extension(ExtensionOp::ReviseTracks { tracks: first, .. }),
-            Operation::Extension(ExtensionOp::ReviseTracks { tracks: other, .. }),
+            Operation::ReviseTracks { tracks: first, .. },
+            Operation::ReviseTracks { tracks: other, .. },
         ) => first == other,
         (
-            Operation::Extension(ExtensionOp::ReviseTask { params, tracks, .. }),
-            Operation::Extension(ExtensionOp::ReviseTask { params: other, tracks: table, .. }),
+            Operation::ReviseTask { params, tracks, .. },
+            Operation::ReviseTask { params: other, tracks: table, .. },
         ) => params == other && tracks == table,
         // The draft has no proof of work yet.
         (
-            Operation::Extension(ExtensionOp::Submit { commitment: first, .. }),
-            Operation::Extension(ExtensionOp::Submit { commitment: other, .. }),
+            Operation::Submit { commitment: first, .. },
+            Operation::Submit { commitment: other, .. },
         ) => first == other,
         _ => earlier == draft,
     }

@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueEnum};
 use ganglion_api::seats::{SeatRow, Seats};
-use ganglion_types::{ExtensionOp, Hotkey, Operation, Rao};
+use ganglion_types::{Hotkey, Operation, Rao};
 use serde_json::json;
 
 use super::balances;
@@ -80,7 +80,7 @@ pub(crate) fn send_admission(
 ) -> Result<(), Failure> {
     let sender = Sender::new(global, &sign.send)?;
     let signer = sender.coldkey(&sign.coldkey(global))?;
-    sender.send(&signer, Operation::Extension(ExtensionOp::Admit { hotkey }), |sender| {
+    sender.send(&signer, Operation::Admit { hotkey }, |sender| {
         let seats: Seats = sender.client.get("/v1/seats")?;
         let row = row_of(&seats, &hotkey);
         let text = match row {
@@ -113,7 +113,7 @@ pub(crate) fn restake(global: &Global, args: &RestakeArgs) -> Result<(), Failure
     let on = args.switch == Switch::On;
     let sender = Sender::new(global, &args.sign.send)?;
     let signer = sender.coldkey(&args.sign.coldkey(global))?;
-    sender.send(&signer, Operation::Extension(ExtensionOp::Restake { hotkey, on }), |_| {
+    sender.send(&signer, Operation::Restake { hotkey, on }, |_| {
         let form = if on { "stake" } else { "balance" };
         let text = format!("From the next epoch on, the validator's pay becomes {form}.");
         Ok(balances::summary(text, "restakes", json!(on)))

@@ -17,7 +17,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_api::internal::{OpForecast, OutcomeKind};
+use ganglion_api::internal::OutcomeKind;
 use ganglion_base::internal::pause;
 use ganglion_base::text;
 use ganglion_types::ids::hex;
@@ -247,9 +247,9 @@ impl<'a> Sender<'a> {
         if self.args.dry_run {
             self.warn(&forecast)?;
             confirm()?;
-            return self.show(&op, signer, &forecast.check);
+            return self.show(&op, signer, &forecast);
         }
-        self.require(&op, &forecast.check)?;
+        self.require(&op, &forecast)?;
         self.warn(&forecast)?;
         confirm()?;
         if !self.status.reserves_nonces {
@@ -307,21 +307,21 @@ impl<'a> Sender<'a> {
         &self,
         signer: &Signer,
         draft: Operation,
-    ) -> Result<(RegistryOp, OpForecast), Failure> {
+    ) -> Result<(RegistryOp, OpCheck), Failure> {
         let mut op = RegistryOp {
             signer: signer.public,
             nonce: self.args.nonce.unwrap_or_else(|| signer.nonces.likely()),
             valid_until: valid_until(&self.status, self.args.nonce.is_some()),
             operation: draft,
         };
-        let mut checked = forecast(&self.client, self.subnet, &op)?;
+        let mut checked = check(&self.client, self.subnet, &op)?;
         for _ in 0..SIGNINGS_MAX {
-            if self.args.nonce.is_some() || checked.check.rule.as_deref() != Some("nonce") {
+            if self.args.nonce.is_some() || checked.rule.as_deref() != Some("nonce") {
                 break;
             }
             // A cut has used the nonce since it was read.
             op.nonce = self.nonces(signer)?.likely();
-            checked = forecast(&self.client, self.subnet, &op)?;
+            checked = check(&self.client, self.subnet, &op)?;
         }
         Ok((op, checked))
     }
@@ -420,15 +420,6 @@ pub(crate) fn check(
     subnet: SubnetId,
     op: &RegistryOp,
 ) -> Result<OpCheck, Failure> {
-    Ok(forecast(client, subnet, op)?.check)
-}
-
-/// Like [`check`], with the operation's effects on leaders, which an older node leaves out.
-pub(super) fn forecast(
-    client: &Client,
-    subnet: SubnetId,
-    op: &RegistryOp,
-) -> Result<OpForecast, Failure> {
     let item = Item::unsigned(subnet, Body::RegistryOp(op.clone()));
     let request = SubmitOp { item: hex(&item.to_bytes()) };
     Ok(unless_busy(|| client.post("/v1/ops/check", &request, None))?)

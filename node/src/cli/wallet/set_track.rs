@@ -2,7 +2,7 @@
 
 use clap::Args;
 use ganglion_api::internal::TracksReport;
-use ganglion_types::{ExtensionOp, Hotkey, Operation};
+use ganglion_types::{Hotkey, Operation};
 
 use super::balances;
 use super::lead_warning::LeadArgs;
@@ -74,7 +74,7 @@ pub(crate) fn ensure(sender: &Sender<'_>, signer: &Signer, name: &str) -> Result
         output::note(&format!("Warning: a decided revision will retire the track {name}."));
     }
 
-    let operation = Operation::Extension(ExtensionOp::SetTrack { track: name.into() });
+    let operation = Operation::SetTrack { track: name.into() };
     sender.send(signer, operation, |_| Ok(balances::summary("", "track", name.into())))?;
     Ok(true)
 }

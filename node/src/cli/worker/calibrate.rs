@@ -136,10 +136,9 @@ fn range(rows: &[&Row], value: fn(&Row) -> f64) -> String {
 }
 
 fn text(report: &Report) -> String {
-    let found = &report.calibration;
     let mut table =
         Rows::new(&["SERVER", "ANSWERS", ">WORST GAP", ">WINDOW GAP", ">REJECTED", ">BY PROPOSAL"]);
-    for (server, all) in [("honest", &found.honest), ("substitute", &found.substitute)] {
+    for (server, all) in [("honest", &report.honest), ("substitute", &report.substitute)] {
         for kind in ["greedy", "sampled", "embedding", "failed"] {
             let rows: Vec<&Row> = all.iter().filter(|row| row.kind == kind).collect();
             let count = |which: fn(&Row) -> bool| {
@@ -162,7 +161,7 @@ fn text(report: &Report) -> String {
     }
 
     let mut text = table.render();
-    for reason in found.honest.iter().filter_map(|row| row.rejected.as_deref()).take(5) {
+    for reason in report.honest.iter().filter_map(|row| row.rejected.as_deref()).take(5) {
         let reason = ganglion_base::text::line(reason);
         let _ = writeln!(text, "An honest answer was rejected: {reason}.");
     }
@@ -173,10 +172,10 @@ fn text(report: &Report) -> String {
     text.push_str(
         "\nProposed; in a testnet file the table is [manifest.task.params]:\n\n[task.params]\n",
     );
-    if !found.params.contains_key("model") {
+    if !report.params.contains_key("model") {
         text.push_str("# Add model = \"NAME\", the name that clients ask for.\n");
     }
-    for (key, value) in &found.params {
+    for (key, value) in &report.params {
         // JSON's strings, integers and lists are TOML too.
         let value: Value = value.as_str().map_or_else(
             || value.clone(),

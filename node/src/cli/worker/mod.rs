@@ -148,12 +148,7 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
             let WorkerArgs { api_key_file: key_file, model, concurrency, .. } = args;
             let server =
                 args.url.map(|url| models::ServerOptions { url, key_file, model, concurrency });
-            Ok(ganglion_packs::internal::run(
-                &name,
-                server,
-                args.scorer.as_deref(),
-                args.reference,
-            )?)
+            Ok(models::run(&name, server, args.scorer.as_deref(), args.reference)?)
         }
         (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker name was given")),
     }

@@ -94,7 +94,7 @@ impl RoundArgs {
         if let Some(tested) = &tested {
             take_nodes(&mut plan, &tested.spec);
             plan.reader = Reader::Author(testnet.unwrap_or(Path::new("")).display().to_string());
-            plan.validator.data = stand_in_of(&tested.parts);
+            plan.validator.data = stand_in_of(&tested.spec);
         }
 
         // Flags come last, so that they override the manifest.

@@ -154,8 +154,8 @@ pub(crate) async fn play_one_round(
 
     let track = track.map(str::to_owned).or_else(|| node.track());
     let mut plan = Plan::of(&node.manifest, track.as_deref());
-    let mut settings = Settings::default();
-    settings.private = vec![global.home().path().to_owned()];
+    let mut settings =
+        Settings { private: vec![global.home().path().to_owned()], ..Settings::default() };
     let packaged = node.complete(global, &mut plan, &mut settings).await?;
     settings.scorer = expand_home(&plan.validator.command)?;
     if settings.scorer.is_empty() || (settings.runner.is_empty() && packaged.is_none()) {

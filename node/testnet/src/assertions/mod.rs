@@ -3,29 +3,22 @@
 //! This module parses them and validates them against the node list; [`super::measure`] computes
 //! the values.
 
-mod ledger_metric;
 mod work;
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use ganglion_base::document::{Field, Found, Notes, Section, nearest, take};
 use ganglion_config::internal::TRACK;
 use toml_edit::Value;
 
-pub(crate) use self::ledger_metric::LedgerMetric;
-pub(crate) use self::work::{WorkAssertion, WorkMetric};
+pub use self::work::WorkMetric;
 use super::behaviour::Behaviour;
 use super::measure::{Metric, Scope};
 use super::spec::{NodeSpec, Role, did_you_mean, field};
-pub use crate::compat::{check, read_all};
 
 /// Maximum number of assertions in one file.
 const ASSERTIONS_MAX: usize = 200;
 const REMOVE_SELECTION: &str = "Remove role, node, behaviour and model.";
-
-/// The assertions about the work, by name.
-pub(crate) type WorkAssertions = BTreeMap<String, WorkAssertion>;
 
 /// A condition that a run must meet.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,6 +27,10 @@ pub struct Assertion {
     pub name: String,
     /// The metric to measure.
     pub metric: Metric,
+    /// The only code that the metrics `problems` and `notices` count.
+    pub code: Option<&'static str>,
+    /// The track of the metric `track_pay`.
+    pub track: Option<String>,
     /// The nodes to measure, and how their values are aggregated.
     pub subject: Subject,
     /// The comparison operator.
@@ -62,6 +59,12 @@ pub struct Subject {
 }
 
 impl Subject {
+    /// Returns whether nothing narrows the selection.
+    const fn selects_all(&self) -> bool {
+        let Self { role, node, behaviour, model, of: _ } = self;
+        role.is_none() && node.is_none() && behaviour.is_none() && model.is_none()
+    }
+
     /// Returns whether a node with these properties is selected.
     #[must_use]
     pub fn selects(&self, name: &str, role: Role, behaviour: Behaviour, model: &str) -> bool {
@@ -264,14 +267,10 @@ const EPOCHS: Field =
     field!("epochs", "text", "\"all\", \"last\" or \"5..30\"", "\"all\"", "The epochs to measure.");
 
 /// Parses every `[[assert]]` table. Node selections are validated later, once all nodes are known.
-pub(crate) fn read(
-    notes: &mut Notes,
-    root: &mut Section<'_>,
-    work: &mut WorkAssertions,
-) -> Vec<Assertion> {
+pub(crate) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
     let mut all = Vec::new();
     for (index, (_, mut table)) in root.tables(notes, "assert").into_iter().enumerate() {
-        all.extend(read_one(notes, &mut table, index, work));
+        all.extend(read_one(notes, &mut table, index));
         table.finish(notes);
     }
     for (index, assertion) in all.iter().enumerate() {
@@ -287,12 +286,7 @@ pub(crate) fn read(
     all
 }
 
-fn read_one(
-    notes: &mut Notes,
-    table: &mut Section<'_>,
-    index: usize,
-    work: &mut WorkAssertions,
-) -> Option<Assertion> {
+fn read_one(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option<Assertion> {
     let line = notes.line_of(&format!("assert[{index}]"));
     let name = table.require(notes, &NAME, |found| {
         let name = take::text(found)?;
@@ -312,7 +306,7 @@ fn read_one(
     });
     let rule = if halt.is_some() || notes.has_problem(&format!("assert[{index}].halt")) {
         Rule {
-            quantity: Quantity::Work(halt?),
+            metric: Metric::Work(halt?),
             code: None,
             subject: Subject::default(),
             comparison: Comparison::AtLeast,
@@ -322,35 +316,15 @@ fn read_one(
         read_rule(notes, table, index)?
     };
 
-    let Rule { quantity, code, mut subject, comparison, against } = rule;
-    let needs_track = quantity == Quantity::Work(WorkMetric::TrackPay);
+    let Rule { metric, code, subject, comparison, against } = rule;
+    let needs_track = metric == Metric::Work(WorkMetric::TrackPay);
     let track = needs_track.then(|| table.require(notes, &TRACK, take::text)).flatten();
-    let metric = match quantity {
-        Quantity::Ledger(metric) => metric.into_released(&mut subject),
-        // A stand-in that applies to every node.
-        Quantity::Work(_) => Metric::Certified,
-    };
-    let mut assertion =
-        Assertion { name: name?, metric, subject, comparison, against, epochs, line };
-    if let Quantity::Work(metric) = quantity {
-        work.insert(
-            assertion.name.clone(),
-            WorkAssertion::split(&mut assertion, metric, code, track),
-        );
-    }
-    Some(assertion)
-}
-
-/// Any metric that a file can name.
-#[derive(Clone, Copy, PartialEq)]
-enum Quantity {
-    Ledger(LedgerMetric),
-    Work(WorkMetric),
+    Some(Assertion { name: name?, metric, code, track, subject, comparison, against, epochs, line })
 }
 
 /// The comparison that an assertion makes.
 struct Rule {
-    quantity: Quantity,
+    metric: Metric,
     code: Option<&'static str>,
     subject: Subject,
     comparison: Comparison,
@@ -358,13 +332,9 @@ struct Rule {
 }
 
 fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option<Rule> {
-    let quantity = table.require(notes, &METRIC, read_metric);
-    let (usual_of, work_metric) = match quantity {
-        Some(Quantity::Ledger(LedgerMetric::Released(metric))) => (metric.usual_of(), None),
-        Some(Quantity::Work(metric)) => (metric.usual_of(), Some(metric)),
-        Some(Quantity::Ledger(LedgerMetric::Burned)) | None => (Of::Mean, None),
-    };
-    let code = work::read_code(notes, table, work_metric);
+    let metric = table.require(notes, &METRIC, read_metric);
+    let usual_of = metric.map_or(Of::Mean, Metric::usual_of);
+    let code = work::read_code(notes, table, metric.and_then(Metric::of_work));
     let comparison = table.require(notes, &COMPARISON, |found| {
         let sign = take::text(found)?;
         let known = Comparison::ALL.into_iter().find(|comparison| comparison.sign() == sign);
@@ -372,11 +342,6 @@ fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option
     });
 
     let subject = read_subject(notes, table, usual_of);
-    if quantity == Some(Quantity::Ledger(LedgerMetric::Burned)) && !subject.selects_all() {
-        let rule = "is a metric of the whole subnet".into();
-        notes.broken(&format!("assert[{index}].metric"), rule, REMOVE_SELECTION.into());
-    }
-
     let against = if table.is_table("against") {
         let mut other = table.table(notes, "against");
         let subject = read_subject(notes, &mut other, usual_of);
@@ -396,10 +361,10 @@ fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option
     } else {
         table.require(notes, &AGAINST, read_number).map(Against::Number)
     };
-    Some(Rule { quantity: quantity?, code, subject, comparison: comparison?, against: against? })
+    Some(Rule { metric: metric?, code, subject, comparison: comparison?, against: against? })
 }
 
-fn read_metric(found: &Found<'_>) -> Result<Quantity, String> {
+fn read_metric(found: &Found<'_>) -> Result<Metric, String> {
     let word = take::text(found)?;
     if word.starts_with("halt") {
         return Err("to expect a halt, write halt = \"ends\" or \"lasts\" in place of metric, \
@@ -407,13 +372,9 @@ fn read_metric(found: &Found<'_>) -> Result<Quantity, String> {
             .into());
     }
 
-    let ledger = Metric::ALL.into_iter().map(LedgerMetric::Released).chain([LedgerMetric::Burned]);
-    let ledger = ledger.map(|metric| (metric.name(), Quantity::Ledger(metric)));
-    let work = WorkMetric::NAMED.map(|metric| (metric.name(), Quantity::Work(metric)));
-    let (names, quantities): (Vec<_>, Vec<_>) = ledger.chain(work).unzip();
-
-    let index = names.iter().position(|name| *name == word);
-    index.map(|index| quantities[index]).ok_or_else(|| unknown("metric", &word, &names))
+    let all = || Metric::OF_LEDGER.into_iter().chain(WorkMetric::NAMED.map(Metric::Work));
+    let names: Vec<_> = all().map(Metric::name).collect();
+    all().find(|metric| metric.name() == word).ok_or_else(|| unknown("metric", &word, &names))
 }
 
 fn unknown(what: &str, word: &str, known: &[&str]) -> String {
@@ -473,30 +434,22 @@ pub(crate) fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
 pub(crate) fn check_selections(
     notes: &mut Notes,
     assertions: &[Assertion],
-    work: &WorkAssertions,
     nodes: &[NodeSpec],
     reserved: &[NodeSpec],
 ) {
     let all = [nodes, reserved].concat();
     for assertion in assertions {
-        let (metric, against) = match work.get(&assertion.name) {
-            Some(work) => ((work.metric.name(), work.metric.scope()), &work.against),
-            None => {
-                ((assertion.ledger_metric().name(), assertion.metric.scope()), &assertion.against)
-            }
-        };
         let mut check = |subject: &Subject, at| {
             check_subject(
                 notes,
                 assertion,
-                metric,
                 subject,
                 at,
                 if subject.node.is_some() { &all } else { nodes },
             );
         };
         check(&assertion.subject, "");
-        if let Against::Other { subject, .. } = against {
+        if let Against::Other { subject, .. } = &assertion.against {
             check(subject, "against.");
         }
     }
@@ -505,11 +458,12 @@ pub(crate) fn check_selections(
 fn check_subject(
     notes: &mut Notes,
     assertion: &Assertion,
-    (metric, scope): (&str, Scope),
     subject: &Subject,
     at: &str,
     nodes: &[NodeSpec],
 ) {
+    let metric = assertion.metric.name();
+    let scope = assertion.metric.scope();
     let mut report = |key: &str, rule: String, hint: String| {
         let field = format!("assert {:?}: {at}{key}", assertion.name);
         notes.problem(assertion.line, &field, None, rule, hint);

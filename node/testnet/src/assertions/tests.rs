@@ -33,6 +33,8 @@ fn parses_every_assertion_field() {
             Assertion {
                 name: "a".into(),
                 metric: Metric::Incentive,
+                code: None,
+                track: None,
                 subject: Subject { role: Some(Role::Miner), ..model("digits-mlp", Of::Min) },
                 comparison: Comparison::AtLeast,
                 against: Against::Other { subject: model("digits-knn", Of::Max), factor: 0.5 },
@@ -42,6 +44,8 @@ fn parses_every_assertion_field() {
             Assertion {
                 name: "b".into(),
                 metric: Metric::Agreement,
+                code: None,
+                track: None,
                 subject: Subject { of: Of::Min, ..Subject::default() },
                 comparison: Comparison::Equal,
                 against: Against::Number(1.0),

@@ -1,9 +1,9 @@
-//! Assertions about rounds, notices, links, anchors and halts, which the released `Metric` lacks.
+//! Assertions about rounds, notices, links, anchors and halts.
 
 use ganglion_base::document::{Field, Notes, Section, take};
 use ganglion_runtime::internal::{CAUSE_CODES, NOTICE_CODES};
 
-use super::{Against, Assertion, Of, unknown};
+use super::{Of, unknown};
 use crate::measure::Scope;
 use crate::problems::TESTNET_CAUSES;
 use crate::spec::field;
@@ -20,7 +20,8 @@ pub(super) const HALT: Field =
 
 /// A quantity that is measured from a run's history. docs/TESTNET.md defines each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum WorkMetric {
+#[expect(missing_docs, reason = "the manual defines them")]
+pub enum WorkMetric {
     Score,
     Answered,
     Scored,
@@ -91,34 +92,11 @@ impl WorkMetric {
         matches!(self, Self::Notices | Self::Halts { .. })
     }
 
-    pub(super) const fn usual_of(self) -> Of {
+    pub(crate) const fn usual_of(self) -> Of {
         match self {
             Self::Problems | Self::Notices | Self::Halts { .. } => Of::Sum,
             _ => Of::Mean,
         }
-    }
-}
-
-/// The parts of an assertion that replace those of the [`Assertion`] with the same name.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct WorkAssertion {
-    pub(crate) metric: WorkMetric,
-    pub(crate) code: Option<&'static str>,
-    pub(crate) track: Option<String>,
-    pub(crate) against: Against,
-}
-
-impl WorkAssertion {
-    /// Takes the right-hand side out of `assertion`, and leaves one that no value passes. A program
-    /// that evaluates only the released type then reports no success that it has not checked.
-    pub(super) const fn split(
-        assertion: &mut Assertion,
-        metric: WorkMetric,
-        code: Option<&'static str>,
-        track: Option<String>,
-    ) -> Self {
-        let against = std::mem::replace(&mut assertion.against, Against::Number(f64::NAN));
-        Self { metric, code, track, against }
     }
 }
 

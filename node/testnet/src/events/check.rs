@@ -14,7 +14,7 @@ use ganglion_types::{Manifest, Parameters};
 use super::{Action, Event, Revision, Until, has_quorum, joins_late, upgrade};
 use crate::behaviour::Behaviour;
 use crate::spec::tracks::TrackPlan;
-use crate::spec::{Entrants, NodeSpec, Role, Spec};
+use crate::spec::{NodeSpec, Role, Spec};
 
 /// A broken rule, and a hint.
 pub(super) type Refusal = (String, String);
@@ -67,13 +67,8 @@ struct Rehearsal<'a> {
 }
 
 /// Refuses events that cannot happen in a run of `last` epochs.
-pub(crate) fn check(
-    spec: &Spec,
-    parts: &Entrants,
-    manifest: &Manifest,
-    last: Option<u64>,
-) -> Result<(), Problems> {
-    let events = &parts.events;
+pub(crate) fn check(spec: &Spec, manifest: &Manifest, last: Option<u64>) -> Result<(), Problems> {
+    let events = &spec.events;
     let last = last.unwrap_or(u64::MAX);
     let checked = events.iter().enumerate().try_for_each(|(index, event)| {
         let named = match event.until {
@@ -81,11 +76,11 @@ pub(crate) fn check(
             _ => event.epoch.unwrap_or(1),
         };
         fits("needs", named, last)
-            .and_then(|()| upgrade::check(event, spec, parts))
+            .and_then(|()| upgrade::check(event, spec))
             .map_err(|refusal| (index, refusal))
     });
 
-    let played = checked.and_then(|()| Rehearsal::new(spec, parts, manifest, last).play());
+    let played = checked.and_then(|()| Rehearsal::new(spec, manifest, last).play());
     played.map_err(|(index, (rule, cure))| {
         let field = format!("event[{index}]");
         let problem = Problem { line: events[index].line, field, found: None, rule, cure };
@@ -104,8 +99,8 @@ fn fits(verb: &str, epoch: u64, last: u64) -> Result<(), Refusal> {
 }
 
 impl<'a> Rehearsal<'a> {
-    fn new(spec: &'a Spec, parts: &'a Entrants, manifest: &'a Manifest, last: u64) -> Self {
-        let events = &parts.events;
+    fn new(spec: &'a Spec, manifest: &'a Manifest, last: u64) -> Self {
+        let events = &spec.events;
         let schedule = Schedule::new(manifest.epoch_ms, &manifest.phases);
         let pending = events.iter().enumerate().filter_map(|(index, event)| {
             let epoch = event.epoch.or((index == 0).then_some(1))?;
@@ -123,9 +118,9 @@ impl<'a> Rehearsal<'a> {
             manifest,
             last,
             parameters: Parameters::of(manifest),
-            plan: &parts.tracks,
+            plan: &spec.tracks,
             tracks_before: Tracks::default(),
-            tracks: parts.tracks.genesis.clone(),
+            tracks: spec.tracks.genesis.clone(),
             chain: 0,
             wall: 0,
             pending: pending.collect(),

@@ -12,11 +12,9 @@ const HALF: &str = "['validator-1', 'validator-2']";
 fn checked(events: &str, rest: &str) -> Result<Vec<Event>, String> {
     let lines = events.replace("HALF", HALF).replace("; ", " },\n{ ");
     let text = format!("event = [\n{{ {lines} }},\n]\n{rest}");
-    let (spec, parts) = Spec::parse_with_entrants("t", &text, &Flags::default())
-        .map_err(|error| with_hints(&error))?;
-    check(&spec, &parts, &base_manifest(&spec).unwrap(), Some(20))
-        .map_err(|error| with_hints(&error))?;
-    Ok(parts.events)
+    let spec = Spec::parse("t", &text, &Flags::default()).map_err(|error| with_hints(&error))?;
+    check(&spec, &base_manifest(&spec).unwrap(), Some(20)).map_err(|error| with_hints(&error))?;
+    Ok(spec.events)
 }
 
 fn with_hints(error: &impl Diagnose) -> String {
@@ -172,9 +170,9 @@ fn the_published_scenarios_fit_the_runs_that_their_first_lines_name() {
         let text = std::fs::read_to_string(&path).unwrap();
         let epochs = text.lines().next().unwrap().rsplit(' ').next().unwrap().parse().unwrap();
 
-        let (spec, parts) = Spec::load_with_entrants(Some(&path), &Flags::default()).unwrap();
+        let spec = Spec::load(Some(&path), &Flags::default()).unwrap();
         spec.fits(epochs).unwrap();
-        assert_eq!(check(&spec, &parts, &base_manifest(&spec).unwrap(), Some(epochs)), Ok(()));
+        assert_eq!(check(&spec, &base_manifest(&spec).unwrap(), Some(epochs)), Ok(()));
     }
 }
 

@@ -13,7 +13,7 @@ use ganglion_types::Role as LedgerRole;
 use super::check::Refusal;
 use super::{Action, Event};
 use crate::paths;
-use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
+use crate::spec::{Model, NodeSpec, Role, Spec};
 
 fn program(project: &Project, role: Role) -> &[String] {
     project.worker(if role == Role::Validator { LedgerRole::Validator } else { LedgerRole::Miner })
@@ -65,15 +65,15 @@ fn names(spec: &Spec, events: &[&Event], node: &NodeSpec, first: &Path, file: &P
 }
 
 /// Checks that the subnet has what an event revises, and that the nodes can run an upgrade.
-pub(super) fn check(event: &Event, spec: &Spec, parts: &Entrants) -> Result<(), Refusal> {
+pub(super) fn check(event: &Event, spec: &Spec) -> Result<(), Refusal> {
     let Action::Revise(revision) = &event.action else { return Ok(()) };
     let Some(dir) = &revision.package else {
-        if revision.params.is_empty() || spec.task.params.is_some() || parts.package.is_some() {
+        if revision.params.is_empty() || spec.task.params.is_some() || spec.package.is_some() {
             return Ok(());
         }
         return Err(("the subnet has no task params".into(), "Add [manifest.task.params].".into()));
     };
-    let package = if spec.has_external_weights() { None } else { parts.package.as_ref() };
+    let package = if spec.has_external_weights() { None } else { spec.package.as_ref() };
     let Some(first) = package else {
         let hint = "Add package = \".\" above the first table. Neurons cannot be upgraded.";
         return Err(("upgrade needs a subnet whose workers have a package".into(), hint.into()));
@@ -89,7 +89,7 @@ pub(super) fn check(event: &Event, spec: &Spec, parts: &Entrants) -> Result<(), 
         Some((theirs, ours)) => theirs <= ours,
         None => other.line < event.line,
     };
-    let earlier: Vec<&Event> = parts.events.iter().filter(is_earlier).collect();
+    let earlier: Vec<&Event> = spec.events.iter().filter(is_earlier).collect();
 
     for node in spec.participants().filter(|node| !node.behaviour.never_starts()) {
         let needs = |file| names(spec, &earlier, node, &first.dir, &first.dir.join(file));

@@ -72,7 +72,7 @@ fn installation(
     package: Option<&Packed>,
 ) -> Result<String, Failure> {
     let of_package = export
-        .parts
+        .spec
         .package
         .as_ref()
         .zip(package.and_then(|packed| packed.project.requirements.as_deref()));

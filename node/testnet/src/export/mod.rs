@@ -38,7 +38,7 @@ use self::output::Output;
 use self::project::Project;
 use crate::behaviour::Behaviour;
 use crate::setup;
-use crate::spec::{Entrants, Spec};
+use crate::spec::Spec;
 
 /// The container orchestrator to export for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,8 +54,6 @@ pub enum Target {
 pub struct Export {
     /// The testnet's specification.
     pub spec: Spec,
-    /// The submissions, the package and the services' images.
-    pub parts: Entrants,
     /// The orchestrator to write manifests for.
     pub target: Target,
     /// The output directory, which must not exist yet.
@@ -115,7 +113,7 @@ impl Export {
         self.check()?;
         let mut manifest = setup::base_manifest(&self.spec)?;
         let package =
-            self.parts.package.as_ref().map(|source| Packed::of(&source.dir)).transpose()?;
+            self.spec.package.as_ref().map(|source| Packed::of(&source.dir)).transpose()?;
         if let Some(packed) = &package {
             packed.id().put_into(manifest.task.params.get_or_insert_default());
         }
@@ -123,10 +121,9 @@ impl Export {
 
         let out = Output::begin(&self.dir, self.target)?;
         let nodes = Nodes::with_new_keys(self, &out)?;
-        manifest.participants =
-            setup::arrange_by_uid(&self.spec, &self.parts, nodes.participants())?;
+        manifest.participants = setup::arrange_by_uid(&self.spec, nodes.participants())?;
         for (node, keys) in self.spec.participants().zip(nodes.participants()) {
-            self.parts.tracks.place(&mut manifest, &node.name, keys.hotkey);
+            self.spec.tracks.place(&mut manifest, &node.name, keys.hotkey);
         }
         manifest.genesis_time = self.genesis_ms;
         out.config("subnet", "subnet.toml", &manifest::render(&manifest))?;
@@ -173,7 +170,7 @@ impl Export {
 
     /// Returns a warning for each part of the file that containers ignore.
     fn ignored(&self) -> Vec<String> {
-        let Entrants { entries, events, .. } = &self.parts;
+        let Spec { entries, events, .. } = &self.spec;
         let mut warnings = Vec::new();
         if !self.spec.assertions.is_empty() || entries.iter().any(|entry| entry.expect.is_some()) {
             warnings.push("only `testnet up --epochs` checks [[assert]] and `expect`".into());
@@ -206,7 +203,7 @@ impl Export {
         if spec.load.is_some() {
             return Err(unsupported("[load]", only_up));
         }
-        if self.parts.chain.is_some() {
+        if self.spec.chain.is_some() {
             return Err(unsupported("[chain]", only_up));
         }
 

@@ -8,7 +8,7 @@ use ganglion_base::files::{self, shell_word};
 use ganglion_config::home::Home;
 use ganglion_config::invitation::{Invitation, PeerAddress};
 use ganglion_config::keys::{KeyKind, peer_id};
-use ganglion_config::settings::{all_settings, split_words};
+use ganglion_config::settings::{SETTINGS, split_words};
 use ganglion_sandbox::archive;
 use ganglion_types::{GenesisParticipant, Manifest};
 
@@ -43,7 +43,7 @@ pub(super) struct Nodes<'a> {
 }
 
 fn is_file_setting(key: &str) -> bool {
-    all_settings().iter().any(|setting| setting.field.key == key && setting.is_path())
+    SETTINGS.iter().any(|setting| setting.field.key == key && setting.is_path())
 }
 
 /// Returns whether a command assigns a non-numeric value to a variable. Any such value may be a
@@ -164,7 +164,7 @@ impl<'a> Nodes<'a> {
     /// container.
     fn given_settings(&self, node: &Node<'_>, project: &mut Project) -> Result<Settings, Failure> {
         let name = &node.spec.name;
-        let hosts_leader = self.export.parts.hosts.contains(name);
+        let hosts_leader = self.export.spec.hosts.contains(name);
         let mut settings = settings_of(&self.export.spec, node.spec);
         let has_url = matches!(node.spec.model, Some(Model::Url { .. }));
         settings
@@ -192,7 +192,7 @@ impl<'a> Nodes<'a> {
             settings.insert(key, Model::Command(words).verbatim());
         }
         if node.spec.role == Role::Validator
-            && let Some(data) = crate::project::stand_in_of(&self.export.parts)
+            && let Some(data) = crate::project::stand_in_of(&self.export.spec)
         {
             let path = project.relative(&data.path, "public_data")?;
             settings.insert("test_data", format!("{}/{path}", super::project::PROJECT_DIR));
@@ -203,7 +203,7 @@ impl<'a> Nodes<'a> {
         if hosts_leader {
             settings.insert("host_leader", "true".into());
         }
-        if self.export.parts.offering.contains(name) {
+        if self.export.spec.offering.contains(name) {
             settings.insert("offer_leader", "true".into());
         }
         settings.extend(match &node.spec.model {
@@ -277,7 +277,7 @@ impl<'a> Nodes<'a> {
     ) -> Result<BTreeMap<String, String>, Failure> {
         let mut public = BTreeMap::new();
         let mut private = String::new();
-        for setting in all_settings() {
+        for setting in SETTINGS {
             let Some(value) = settings.get(setting.field.key).filter(|value| !value.is_empty())
             else {
                 continue;
@@ -306,7 +306,7 @@ impl<'a> Nodes<'a> {
         project: &Project,
         container: &mut Container,
     ) -> Result<(), Failure> {
-        let entries = &self.export.parts.entries;
+        let entries = &self.export.spec.entries;
         let Some(position) = entries.iter().position(|entry| entry.node == node.spec.name) else {
             return Ok(());
         };

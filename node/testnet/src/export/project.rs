@@ -73,7 +73,7 @@ impl Project {
     /// Selects the project's files by the same rules as for a submission, excluding hidden files
     /// and secrets.
     pub(super) fn read(export: &Export) -> Result<Self, Failure> {
-        let Export { spec, parts, .. } = export;
+        let Export { spec, .. } = export;
         let file = Path::new(spec.file.as_deref().unwrap_or("testnet.toml"));
         let read_error = |path, source| Failure::from(FileError::Io { verb: "read", path, source });
         let dir = file
@@ -101,7 +101,7 @@ impl Project {
 
         let is_used_by_nodes = spec.is_competition()
             || spec.nodes.iter().any(|node| matches!(node.model, Some(Model::Command(_))))
-            || parts.images.iter().any(|service| service.image.as_deref() == Some("."));
+            || spec.services.iter().any(|service| service.image.as_deref() == Some("."));
         let names_files = spec
             .services
             .iter()

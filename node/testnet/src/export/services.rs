@@ -29,11 +29,11 @@ pub(super) fn containers(
     project: &mut Project,
 ) -> Result<Vec<Container>, Failure> {
     let mut all = Vec::new();
-    for (service, given) in export.spec.services.iter().zip(&export.parts.images) {
+    for service in &export.spec.services {
         let host = host(service);
         let port = service.port.unwrap_or(DEFAULT_PORT);
         let what = format!("the service {}", service.name);
-        let image = given.image.as_deref().ok_or_else(|| {
+        let image = service.image.as_deref().ok_or_else(|| {
             unsupported(&what, "it names no image").with_hint("Add image = \"NAME\" to it, or image = \".\" for the nodes' image with Python and the project.")
         })?;
 
@@ -44,7 +44,7 @@ pub(super) fn containers(
         }
 
         // The entry point is a path inside the image, so hide it while local paths are resolved.
-        if given.entrypoint.is_some()
+        if service.entrypoint.is_some()
             && let Some(program) = words.first_mut()
         {
             *program = "env".into();
@@ -54,7 +54,7 @@ pub(super) fn containers(
         } else {
             project.command(&words, &what)?
         };
-        if let (Some(entrypoint), Some(program)) = (&given.entrypoint, words.first_mut()) {
+        if let (Some(entrypoint), Some(program)) = (&service.entrypoint, words.first_mut()) {
             program.clone_from(entrypoint);
         }
 

@@ -38,12 +38,10 @@ fn export(dir: &Path, rest: &str, target: Target) -> Result<Exported, Failure> {
     ] {
         fs::write(project.join(name), text).unwrap();
     }
-    let (spec, parts) =
-        Spec::load_with_entrants(Some(&project.join("testnet.toml")), &Flags::default())?;
+    let spec = Spec::load(Some(&project.join("testnet.toml")), &Flags::default())?;
     let (dir, program) = (dir.join("out"), dir.join("outside.py"));
     Export {
         spec,
-        parts,
         target,
         dir,
         genesis_ms: 1,

@@ -58,7 +58,9 @@ impl Fleet {
             self.processes().get_mut(name).ok_or_else(|| not_running(name))?.pause(is_paused);
         sent.map_err(|error| failed(format!("cannot signal {name}: {error}"), None))?;
         if let Some(node) = self.seen().node_mut(name) {
-            node.set_paused(is_paused);
+            node.is_paused = is_paused;
+            node.was_away = true;
+            node.status = None;
         }
         Ok(())
     }

@@ -8,11 +8,10 @@ use ganglion_api::types::ResultRow;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::work::{RoundCount, Work, mean};
-use super::assertions::{Against, Assertion, Comparison, LedgerMetric, Of, Subject};
+use super::assertions::{Against, Assertion, Comparison, Of, Subject, WorkMetric};
 use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
 use super::spec::{Model, Role};
-pub use crate::compat::{figures, judge};
 
 /// Rao per unit.
 const UNIT: f64 = 1e9;
@@ -60,6 +59,10 @@ pub enum Metric {
     PaidPerStake,
     /// A validator's cross-marking factor, 0 to 1, averaged over the epochs.
     Factor,
+    /// The share of the miners' pay that is burned in an epoch.
+    Burned,
+    /// A quantity that is measured from the history of the nodes' work, and not from the ledger.
+    Work(WorkMetric),
 }
 
 /// The entities for which a metric has a value.
@@ -104,8 +107,8 @@ impl Scope {
 }
 
 impl Metric {
-    /// All metrics.
-    pub const ALL: [Self; 17] = [
+    /// The metrics that are measured from the certified epochs.
+    pub const OF_LEDGER: [Self; 18] = [
         Self::Incentive,
         Self::Dividends,
         Self::DividendsPerStake,
@@ -123,7 +126,12 @@ impl Metric {
         Self::Agreement,
         Self::PaidPerStake,
         Self::Factor,
+        Self::Burned,
     ];
+
+    pub(crate) const fn of_work(self) -> Option<WorkMetric> {
+        if let Self::Work(metric) = self { Some(metric) } else { None }
+    }
 
     /// Returns the name used in testnet files.
     #[must_use]
@@ -146,6 +154,8 @@ impl Metric {
             Self::Agreement => "agreement",
             Self::PaidPerStake => "paid_per_stake",
             Self::Factor => "factor",
+            Self::Burned => "burned",
+            Self::Work(metric) => metric.name(),
         }
     }
 
@@ -164,7 +174,10 @@ impl Metric {
             | Self::WeightAge => Scope::Validators,
             Self::Paid => Scope::Participants,
             Self::Certified => Scope::Nodes,
-            Self::Rounds | Self::Slashed | Self::Emitted | Self::Agreement => Scope::Subnet,
+            Self::Rounds | Self::Slashed | Self::Emitted | Self::Agreement | Self::Burned => {
+                Scope::Subnet
+            }
+            Self::Work(metric) => metric.scope(),
         }
     }
 
@@ -174,6 +187,7 @@ impl Metric {
         match self {
             Self::Slashed => Of::Sum,
             Self::Agreement => Of::Min,
+            Self::Work(metric) => metric.usual_of(),
             _ => Of::Mean,
         }
     }
@@ -277,7 +291,7 @@ fn compare(
     let passes = |(value, against)| assertion.comparison.passes(value, against);
     Outcome {
         name: assertion.name.clone(),
-        metric: assertion.ledger_metric().name().into(),
+        metric: assertion.metric.name().into(),
         subject: assertion.subject.to_string(),
         epochs: span,
         measured: value,
@@ -323,10 +337,6 @@ pub(crate) fn selected_values(
     span: (u64, u64),
 ) -> Option<BTreeMap<String, f64>> {
     let view = Span::new(seen, span)?;
-    let metric = match LedgerMetric::from_released(metric, subject) {
-        LedgerMetric::Released(metric) => metric,
-        LedgerMetric::Burned => return Some(view.burned_shares()),
-    };
     if metric.scope() == Scope::Subnet {
         let epochs = view.epochs();
         return epochs
@@ -364,21 +374,16 @@ impl<'s> Span<'s> {
         self.first..=self.last
     }
 
-    /// Returns the burned share of each epoch.
-    fn burned_shares(&self) -> BTreeMap<String, f64> {
-        // Weights have 16 bits, so a burn of 30 % is never exactly 0.3.
-        let share = |epoch| (crate::burn::share(epoch) * 1e4).round() / 1e4;
-        let epochs = self.seen.epochs.range(self.epochs());
-        epochs.map(|(epoch, detail)| (epoch.to_string(), share(detail))).collect()
-    }
-
     fn count(&self) -> f64 {
         u32::try_from(self.epochs().count()).map_or(f64::NAN, f64::from)
     }
 
     fn epoch_value(&self, metric: Metric, epoch: u64) -> Option<f64> {
-        let summary = &self.seen.epochs.get(&epoch)?.summary;
+        let detail = self.seen.epochs.get(&epoch)?;
+        let summary = &detail.summary;
         Some(match metric {
+            // Weights have 16 bits, so a burn of 30 % is never exactly 0.3.
+            Metric::Burned => (crate::burn::share(detail) * 1e4).round() / 1e4,
             Metric::Rounds => f64::from(summary.round) + 1.0,
             Metric::Emitted => units(summary.emitted_rao.0),
             Metric::Slashed => units(summary.slashed_rao.0),
@@ -419,7 +424,12 @@ impl<'s> Span<'s> {
                 validators.get(hotkey).map_or(0.0, |validator| units(validator.stake_rao.0))
             }
             Metric::WeightAge => self.weight_age(hotkey)?,
-            Metric::Rounds | Metric::Slashed | Metric::Emitted | Metric::Agreement => return None,
+            Metric::Rounds
+            | Metric::Slashed
+            | Metric::Emitted
+            | Metric::Agreement
+            | Metric::Burned
+            | Metric::Work(_) => return None,
         })
     }
 

@@ -58,6 +58,8 @@ fn assertion(metric: Metric, subject: Subject, epochs: Epochs) -> Assertion {
     Assertion {
         name: "a".into(),
         metric,
+        code: None,
+        track: None,
         subject,
         comparison: Comparison::AtLeast,
         against: Against::Number(0.0),
@@ -127,13 +129,13 @@ fn evaluate_toml(metric: Metric, sign: &str, against: f64) -> (bool, Option<Stri
     );
     let flags = crate::spec::Flags::default();
     let spec = crate::spec::Spec::parse("t.toml", &text, &flags).unwrap();
-    let outcome = judge(&run(), &spec.assertions, 4).remove(0);
+    let outcome = evaluate(&run(), &[], &spec.assertions[0], 4);
     (outcome.held, outcome.failure())
 }
 
 #[test]
 fn every_comparison_can_pass_and_fail_for_every_metric() {
-    for metric in Metric::ALL {
+    for metric in Metric::OF_LEDGER {
         let name = metric.name();
         let subject = Subject { of: metric.usual_of(), ..Subject::default() };
         let outcome = evaluate(&run(), &[], &assertion(metric, subject, Epochs::All), 4);
@@ -215,9 +217,9 @@ fn assertion_fails_if_its_value_is_unknown() {
     assert_eq!((outcome.measured, outcome.held), (None, false));
     assert!(outcome.failure().unwrap().contains("is unknown, expected >= 0"), "{outcome:?}");
     seen.epochs.get_mut(&1).unwrap().rows[0].marking = None;
-    assert_eq!(figures(&seen, Metric::Factor, &node("v1"), (1, 2)), None);
+    assert_eq!(selected_values(&seen, &[], Metric::Factor, &node("v1"), (1, 2)), None);
     seen.nodes[1].accuracy = None;
-    assert_eq!(figures(&seen, Metric::Accuracy, &node("m1"), (4, 4)), None);
+    assert_eq!(selected_values(&seen, &[], Metric::Accuracy, &node("m1"), (4, 4)), None);
 }
 
 #[test]

@@ -9,7 +9,7 @@ use ganglion_types::Epoch;
 use serde::Serialize;
 
 use super::{Outcome, compare, count, is_selected};
-use crate::assertions::{Assertion, Of, Subject, WorkAssertion, WorkMetric};
+use crate::assertions::{Assertion, Of, Subject, WorkMetric};
 use crate::behaviour::Behaviour;
 use crate::excuses::{Effect, Excuses};
 use crate::history::{Halt, History, NodeIndex, Round, Sample};
@@ -236,23 +236,22 @@ impl<'a> Work<'a> {
     pub(crate) fn evaluate(
         &self,
         assertion: &Assertion,
-        work: &WorkAssertion,
+        metric: WorkMetric,
         wanted: u64,
     ) -> (Outcome, Option<String>) {
-        let halted = if work.metric.covers_open_epoch() { self.lasting_halt() } else { None };
+        let halted = if metric.covers_open_epoch() { self.lasting_halt() } else { None };
         let (first, last) = assertion.epochs.of(halted.unwrap_or(wanted));
 
         let mut gap = None;
-        let whole = Assertion { against: work.against.clone(), ..assertion.clone() };
-        let mut outcome = compare(&whole, (first, last), |subject| {
-            let values = self.values(work, subject, first..=last, halted);
+        let mut outcome = compare(assertion, (first, last), |subject| {
+            let values = self.values(assertion, metric, subject, first..=last, halted);
             values.map_err(|error| gap = Some(error)).ok()
         });
-        let name = work.metric.name();
-        let code = work.track.as_deref().or(work.code);
+        let name = metric.name();
+        let code = assertion.track.as_deref().or(assertion.code);
         outcome.metric = code.map_or_else(|| name.into(), |code| format!("{name} {code}"));
 
-        let failure = outcome.failure().map(|failure| match (work.metric, gap) {
+        let failure = outcome.failure().map(|failure| match (metric, gap) {
             (WorkMetric::Halts { ended }, _) => format!(
                 "{}: expected a halt that {} in epochs {first} to {last}, and there was none",
                 assertion.name,
@@ -262,7 +261,7 @@ impl<'a> Work<'a> {
             (_, None) if assertion.subject.of == Of::Each => {
                 let worst =
                     outcome.figures.iter().find(|(_, value)| Some(**value) == outcome.measured);
-                let kind = if work.track.is_some() { "" } else { " node" };
+                let kind = if assertion.track.is_some() { "" } else { " node" };
                 let node = worst.map(|(node, _)| format!(": the worst{kind} is {node}"));
                 failure + &node.unwrap_or_default()
             }
@@ -273,34 +272,35 @@ impl<'a> Work<'a> {
 
     fn values(
         &self,
-        work: &WorkAssertion,
+        assertion: &Assertion,
+        metric: WorkMetric,
         subject: &Subject,
         epochs: RangeInclusive<u64>,
         halted: Option<u64>,
     ) -> Result<BTreeMap<String, f64>, Gap> {
-        if let WorkMetric::Halts { ended } = work.metric {
+        if let WorkMetric::Halts { ended } = metric {
             return Ok([("halts".into(), count(self.halts_in(epochs, ended).count()))].into());
         }
         let is_known = |epoch: &u64| self.seen.epochs.contains_key(epoch) || halted == Some(*epoch);
         if let Some(epoch) = epochs.clone().find(|epoch| !is_known(epoch)) {
             return Err(Gap::NotCertified(epoch));
         }
-        if let Some(track) = &work.track {
+        if let Some(track) = &assertion.track {
             let shares = epochs.map(|epoch| {
                 let pay = self.history.track_pay.get(&epoch);
                 (format!("epoch {epoch}"), pay.map_or(0.0, |pay| pay.share_of(track)))
             });
             return Ok(shares.collect());
         }
-        if work.metric.counts_anchors() {
-            let number = self.count_anchors(work.metric, epochs)?;
-            return Ok([(work.metric.name().into(), count(number))].into());
+        if metric.counts_anchors() {
+            let number = self.count_anchors(metric, epochs)?;
+            return Ok([(metric.name().into(), count(number))].into());
         }
 
         let mut values = BTreeMap::new();
         for (node, view) in self.seen.nodes.iter().enumerate() {
-            if is_selected(view, work.metric.scope(), subject)
-                && let Some(value) = self.value(work, node, epochs.clone())?
+            if is_selected(view, metric.scope(), subject)
+                && let Some(value) = self.value(assertion, metric, node, epochs.clone())?
             {
                 values.insert(self.name(node), value);
             }
@@ -330,11 +330,12 @@ impl<'a> Work<'a> {
     /// Returns a node's value, or `None` if it took part in none of the epochs.
     fn value(
         &self,
-        work: &WorkAssertion,
+        assertion: &Assertion,
+        metric: WorkMetric,
         node: NodeIndex,
         epochs: RangeInclusive<u64>,
     ) -> Result<Option<f64>, Gap> {
-        let is_wanted = |code: &String| work.code.is_none_or(|wanted| wanted == code);
+        let is_wanted = |code: &String| assertion.code.is_none_or(|wanted| wanted == code);
         let samples = || epochs.clone().filter_map(|epoch| self.history.sample(node, epoch));
         let mean_of = |value: fn(&Self, NodeIndex, u64) -> Result<Option<f64>, Gap>| {
             let values = epochs.clone().map(|epoch| value(self, node, epoch));
@@ -347,14 +348,14 @@ impl<'a> Work<'a> {
             }
         };
 
-        match work.metric {
+        match metric {
             WorkMetric::Score => mean_of(Self::score),
             WorkMetric::Answered => mean_of(Self::answered),
             WorkMetric::Scored => mean_of(Self::scored),
             WorkMetric::Problems => {
                 epochs.clone().try_for_each(|epoch| self.sample(node, epoch).map(drop))?;
                 let view = &self.seen.nodes[node];
-                let problems = if work.code.is_some() { &view.problems } else { &self.listed };
+                let problems = if assertion.code.is_some() { &view.problems } else { &self.listed };
                 let problems = problems.iter().filter(|problem| problem.node == view.record.name);
                 let wanted = problems.filter(|problem| is_wanted(&problem.cause));
                 let all = wanted.flat_map(|problem| &problem.epochs);

@@ -40,7 +40,7 @@ struct Mark {
 }
 
 /// The charts of a run.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Charts {
     epochs: u64,
     /// Each chart's title, unit and lines.

@@ -8,7 +8,7 @@ use ganglion_base::files::{Access, FileError};
 use ganglion_base::internal::OutputFile;
 
 use super::{Case, html, junit};
-use crate::summary::Summary;
+use crate::report::Report;
 
 /// How far into a file its mark as a report can be.
 const MARK_BYTES_MAX: u64 = 64 << 10;
@@ -67,7 +67,7 @@ impl ReportFile {
     ///
     /// # Errors
     /// If the file cannot be written.
-    pub fn write(self, title: &str, run: Result<&Summary, &str>) -> Result<(), FileError> {
+    pub fn write(self, title: &str, run: Result<&Report, &str>) -> Result<(), FileError> {
         let text = match (self.format, run) {
             (Format::Junit, Ok(run)) => junit::render(title, &run.cases, run.seconds, &run.text()),
             (Format::Junit, Err(error)) => {
@@ -88,15 +88,15 @@ mod tests {
     use crate::measure::work::tests::{Fixture, round};
     use crate::report::Report;
 
-    fn summary(run: &Fixture, failures: Vec<String>) -> Summary {
+    fn summary(run: &Fixture, failures: Vec<String>) -> Report {
         let (work, last) = (run.work(), run.seen.newest());
         let cases =
             vec![Case::new("checks", "a", None), Case::new("events", "b", failures.clone())];
         let report = Report::of(&run.seen, last, failures, Vec::new());
-        Summary::new(report, &work, &[], 1..=last, work.count_rounds(1..=last), cases)
+        report.with_work(&work, &[], 1..=last, work.count_rounds(1..=last), cases)
     }
 
-    fn written(format: Format, run: Result<&Summary, &str>) -> String {
+    fn written(format: Format, run: Result<&Report, &str>) -> String {
         let dir = tempfile::tempdir().unwrap();
         assert!(ReportFile::open(format, dir.path()).is_err());
         let path = dir.path().join("report");

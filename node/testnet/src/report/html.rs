@@ -2,7 +2,8 @@
 
 use super::markup::escape;
 use super::text::{OUTCOME_COLUMNS, outcome_cells, row_cells};
-use crate::summary::{Summary, TIMELINE_COLUMNS};
+use super::work::TIMELINE_COLUMNS;
+use crate::report::Report;
 
 const STYLE: &str = include_str!("page.css");
 /// A list or table with more rows is folded.
@@ -32,10 +33,10 @@ pub(super) fn page(title: &str, failures: &[String], body: &str) -> String {
     )
 }
 
-pub(super) fn render(title: &str, summary: &Summary) -> String {
-    let Summary { report, rounds, .. } = summary;
+pub(super) fn render(title: &str, report: &Report) -> String {
+    let rounds = &report.rounds;
     let mut body = String::new();
-    for warning in summary.warnings().filter(|warning| !report.failures.contains(warning)) {
+    for warning in report.warnings().filter(|warning| !report.failures.contains(warning)) {
         body += &format!("<p class=\"warning\">Warning: {}.</p>\n", escape(&warning));
     }
 
@@ -49,26 +50,26 @@ pub(super) fn render(title: &str, summary: &Summary) -> String {
         ("Epochs certified", report.epochs.len().to_string()),
         ("Rounds scored", format!("{} of {}{excused}", rounds.scored, rounds.total)),
         ("Assertions passed", format!("{passed} of {}", report.assertions.len())),
-        ("Halts", summary.halts.len().to_string()),
+        ("Halts", report.halts.len().to_string()),
     ];
     let figures =
         figures.map(|(name, value)| format!("<div><dt>{name}</dt><dd>{value}</dd></div>"));
     body += &format!("<dl>{}</dl>\n", figures.concat());
 
-    for (title, board) in &summary.ranking_tables {
+    for (title, board) in &report.ranking_tables {
         let headers: Vec<_> = board.headers.iter().map(String::as_str).collect();
         body += &table(&escape(title), &headers, &board.rows);
         body += &format!("<p>{}</p>\n", escape(&board.notes.join(" ")));
     }
-    body += &table("Events", &TIMELINE_COLUMNS, &summary.timeline_rows());
-    body += &summary.charts.render();
+    body += &table("Events", &TIMELINE_COLUMNS, &report.timeline_rows());
+    body += &report.charts.render();
     let outcomes: Vec<_> = report.assertions.iter().map(outcome_cells).collect();
     body += &table("Assertions", &OUTCOME_COLUMNS, &outcomes);
 
     let columns =
         ["uid", "name", "model", "moving average", "incentive", "dividends", "paid, units"];
     let rows: Vec<_> = report.metagraph.iter().map(|row| row_cells(row, false)).collect();
-    body += &table("Tracks", &crate::tracks::COLUMNS, &summary.track_rows);
+    body += &table("Tracks", &crate::tracks::COLUMNS, &report.track_rows);
     body += &table("Participants", &columns, &rows);
     let problems = report.problems.iter();
     let problems: Vec<_> =

@@ -15,12 +15,6 @@ pub(super) const OUTCOME_COLUMNS: [&str; 8] =
     ["assertion", "metric", "of", "epochs", "measured", "", "against", ""];
 
 impl Report {
-    /// Renders the report as text.
-    #[must_use]
-    pub fn text(&self) -> String {
-        self.tables() + &self.sentences()
-    }
-
     pub(crate) fn tables(&self) -> String {
         let mut text = String::new();
         let measured = self.metagraph.iter().any(|row| row.accuracy.is_some());
@@ -286,7 +280,8 @@ epochs = \"last\"
     fn shows_each_assertion_with_its_value() {
         let spec = Spec::parse("t.toml", FILE, &Flags::default()).unwrap();
         let seen = observation();
-        let outcomes = measure::judge(&seen, &spec.assertions, 1);
+        let outcomes: Vec<_> =
+            spec.assertions.iter().map(|it| measure::evaluate(&seen, &[], it, 1)).collect();
         let failures: Vec<String> = outcomes.iter().filter_map(Outcome::failure).collect();
         assert_eq!(
             failures,

@@ -3,7 +3,8 @@
 use ganglion_base::document::{Field, Notes, Section, take};
 use ganglion_chain::internal::prize::parse_tokens;
 
-use super::{Entrants, Spec, field};
+use super::{Spec, field};
+use crate::assertions::WorkMetric;
 use crate::chain::NAME;
 
 const BLOCK_TIME: Field =
@@ -30,7 +31,6 @@ const OWN_SETTINGS: [&str; 7] = [
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ChainSpec {
-    pub(crate) line: usize,
     pub(crate) block_ms: u64,
     pub(crate) port: Option<u16>,
 }
@@ -70,9 +70,9 @@ fn read_prize(notes: &mut Notes, root: &mut Section<'_>) -> Option<PrizeSpec> {
     })
 }
 
-pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>, parts: &mut Entrants) {
-    parts.chain = read_chain(notes, root);
-    parts.prize = read_prize(notes, root);
+pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>, spec: &mut Spec) {
+    spec.chain = read_chain(notes, root);
+    spec.prize = read_prize(notes, root);
 }
 
 fn read_chain(notes: &mut Notes, root: &mut Section<'_>) -> Option<ChainSpec> {
@@ -85,14 +85,13 @@ fn read_chain(notes: &mut Notes, root: &mut Section<'_>) -> Option<ChainSpec> {
     let is_there = table.is_there();
     table.finish(notes);
 
-    let line = notes.line_of(NAME);
-    is_there.then_some(ChainSpec { line, block_ms: block_ms.unwrap_or(1_000), port })
+    is_there.then_some(ChainSpec { block_ms: block_ms.unwrap_or(1_000), port })
 }
 
 /// Refuses what conflicts with `[chain]`, or needs it.
-pub(super) fn check(notes: &mut Notes, spec: &Spec, parts: &Entrants) {
-    if parts.chain.is_none() {
-        if parts.prize.is_some() {
+pub(super) fn check(notes: &mut Notes, spec: &Spec) {
+    if spec.chain.is_none() {
+        if spec.prize.is_some() {
             notes.broken(
                 "prize",
                 "needs a chain".into(),
@@ -100,8 +99,7 @@ pub(super) fn check(notes: &mut Notes, spec: &Spec, parts: &Entrants) {
             );
         }
         for (index, assertion) in spec.assertions.iter().enumerate() {
-            let work = parts.work_assertions.get(&assertion.name);
-            if work.is_some_and(|work| work.metric.counts_anchors()) {
+            if assertion.metric.of_work().is_some_and(WorkMetric::counts_anchors) {
                 let rule = "counts anchors on the testnet's own chain".into();
                 let hint = "Add a [chain] table; it may be empty.".into();
                 notes.broken(&format!("assert[{index}].metric"), rule, hint);

@@ -9,11 +9,8 @@ use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
 use ganglion_types::internal::DECLARATIONS;
 
-use super::processes::NeuronPlan;
-use super::service::{ServiceImage, take_command};
-use super::uids::Uids;
-use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
-use crate::package::PackageSource;
+use super::service::take_command;
+use super::{EPOCH_MAX, Model, Override, Role, Settings, Spec, field};
 
 /// The `node.toml` setting that receives the value of `runner`.
 pub(crate) const RUNNER_SETTING: &str = "runner_command";
@@ -59,30 +56,6 @@ const OFFER_LEADER: Field = field!(
     "false",
     "Whether the node's explorer offers the public leader for download."
 );
-
-/// The parts of a testnet file that [`super::Spec`] does not contain: submissions, the package,
-/// events, neuron processes and fixed uids.
-#[derive(Clone, Debug, Default)]
-pub struct Entrants {
-    /// The submissions, in the order in which they are sent.
-    pub(crate) entries: Vec<Entry>,
-    /// The names of the nodes that serve the leading submission.
-    pub(crate) hosts: Vec<String>,
-    /// The names of the nodes that offer the public leader for download.
-    pub(crate) offering: Vec<String>,
-    pub(crate) package: Option<PackageSource>,
-    /// The settings of this machine, which come from the command line.
-    pub(crate) host: Option<ganglion_project::internal::Host>,
-    pub(crate) work_assertions: crate::assertions::WorkAssertions,
-    /// The container image of each service, in the order of `Spec::services`.
-    pub(crate) images: Vec<ServiceImage>,
-    pub(crate) events: Vec<crate::events::Event>,
-    pub(crate) chain: Option<super::chain::ChainSpec>,
-    pub(crate) prize: Option<super::chain::PrizeSpec>,
-    pub(crate) neurons: NeuronPlan,
-    pub(crate) uids: Uids,
-    pub(crate) tracks: super::tracks::TrackPlan,
-}
 
 /// A miner's submission.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -154,8 +127,8 @@ impl CompetitionFields {
     }
 }
 
-impl Entrants {
-    pub(super) fn add(&mut self, node: &str, fields: &CompetitionFields) {
+impl Spec {
+    pub(super) fn add_entries(&mut self, node: &str, fields: &CompetitionFields) {
         self.hosts.extend((fields.host_leader == Some(true)).then(|| node.to_owned()));
         self.offering.extend((fields.offer_leader == Some(true)).then(|| node.to_owned()));
         self.entries.extend(fields.submission.as_ref().map(|path| Entry {
@@ -245,33 +218,32 @@ mod tests {
         [[node]]\nname = 'a'\nrole = 'miner'\ncount = 2\nsubmission = 'a.py'\nexpect = 'lost'\n\
         [[node]]\nname = 'idle'\nrole = 'miner'\nhost_leader = true\noffer_leader = true\n";
 
-    fn parse(text: &str) -> Result<(Spec, Entrants), String> {
-        Spec::parse_with_entrants("/dir/t.toml", text, &Flags::default())
-            .map_err(|error| format!("{error:?}"))
+    fn parse(text: &str) -> Result<Spec, String> {
+        Spec::parse("/dir/t.toml", text, &Flags::default()).map_err(|error| format!("{error:?}"))
     }
 
     #[test]
     fn loading_and_episodes_lengthen_the_epoch() {
         let table = "rules = 2\n[committee]\napproval = true\n[competition]\nload_time = '1m'\n\
             keep_loaded = true\nmax_steps = 9\nenvironment_time = '3s'\nprivate_epochs = 7";
-        let (spec, _) = parse(&FILE.replace("[competition]", table)).unwrap();
+        let spec = parse(&FILE.replace("[competition]", table)).unwrap();
         let rules = base_manifest(&spec).unwrap().hyperparameters.extensions.competition.unwrap();
         assert_eq!((rules.round_ms(), rules.max_steps, rules.private_epochs), (140_000, 9, 7));
     }
 
     #[test]
     fn a_competition_gets_an_epoch_that_fits_its_trials() {
-        let (spec, entrants) = parse(FILE).unwrap();
+        let spec = parse(FILE).unwrap();
         spec.check_workers().unwrap();
         let manifest = base_manifest(&spec).unwrap();
         let extensions = manifest.hyperparameters.extensions;
         assert_eq!(extensions.competition.unwrap().round_ms(), 8_000);
         assert!(extensions.leader_rule().is_some() && manifest.epoch_ms < 20_000);
         let entries: Vec<_> =
-            entrants.entries.iter().map(|entry| (&*entry.node, &*entry.path)).collect();
+            spec.entries.iter().map(|entry| (&*entry.node, &*entry.path)).collect();
         assert_eq!(entries, [("a-1", Path::new("/dir/a.py")), ("a-2", Path::new("/dir/a.py"))]);
-        assert_eq!(entrants.hosts, ["idle"]);
-        assert_eq!(entrants.offering, ["idle"]);
+        assert_eq!(spec.hosts, ["idle"]);
+        assert_eq!(spec.offering, ["idle"]);
     }
 
     #[test]
@@ -291,7 +263,7 @@ mod tests {
 
     #[test]
     fn reports_manifest_violation_at_its_line() {
-        let (spec, _) = parse(&format!("{FILE}[testnet]\nepoch_length = '10s'\n")).unwrap();
+        let spec = parse(&format!("{FILE}[testnet]\nepoch_length = '10s'\n")).unwrap();
         let error = base_manifest(&spec).unwrap_err().to_string();
         assert!(error.contains("t.toml:3: competition.time_limit"), "{error}");
     }

@@ -17,11 +17,11 @@ mod uids;
 
 use std::path::Path;
 
-pub use competition::Entrants;
 pub(crate) use competition::Entry;
 pub use error::{SpecError, did_you_mean};
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::{files, units};
+use ganglion_config::internal::{declared_in, field_of};
 use ganglion_config::manifest::{fields, params};
 use ganglion_packs as models;
 use ganglion_types::internal::Tracks;
@@ -47,8 +47,6 @@ const BYTES_MAX: u64 = 1024 * 1024;
 pub const VALIDATORS_MAX: u64 = 64;
 /// Maximum number of miners. Each needs two local processes: its node and its worker.
 pub const MINERS_MAX: u64 = 255;
-/// The models of the default task, assigned to the default miners round-robin.
-pub const MODELS: [&str; 5] = models::digits::DEFAULT_MINERS;
 /// The miner that `--learner` adds to the default task.
 pub const LEARNER: &str = models::digits::LEARNER;
 
@@ -177,7 +175,7 @@ pub struct Flags {
 }
 
 /// The specification of a testnet, parsed from its file and flags.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Spec {
     /// Epoch length in milliseconds.
     pub epoch_ms: u64,
@@ -203,6 +201,21 @@ pub struct Spec {
     pub settings: Settings,
     /// The path of the testnet file, as the user gave it.
     pub file: Option<String>,
+    /// The submissions, in the order in which they are sent.
+    pub(crate) entries: Vec<competition::Entry>,
+    /// The names of the nodes that serve the leading submission.
+    pub(crate) hosts: Vec<String>,
+    /// The names of the nodes that offer the public leader for download.
+    pub(crate) offering: Vec<String>,
+    pub(crate) package: Option<PackageSource>,
+    /// The settings of this machine, which come from the command line.
+    pub(crate) host: Option<ganglion_project::internal::Host>,
+    pub(crate) events: Vec<crate::events::Event>,
+    pub(crate) chain: Option<chain::ChainSpec>,
+    pub(crate) prize: Option<chain::PrizeSpec>,
+    pub(crate) neurons: processes::NeuronPlan,
+    pub(crate) uids: uids::Uids,
+    pub(crate) tracks: tracks::TrackPlan,
 }
 
 /// Keys of `node.toml` and their values.
@@ -238,33 +251,21 @@ impl Spec {
     ///
     /// # Errors
     /// All validation errors in the file, or a flag that contradicts it.
-    pub fn load_with_entrants(
-        path: Option<&Path>,
-        flags: &Flags,
-    ) -> Result<(Self, Entrants), SpecError> {
+    pub fn load(path: Option<&Path>, flags: &Flags) -> Result<Self, SpecError> {
         match path {
-            None => Self::parse_with_entrants("", "", flags),
+            None => Self::parse("", "", flags),
             Some(path) => {
                 let text = files::read_text(path, BYTES_MAX)?;
-                Self::parse_with_entrants(&path.display().to_string(), &text, flags)
+                Self::parse(&path.display().to_string(), &text, flags)
             }
         }
     }
 
-    /// Parses the text of a testnet file, discarding the same parts as [`Self::load`]. `file` is
-    /// its path, or empty if it has none.
+    /// Parses the text of a testnet file. `file` is its path, or empty if it has none.
     ///
     /// # Errors
     /// See [`SpecError`].
     pub fn parse(file: &str, text: &str, flags: &Flags) -> Result<Self, SpecError> {
-        Self::parse_with_entrants(file, text, flags).and_then(crate::compat::without_entrants)
-    }
-
-    pub(crate) fn parse_with_entrants(
-        file: &str,
-        text: &str,
-        flags: &Flags,
-    ) -> Result<(Self, Entrants), SpecError> {
         let (document, mut notes) = Notes::parse(file, text)?;
         let mut root = Section::root(&document);
 
@@ -277,36 +278,36 @@ impl Spec {
         let is_strict = neuron::read_strict(&mut notes, &mut general);
         general.finish(&mut notes);
 
-        let (services, images) = service::read_all(&mut notes, &mut root);
+        let mut spec = Self { file: (!file.is_empty()).then(|| file.into()), ..Self::default() };
+        spec.services = service::read_all(&mut notes, &mut root);
         let weights = Weights::of(&document);
         let (mut overrides, task, tracks) = read_manifest(&mut notes, &mut root, weights);
         let marking_line = marking::read(&mut notes, &mut root, &mut overrides);
         let contest = competition::read_tables(&mut notes, &mut root, &mut overrides);
         let tables = (marking_line.is_some(), contest.is_some(), weights);
-        let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
+        let mut nodes = node::read_all(&mut notes, &mut root, &mut spec, tables);
         neuron::apply_implied_tables(&mut notes, &document, &mut overrides);
 
-        entrants.package = PackageSource::read(&mut notes, &mut root);
-        entrants.events = events::read_all(&mut notes, &mut root, Path::new(file));
-        chain::read(&mut notes, &mut root, &mut entrants);
-        entrants.images = images;
-        entrants.neurons.netuid = netuid;
-        entrants.neurons.tempo = timing.tempo;
-        entrants.neurons.is_strict = is_strict;
-        overrides.extend(neuron::implied_emission(&entrants.neurons, &overrides));
-        entrants.neurons.env = processes::read_env(&mut notes, &mut root);
-        entrants.uids.read_reserved(&mut notes, &mut root);
+        spec.package = PackageSource::read(&mut notes, &mut root);
+        spec.events = events::read_all(&mut notes, &mut root, Path::new(file));
+        chain::read(&mut notes, &mut root, &mut spec);
+        spec.neurons.netuid = netuid;
+        spec.neurons.tempo = timing.tempo;
+        spec.neurons.is_strict = is_strict;
+        overrides.extend(neuron::implied_emission(&spec.neurons, &overrides));
+        spec.neurons.env = processes::read_env(&mut notes, &mut root);
+        spec.uids.read_reserved(&mut notes, &mut root);
         neuron::reject_unused(&mut notes, &document);
-        entrants.locate(Path::new(file));
-        entrants.tracks.list(tracks, &entrants.events);
+        spec.locate(Path::new(file));
+        spec.tracks.list(tracks, &spec.events);
 
         // The schedule depends on the number of tracks and on the overrides, so it follows them.
-        let turns = entrants.tracks.all.0.len().max(1) as u64;
+        let turns = spec.tracks.all.0.len().max(1) as u64;
         timing.fit(contest.map(|rules| rules.round_ms().saturating_mul(turns)), &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
         let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
 
-        let assertions = assertions::read(&mut notes, &mut root, &mut entrants.work_assertions);
+        let assertions = assertions::read(&mut notes, &mut root);
         let load = load::read(&mut notes, &mut root);
         let mut settings = settings::read(&mut notes, &mut root);
         settings.extend(startup_setting(timing.worker_startup));
@@ -328,52 +329,43 @@ impl Spec {
         let pack = if has_models { models::pack(&task.task_type) } else { None };
         node::fill(&mut nodes, validators, miners, flags.learner, pack);
 
-        let mut spec = Self {
+        spec = Self {
             epoch_ms,
             phases,
             task,
             worker_startup_ms: timing.worker_startup,
             nodes,
-            services,
             overrides,
             marking_line,
             assertions,
             load,
             settings,
-            file: (!file.is_empty()).then(|| file.into()),
+            ..spec
         };
-        spec.resolve_names(&mut notes, &document, &mut entrants);
-        if notes.is_clean() { Ok((spec, entrants)) } else { Err(notes.into_problems(file).into()) }
+        spec.resolve_names(&mut notes, &document);
+        if notes.is_clean() { Ok(spec) } else { Err(notes.into_problems(file).into()) }
     }
 
     /// Assigns the uids, and checks the names in events, placeholders and assertions.
-    fn resolve_names(&mut self, notes: &mut Notes, file: &Table, parts: &mut Entrants) {
-        events::check_nodes(notes, &parts.events, self, parts.chain.is_some());
-        chain::check(notes, self, parts);
-        tracks::check(notes, self, parts);
-        parts.uids.assign(notes, self);
-        if !parts.neurons.nodes.is_empty() && neuron::given(file, "payout", "burn_uid").is_none() {
-            parts.uids.imply_burn(self);
+    fn resolve_names(&mut self, notes: &mut Notes, file: &Table) {
+        events::check_nodes(notes, &self.events, self, self.chain.is_some());
+        chain::check(notes, self);
+        tracks::check(notes, self);
+
+        let mut uids = std::mem::take(&mut self.uids);
+        uids.assign(notes, self);
+        if !self.neurons.nodes.is_empty() && neuron::given(file, "payout", "burn_uid").is_none() {
+            uids.imply_burn(self);
         }
-        placeholder::Scope { spec: self, parts }.check(notes);
-        let reserved: Vec<_> = parts.uids.reserved.iter().map(uids::Reserved::as_node).collect();
-        assertions::check_selections(
-            notes,
-            &self.assertions,
-            &parts.work_assertions,
-            &self.nodes,
-            &reserved,
-        );
+        self.uids = uids;
+
+        self.check_placeholders(notes);
+        let reserved: Vec<_> = self.uids.reserved.iter().map(uids::Reserved::as_node).collect();
+        assertions::check_selections(notes, &self.assertions, &self.nodes, &reserved);
     }
 
     pub(crate) fn is_competition(&self) -> bool {
         self.overrides.iter().any(|entry| entry.table == "competition")
-    }
-
-    /// Returns whether the task is the default, `digits`.
-    #[must_use]
-    pub fn is_digits(&self) -> bool {
-        self.task.task_type == models::DEFAULT_PACK.task()
     }
 
     /// Returns `model` with service placeholders replaced by URLs, and with paths relative to the
@@ -480,13 +472,13 @@ fn read_manifest(
     let mut given: Option<TaskParams> = None;
 
     let mut parent = root.table(notes, "manifest");
-    let task_fields = [&fields::TASK[..], &fields::TASK_LIMITS].concat();
-    let rules = [&fields::HYPERPARAMETERS[..], &[fields::LIQUID_ALPHA_CONSENSUS_MODE]].concat();
-    let tables: [(&'static str, &[Field]); 3] =
-        [("phases", &fields::PHASES), ("task", &task_fields), ("hyperparameters", &rules)];
-    for (table, known) in tables {
+    for table in ["phases", "task", "hyperparameters"] {
+        let known: Vec<Field> = match table {
+            "task" => [fields::TASK, &fields::TASK_LIMITS].concat(),
+            _ => declared_in(table).map(field_of).collect(),
+        };
         let mut section = parent.table(notes, table);
-        overrides.extend(read_overrides(notes, &mut section, ("manifest.", table), known));
+        overrides.extend(read_overrides(notes, &mut section, ("manifest.", table), &known));
         if table == "task" {
             given = params::read(notes, &mut section, "manifest.task", &fields::TASK_PARAMS);
         }
@@ -499,7 +491,7 @@ fn read_manifest(
         overrides.iter().find(|entry| (entry.table, entry.key) == ("task", key))?.value.as_str()
     };
     let default = if weights.is_external() { neuron::TASK } else { models::DEFAULT_PACK.task() };
-    let mut task = models::default_task_with(named("type").unwrap_or(default), named("scorer"));
+    let mut task = models::default_task(named("type").unwrap_or(default), named("scorer"));
     if let Some(given) = given {
         if let Some(rule) = given.violation() {
             let hint = "Keep large data in the workers, and name it here.".into();

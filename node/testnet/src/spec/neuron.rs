@@ -325,11 +325,9 @@ mod tests {
     #[test]
     fn nodes_take_the_lowest_uids_that_are_neither_fixed_nor_reserved() {
         let more = "count = 2\nuid = 5\n[[reserved]]\nname = 'any'\n[[reserved]]\nuid = 1\n[payout]\nburn_uid = 3";
-        let (_, parts) =
-            Spec::parse_with_entrants("t.toml", &format!("{FILE}{more}"), &Flags::default())
-                .unwrap();
+        let spec = Spec::parse("t.toml", &format!("{FILE}{more}"), &Flags::default()).unwrap();
         let uids = ["v-1", "uid-1", "v-2", "uid-3", "any", "m-1", "m-2"]
-            .map(|name| parts.uids.by_name[name]);
+            .map(|name| spec.uids.by_name[name]);
         assert_eq!(uids, [0, 1, 2, 3, 4, 5, 6]);
     }
 
@@ -342,9 +340,8 @@ mod tests {
             ("tempo = 7", (10_000, Some(7))),
         ] {
             let text = format!("{FILE}[testnet]\n{times}");
-            let (spec, parts) =
-                Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
-            assert_eq!((spec.epoch_ms, parts.neurons.tempo), expected);
+            let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
+            assert_eq!((spec.epoch_ms, spec.neurons.tempo), expected);
         }
     }
 

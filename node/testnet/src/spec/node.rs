@@ -10,7 +10,8 @@ use ganglion_packs::Pack;
 use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
-use super::competition::{CompetitionFields, Entrants};
+use super::Spec;
+use super::competition::CompetitionFields;
 use super::neuron::{self, Weights};
 use super::processes::NodePlan;
 use super::service::{ServiceSpec, take_command, take_url};
@@ -128,10 +129,9 @@ impl NodeFields {
 pub(super) fn read_all(
     notes: &mut Notes,
     root: &mut Section<'_>,
-    services: &[ServiceSpec],
+    spec: &mut Spec,
     (has_marking, is_competition, weights): (bool, bool, Weights),
-) -> (Vec<NodeSpec>, Entrants) {
-    let mut entrants = Entrants::default();
+) -> Vec<NodeSpec> {
     let tables = root.tables(notes, "node").into_iter().enumerate();
     let mut groups = Vec::new();
     for (index, (_, mut table)) in tables {
@@ -141,19 +141,24 @@ pub(super) fn read_all(
         let track_path = format!("node[{index}].track");
         let track = track.map(|track| Choice { track, line: notes.line_of(&track_path) });
         let uid = super::uids::read_uid(notes, &mut table);
-        let group =
-            read(notes, table, (index, plan.main_words()), services, (is_competition, weights));
+        let group = read(
+            notes,
+            table,
+            (index, plan.main_words()),
+            &spec.services,
+            (is_competition, weights),
+        );
 
         for (offset, node) in group.iter().enumerate() {
             if let Some(uid) = uid {
                 let claim = (uid + offset, format!("node[{index}].uid"));
-                entrants.uids.fixed.insert(node.name.clone(), claim);
+                spec.uids.fixed.insert(node.name.clone(), claim);
             }
             if let Some(track) = &track {
-                entrants.tracks.nodes.insert(node.name.clone(), track.clone());
+                spec.tracks.nodes.insert(node.name.clone(), track.clone());
             }
             if !plan.processes.is_empty() {
-                entrants.neurons.nodes.insert(node.name.clone(), Arc::clone(&plan));
+                spec.neurons.nodes.insert(node.name.clone(), Arc::clone(&plan));
             }
         }
 
@@ -165,14 +170,14 @@ pub(super) fn read_all(
             fields.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
         }
         for node in &group {
-            entrants.add(&node.name, &fields);
+            spec.add_entries(&node.name, &fields);
         }
         groups.push(group);
     }
 
     super::marking::check_behaviours(notes, &groups, has_marking);
     check_names(notes, &groups);
-    (groups.concat(), entrants)
+    groups.concat()
 }
 
 /// Parses the `index`th `[[node]]` table into its nodes. Returns none if its name or role is

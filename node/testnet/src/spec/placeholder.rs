@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ganglion_base::document::Notes;
 
 use super::processes::Env;
-use super::{Entrants, Spec, did_you_mean, service};
+use super::{Spec, did_you_mean, service};
 
 pub(crate) const TESTNET: &str = "testnet";
 /// The `OWNER` in a placeholder that refers to the process's own node.
@@ -32,29 +32,22 @@ fn split(inner: &str) -> (&str, &str) {
     }
 }
 
-/// The names that placeholders can refer to.
-#[derive(Clone, Copy)]
-pub(crate) struct Scope<'a> {
-    pub(crate) spec: &'a Spec,
-    pub(crate) parts: &'a Entrants,
-}
-
-impl Scope<'_> {
-    fn fields(self, owner: &str) -> Vec<&'static str> {
-        let has_neuron = owner == OWN || self.parts.neurons.nodes.contains_key(owner);
+impl Spec {
+    fn fields(&self, owner: &str) -> Vec<&'static str> {
+        let has_neuron = owner == OWN || self.neurons.nodes.contains_key(owner);
         let groups: [(bool, &[&'static str]); 5] = [
             (owner == TESTNET, &TESTNET_FIELDS),
-            (has_neuron || self.parts.uids.by_name.contains_key(owner), &UID_FIELDS),
+            (has_neuron || self.uids.by_name.contains_key(owner), &UID_FIELDS),
             (has_neuron, &NEURON_FIELDS),
             (has_neuron, &[FREE_PORT]),
-            (self.spec.services.iter().any(|service| service.name == owner), &[SERVICE_PORT]),
+            (self.services.iter().any(|service| service.name == owner), &[SERVICE_PORT]),
         ];
         groups.iter().filter(|(has, _)| *has).flat_map(|(_, fields)| *fields).copied().collect()
     }
 
     /// Returns whether the text between braces should be treated as a placeholder, possibly a
     /// misspelled one.
-    fn is_placeholder(self, inner: &str, is_strict: bool) -> bool {
+    fn is_placeholder(&self, inner: &str, is_strict: bool) -> bool {
         let (owner, field) = split(inner);
         let fields = self.fields(owner);
         let is_near = !fields.is_empty() || ALL_FIELDS.iter().any(|all| all.contains(&field));
@@ -67,12 +60,12 @@ impl Scope<'_> {
     /// `is_strict` also treats near misses as placeholders. It is off for the `neuron` field of
     /// `[[node]]`, where older files may pass literal arguments such as `{name}`.
     pub(crate) fn expand<E>(
-        self,
+        &self,
         text: &str,
         (node, is_strict): (&str, bool),
         mut value: impl FnMut(&str) -> Result<String, E>,
     ) -> Result<String, E> {
-        let text = service::expand(text, &self.spec.services);
+        let text = service::expand(text, &self.services);
         let mut pieces = text.split('{');
         let mut done = pieces.next().unwrap_or_default().to_owned();
         for piece in pieces {
@@ -98,10 +91,10 @@ impl Scope<'_> {
     }
 
     /// Reports undefined placeholders.
-    pub(super) fn check(self, notes: &mut Notes) {
+    pub(super) fn check_placeholders(&self, notes: &mut Notes) {
         let mut tables = BTreeSet::new();
-        self.check_env(notes, "env", &self.parts.neurons.env);
-        for plan in self.parts.neurons.nodes.values().filter(|plan| tables.insert(&plan.at)) {
+        self.check_env(notes, "env", &self.neurons.env);
+        for plan in self.neurons.nodes.values().filter(|plan| tables.insert(&plan.at)) {
             self.check_env(notes, &format!("{}.env", plan.at), &plan.env);
             for process in &plan.processes {
                 let at = process.at.as_ref().unwrap_or(&plan.at);
@@ -115,14 +108,14 @@ impl Scope<'_> {
         }
     }
 
-    fn check_env(self, notes: &mut Notes, at: &str, env: &Env) {
+    fn check_env(&self, notes: &mut Notes, at: &str, env: &Env) {
         for (name, value) in env {
             self.check_text(notes, &format!("{at}.{name}"), value, true);
         }
     }
 
     /// Returns the first undefined placeholder in `text`.
-    pub(crate) fn unknown(self, text: &str, is_strict: bool) -> Option<String> {
+    pub(crate) fn unknown(&self, text: &str, is_strict: bool) -> Option<String> {
         let known = |key: &str| {
             let (owner, field) = split(key);
             self.fields(owner).contains(&field).then(String::new).ok_or_else(|| key.to_owned())
@@ -130,7 +123,7 @@ impl Scope<'_> {
         self.expand(text, (OWN, is_strict), known).err()
     }
 
-    fn check_text(self, notes: &mut Notes, at: &str, text: &str, is_strict: bool) {
+    fn check_text(&self, notes: &mut Notes, at: &str, text: &str, is_strict: bool) {
         let Some(key) = self.unknown(text, is_strict) else { return };
         let (owner, field) = split(&key);
         let fields = self.fields(owner);
@@ -139,8 +132,8 @@ impl Scope<'_> {
             "" if field == SERVICE_PORT => "Did you mean {node.axon_port}?".into(),
             "" => format!("Did you mean {{node.{field}}}?"),
             _ if fields.is_empty() => {
-                let services = self.spec.services.iter().map(|service| &service.name);
-                let names = services.chain(self.parts.uids.by_name.keys()).map(String::as_str);
+                let services = self.services.iter().map(|service| &service.name);
+                let names = services.chain(self.uids.by_name.keys()).map(String::as_str);
                 did_you_mean(owner, [OWN, TESTNET].into_iter().chain(names).take(64))
             }
             _ => did_you_mean(field, fields.into_iter()),

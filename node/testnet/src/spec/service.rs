@@ -56,13 +56,6 @@ const ENTRYPOINT: Field = field!(
     "Where the image has the server."
 );
 
-/// The container image and entry point of an exported service.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ServiceImage {
-    pub(crate) image: Option<String>,
-    pub(crate) entrypoint: Option<String>,
-}
-
 /// Validates an image name, which is used unquoted in Dockerfiles and commands.
 ///
 /// # Errors
@@ -91,6 +84,10 @@ pub struct ServiceSpec {
     pub ready: Option<String>,
     /// Startup timeout, in milliseconds.
     pub startup_ms: u64,
+    /// The container image of an exported service.
+    pub image: Option<String>,
+    /// The path of its program in that image.
+    pub entrypoint: Option<String>,
 }
 
 impl ServiceSpec {
@@ -155,12 +152,8 @@ fn take_timeout(found: &Found<'_>) -> Result<u64, String> {
         .ok_or_else(|| "must be 1s to 24h".into())
 }
 
-pub(super) fn read_all(
-    notes: &mut Notes,
-    root: &mut Section<'_>,
-) -> (Vec<ServiceSpec>, Vec<ServiceImage>) {
+pub(super) fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<ServiceSpec> {
     let mut services = Vec::<ServiceSpec>::new();
-    let mut images = Vec::new();
     for (index, (_, mut table)) in root.tables(notes, "service").into_iter().enumerate() {
         let at = |key: &str| format!("service[{index}].{key}");
         let name = table.require(notes, &NAME, take_name);
@@ -169,7 +162,7 @@ pub(super) fn read_all(
         let ready = table.read(notes, &READY, take_path);
         let startup_ms = table.read(notes, &STARTUP_TIMEOUT, take_timeout).unwrap_or(STARTUP_MS);
         let image = table.read(notes, &IMAGE, take_image);
-        images.push(ServiceImage { image, entrypoint: table.read(notes, &ENTRYPOINT, take::text) });
+        let entrypoint = table.read(notes, &ENTRYPOINT, take::text);
         table.finish(notes);
 
         let lacks_port =
@@ -192,7 +185,7 @@ pub(super) fn read_all(
         }
 
         let command = command.unwrap_or_default();
-        services.push(ServiceSpec { name, command, port, ready, startup_ms });
+        services.push(ServiceSpec { name, command, port, ready, startup_ms, image, entrypoint });
     }
-    (services, images)
+    services
 }

@@ -2,7 +2,7 @@
 
 use ganglion_base::document::{Notes, Section, take};
 use ganglion_config::paths;
-use ganglion_config::settings::all_settings;
+use ganglion_config::settings::SETTINGS;
 
 use super::Settings;
 
@@ -34,7 +34,7 @@ const NUMBERS: [&str; 5] =
 pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
     let mut section = root.table(notes, "settings");
     let mut given = Vec::new();
-    for setting in all_settings().iter().filter(|setting| {
+    for setting in SETTINGS.iter().filter(|setting| {
         setting.field.key.starts_with("anchor") || ALL_NODE_SETTINGS.contains(&setting.field.key)
     }) {
         let text = section.read(notes, &setting.field, |found| {

@@ -1,6 +1,7 @@
 //! Tests of parsing and validating testnet files.
 
 use ganglion_base::diagnostics::Diagnose as _;
+use ganglion_packs::digits::DEFAULT_MINERS;
 use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
@@ -17,7 +18,7 @@ fn named(spec: &Spec) -> Vec<(&str, u64, String)> {
 fn empty_file_gives_the_default_testnet() {
     let spec = Spec::parse("", "", &Flags::default()).unwrap();
     assert_eq!(spec.epoch_ms, 10_000);
-    assert!(spec.is_digits());
+    assert_eq!(spec.task.task_type, "digits");
     let rows = named(&spec);
     let names: Vec<&str> = rows.iter().map(|row| row.0).collect();
     assert_eq!(
@@ -37,7 +38,7 @@ fn empty_file_gives_the_default_testnet() {
         ]
     );
     assert_eq!(rows[1..5].iter().map(|row| row.1).collect::<Vec<_>>(), [280, 260, 240, 220]);
-    assert_eq!(rows[5..10].iter().map(|row| row.2.as_str()).collect::<Vec<_>>(), MODELS);
+    assert_eq!(rows[5..10].iter().map(|row| row.2.as_str()).collect::<Vec<_>>(), DEFAULT_MINERS);
 }
 
 #[test]
@@ -48,7 +49,7 @@ fn flags_set_node_counts_and_models_rotate() {
     assert_eq!(spec.epoch_ms, 5_000);
     let rows = named(&spec);
     assert_eq!(rows[1..4].iter().map(|row| row.1).collect::<Vec<_>>(), [334, 333, 333]);
-    assert_eq!(rows[9].2, MODELS[0]);
+    assert_eq!(rows[9].2, DEFAULT_MINERS[0]);
     assert_eq!(rows[11], ("learner", 0, LEARNER.to_owned()));
 }
 
@@ -259,7 +260,7 @@ fn marking_behaviours_need_the_marking_table() {
 #[test]
 fn docs_list_every_metric_and_behaviour() {
     let page = include_str!("../../../../docs/TESTNET.md");
-    let metrics = crate::measure::Metric::ALL.map(|metric| metric.name());
+    let metrics = crate::measure::Metric::OF_LEDGER.map(|metric| metric.name());
     for name in metrics.into_iter().chain(Behaviour::ALL.map(Behaviour::name)) {
         assert!(page.contains(&format!("| `{name}` |")), "docs/TESTNET.md lacks {name}");
     }

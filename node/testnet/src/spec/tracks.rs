@@ -8,7 +8,7 @@ use ganglion_types::internal::{Track, TrackId, Tracks};
 use ganglion_types::{Hotkey, Manifest};
 use toml_edit::DocumentMut;
 
-use super::{Entrants, Model, NodeSpec, Override, Role, Spec};
+use super::{Model, NodeSpec, Override, Role, Spec};
 use crate::events::{Action, Event, joins_late};
 
 const PATH: &str = "manifest.tracks";
@@ -95,8 +95,8 @@ pub(super) fn read(
 }
 
 /// Checks the tracks that nodes and assertions name.
-pub(super) fn check(notes: &mut Notes, spec: &Spec, parts: &Entrants) {
-    let TrackPlan { genesis, all, nodes } = &parts.tracks;
+pub(super) fn check(notes: &mut Notes, spec: &Spec) {
+    let TrackPlan { genesis, all, nodes } = &spec.tracks;
     let mut check = |known: &Tracks, name: &str, line| {
         if known.id_of(name).is_none() {
             let rule = format!("there is no track {name:?}");
@@ -104,11 +104,10 @@ pub(super) fn check(notes: &mut Notes, spec: &Spec, parts: &Entrants) {
         }
     };
     for (node, Choice { track, line }) in nodes {
-        check(if joins_late(&parts.events, node) { all } else { genesis }, track, *line);
+        check(if joins_late(&spec.events, node) { all } else { genesis }, track, *line);
     }
     for assertion in &spec.assertions {
-        let work = parts.work_assertions.get(&assertion.name);
-        if let Some(track) = work.and_then(|work| work.track.as_ref()) {
+        if let Some(track) = &assertion.track {
             check(all, track, assertion.line);
         }
     }

@@ -40,8 +40,7 @@ pub(crate) struct Uids {
 
 impl Uids {
     /// Returns whether an epoch that burns everything through `burn_uid` counts as the first of
-    /// `--epochs`. For compatibility with 0.2.0, it does if the file sets `burn_uid` to a node's
-    /// uid.
+    /// `--epochs`. It does if the file sets `burn_uid` to a node's uid.
     pub(crate) fn burn_starts_count(&self, burn_uid: u16) -> bool {
         !self.is_burn_implied
             && self.reserved.iter().all(|entry| entry.uid != Some(burn_uid.into()))

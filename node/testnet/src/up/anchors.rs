@@ -7,7 +7,7 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::shell_word;
 use ganglion_chain::{Anchor, AnchorError, Finality, Found};
-use ganglion_services::anchors::chains::{Options, open_with};
+use ganglion_services::anchors::chains::{Options, open};
 use ganglion_types::internal::Rules;
 use ganglion_types::{Epoch, Manifest, SubnetId, hex};
 use tokio::task::JoinSet;
@@ -29,7 +29,7 @@ const LAST_ANCHOR_TIMEOUT: Duration = Duration::from_secs(90);
 pub(super) fn check_machine() -> Result<(), UpError> {
     let what = || "start the testnet's chain".to_owned();
     // Opening sends no request.
-    open_with(&chain::backend("http://127.0.0.1:1".into(), [0; 20]), None, Options::CHECK)
+    open(&chain::backend("http://127.0.0.1:1".into(), [0; 20]), None, Options::CHECK)
         .map_err(|error| coded_error(what(), Code::FEATURE_MISSING, error.to_string()))?;
 
     let path = ganglion_worker::search_path().map(|path| ("PATH", path));
@@ -60,8 +60,7 @@ pub(super) struct Anchors {
 impl Anchors {
     pub(super) fn new(chain: Arc<Chain>, manifest: &Manifest) -> Result<Self, UpError> {
         Ok(Self {
-            reader: open_with(&chain.backend()?, None, Options::CHECK)
-                .map_err(chain::start_error)?,
+            reader: open(&chain.backend()?, None, Options::CHECK).map_err(chain::start_error)?,
             chain,
             subnet: manifest.subnet_id(),
             has_backward_proofs: manifest.hyperparameters.extensions.rules >= Rules::V3,

@@ -11,7 +11,6 @@ use crate::assertions::{Assertion, WorkMetric};
 use crate::measure::{self, Outcome, Work};
 use crate::observe::{Life, NodeView, Observation};
 use crate::report::{Case, Report};
-use crate::summary::Summary;
 use crate::timeline::Entry;
 use crate::verdict::{Allowance, Evidence};
 use crate::{problems, usage};
@@ -26,8 +25,8 @@ struct Asserted {
 }
 
 impl Run {
-    /// Returns the summary of a run that was to certify `asked` epochs.
-    pub(super) fn judge(&self, seen: &Observation, end: &End, asked: u64) -> Summary {
+    /// Returns the report of a run that was to certify `asked` epochs.
+    pub(super) fn judge(&self, seen: &Observation, end: &End, asked: u64) -> Report {
         let mut timeline: Vec<Entry> = self.scenario.iter().flat_map(Scenario::timeline).collect();
         timeline.sort_by_key(|entry| entry.began.map_or(u64::MAX, |began| began.time_ms));
         let history = self.fleet.history();
@@ -51,7 +50,7 @@ impl Run {
         let mut evidence = Evidence::of(seen, wanted, self.batch_size, is_rated);
         checks.extend(evidence.excuse(&work, &asserted.halts, self.batch_size));
         let lag = Allowance::of(seen, wanted);
-        checks.extend(evidence.failures_with(&self.budgets, &lag));
+        checks.extend(evidence.failures(&self.budgets, &lag));
         for exit in self.neurons.iter().flat_map(Neurons::failures) {
             if !checks.contains(&exit) {
                 checks.push(exit);
@@ -92,15 +91,14 @@ impl Run {
         report.load = load.ok().flatten().cloned();
         report.usage = usage::by_role(seen, &self.log_bytes(seen));
         let first = self.first_weights.as_ref().map_or(1, |first| first.first_epoch().min(wanted));
-        let mut summary =
-            Summary::new(report, &work, &self.reserved, first..=wanted, rounds, cases);
-        summary.lag = if is_rated { lag.sentence() } else { None };
-        summary
+        report = report.with_work(&work, &self.reserved, first..=wanted, rounds, cases);
+        report.lag = if is_rated { lag.sentence() } else { None };
+        report
     }
 
     /// Returns whether some assertion has this metric.
     pub(super) fn measures(&self, metric: WorkMetric) -> bool {
-        self.work_assertions.values().any(|work| work.metric == metric)
+        self.assertions.iter().any(|assertion| assertion.metric.of_work() == Some(metric))
     }
 
     /// Returns the last epoch to check, and the assertions in the subnet's epoch numbers.
@@ -109,8 +107,8 @@ impl Run {
             None => (wanted, self.assertions.clone()),
             Some(first) if first.has_arrived() => {
                 let shifted = self.assertions.iter().flat_map(|assertion| {
-                    let own = self.work_assertions.get(&assertion.name);
-                    let open = own.filter(|own| own.metric.covers_open_epoch());
+                    let open =
+                        assertion.metric.of_work().filter(|metric| metric.covers_open_epoch());
                     let last = open.and(work.lasting_halt()).unwrap_or(wanted);
                     first.shift(std::slice::from_ref(assertion), last)
                 });
@@ -128,7 +126,7 @@ impl Run {
     fn assert(&self, work: &Work<'_>, assertions: &[Assertion], wanted: u64) -> Asserted {
         let mut asserted = Asserted::default();
         for assertion in assertions {
-            let about_work = self.work_assertions.get(&assertion.name);
+            let about_work = assertion.metric.of_work();
             let (outcome, failure) = if let Some(about_work) = about_work {
                 work.evaluate(assertion, about_work, wanted)
             } else {
@@ -137,7 +135,7 @@ impl Run {
                 (outcome, failure)
             };
 
-            if let Some(WorkMetric::Halts { ended }) = about_work.map(|work| work.metric) {
+            if let Some(WorkMetric::Halts { ended }) = about_work {
                 asserted.halts.extend(work.halts_in(outcome.epochs.0..=outcome.epochs.1, ended));
             }
             asserted.cases.push(Case::new("assertions", &assertion.name, failure));

@@ -43,7 +43,7 @@ use self::polling::Polls;
 use self::progress::ProgressReporter;
 use self::scenario::{Count, Scenario};
 use self::start::Start;
-use super::assertions::{Assertion, WorkAssertions, WorkMetric};
+use super::assertions::{Assertion, WorkMetric};
 use super::control::{self, Order, Orderer};
 use super::fleet::{Fleet, respond};
 use super::layout::{Layout, Lock};
@@ -52,10 +52,8 @@ use super::process;
 use super::screen::{Screen, Show};
 use super::services::Services;
 use super::setup::{self, State};
-use super::spec::placeholder::Scope;
-use super::spec::{Entrants, Spec};
-use super::summary::Summary;
-pub use crate::compat::{up, up_until, up_with_entrants};
+use super::spec::Spec;
+use crate::report::Report;
 
 /// Maximum number of control commands in flight.
 const COMMANDS_MAX: usize = 16;
@@ -93,28 +91,29 @@ enum End {
     AllExited,
 }
 
-/// Runs a testnet until it ends or `stop` resolves, and stops all its processes. Returns a summary
+/// Runs a testnet until it ends or `stop` resolves, and stops all its processes. Returns a report
 /// if [`Options::epochs`] is set.
-pub(crate) async fn run(
+///
+/// # Errors
+/// See [`UpError`].
+pub async fn run(
     options: Options,
-    entrants: Entrants,
     stop: impl Future<Output = &'static str>,
-) -> Result<Option<Summary>, UpError> {
+) -> Result<Option<Report>, UpError> {
     options.spec.check_workers()?;
     let mut base = setup::base_manifest(&options.spec)?;
-    if entrants.prize.is_some() {
+    if options.spec.prize.is_some() {
         // Notes and referees are records.
         let per_uid = &mut base.hyperparameters.extensions.records_per_uid;
         *per_uid = 4.max(*per_uid);
     }
-    crate::events::check(&options.spec, &entrants, &base, options.epochs)
-        .map_err(setup::SetupError::from)?;
+    crate::events::check(&options.spec, &base, options.epochs).map_err(setup::SetupError::from)?;
     let ganglion = std::env::current_exe().map_err(|source| UpError::System {
         what: "find the ganglion executable".into(),
         source,
     })?;
-    let launch = Launch::find(Scope { spec: &options.spec, parts: &entrants }, &ganglion)?;
-    if entrants.chain.is_some() {
+    let launch = Launch::find(&options.spec, &ganglion)?;
+    if options.spec.chain.is_some() {
         anchors::check_machine()?;
     }
 
@@ -145,7 +144,7 @@ pub(crate) async fn run(
     let mut stop = std::pin::pin!(stop);
     let has_end = options.epochs.is_some();
     let mut run = tokio::select! {
-        run = Box::pin(Run::prepare(options, (entrants, launch), ganglion, base, &mut screen)) => run?,
+        run = Box::pin(Run::prepare(options, launch, ganglion, base, &mut screen)) => run?,
         how = &mut stop => {
             return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
         }
@@ -212,7 +211,6 @@ struct Run {
     /// When the run began, on the monotonic clock and in Unix milliseconds.
     began: (Instant, u64),
     assertions: Vec<Assertion>,
-    work_assertions: WorkAssertions,
     load_state: LoadState,
     /// Present only if `[serving]` requires authorised gateways.
     authorisation: Option<GatewayAuthorisation>,
@@ -345,7 +343,7 @@ impl Run {
         self.commands.spawn(async move {
             let Ok((mut client, order)) = Orderer::meet(stream).await else { return };
             match (order, joins) {
-                (Order::AddMiner { command, name }, Some(joins)) if client.track.is_none() => {
+                (Order::AddMiner { command, name, track: None }, Some(joins)) => {
                     let done = joins.add(&fleet, &mut client, command, name).await;
                     respond(client, done).await;
                 }

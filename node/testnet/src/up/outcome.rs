@@ -10,10 +10,11 @@ use tokio::time::Instant;
 
 use super::neurons::Neurons;
 use super::{End, Run, UpError};
+use crate::assertions::WorkMetric;
 use crate::load;
 use crate::observe::{Life, NodeView, Observation};
+use crate::report::Report;
 use crate::screen::Screen;
-use crate::summary::Summary;
 
 /// Minimum number of operations for expecting every kind. With fewer, a kind may be missing by
 /// chance.
@@ -120,8 +121,11 @@ impl Run {
         let known = known && self.contest.as_ref().is_none_or(|contest| contest.has_seen(wanted));
         let is_complete = everywhere && known && self.load_state.is_over();
         if is_complete && !has_events {
-            let counts_anchors =
-                self.work_assertions.values().any(|work| work.metric.counts_anchors());
+            let counts_anchors = self
+                .assertions
+                .iter()
+                .filter_map(|it| it.metric.of_work())
+                .any(WorkMetric::counts_anchors);
             let waits =
                 counts_anchors && self.anchors.as_mut().is_some_and(|own| own.is_awaited(wanted));
             return (!waits).then_some(End::Epochs);
@@ -177,7 +181,7 @@ impl Run {
         mut seen: Observation,
         end: &End,
         screen: &mut Screen,
-    ) -> Result<Option<Summary>, UpError> {
+    ) -> Result<Option<Report>, UpError> {
         self.measure_learners(&mut seen, screen).await;
         Ok(self.epochs.map(|asked| self.judge(&seen, end, asked)))
     }

@@ -17,7 +17,7 @@ use super::error::missing_error;
 use crate::internal::missing_submission;
 use crate::screen::Screen;
 use crate::spec::tracks::TrackPlan;
-use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
+use crate::spec::{Model, NodeSpec, Role, Spec};
 use crate::trial;
 use crate::trial::{Launcher, Trial};
 
@@ -143,13 +143,12 @@ impl Preflight {
 /// Fails if a submission is missing, and warns of one that the subnet will refuse for its size.
 pub(super) fn check_submissions(
     spec: &Spec,
-    entrants: &Entrants,
     manifest: &Manifest,
     screen: &mut Screen,
 ) -> Result<(), UpError> {
     let Some(rules) = manifest.hyperparameters.extensions.competition else { return Ok(()) };
-    for entry in &entrants.entries {
-        if let Some(missing) = missing_submission(spec, entrants, &entry.node) {
+    for entry in &spec.entries {
+        if let Some(missing) = missing_submission(spec, &entry.node) {
             return Err(missing_error(missing));
         }
         // With a limit of 0, packing returns the size without reading any contents.

@@ -35,9 +35,8 @@ use crate::screen::Screen;
 use crate::services::Services;
 use crate::serving::Audit;
 use crate::setup::{self, Made, NodeRecord, explorer_url};
-use crate::spec::placeholder::Scope;
 use crate::spec::tracks::{Choice, TrackPlan};
-use crate::spec::{DEFAULT_TEMPO, Entrants, Model, NodeSpec, Role, Spec};
+use crate::spec::{DEFAULT_TEMPO, Model, NodeSpec, Role, Spec};
 use crate::trial::Launcher;
 
 /// Maximum number of genesis nodes that a late node gets as bootnodes.
@@ -47,48 +46,47 @@ impl Run {
     /// Starts the services, checks the workers and writes all files, but starts no node.
     pub(super) async fn prepare(
         options: Options,
-        (entrants, launch): (Entrants, Option<Launch>),
+        launch: Option<Launch>,
         ganglion: PathBuf,
         mut base: Manifest,
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
-        preflight::check_submissions(&spec, &entrants, &base, screen)?;
-        if let Some(source) = &entrants.package {
+        preflight::check_submissions(&spec, &base, screen)?;
+        if let Some(source) = &spec.package {
             source.publish(&spec, &layout, &mut base)?;
         }
 
         // The services and the chain start first, because they add ports and settings to `spec`.
         let services = Services::start(&mut spec, &layout, screen).await?;
-        let chain = start_chain(&mut spec, &entrants, &layout, &ganglion, screen).await?;
-        let programs = Box::pin(Programs::prepare(&mut spec, &entrants, &layout, screen)).await;
+        let chain = start_chain(&mut spec, &layout, &ganglion, screen).await?;
+        let programs = Box::pin(Programs::prepare(&mut spec, &layout, screen)).await;
         let programs = Arc::new(programs.map_err(|failure| project_error(&failure))?);
-        let scope = Scope { spec: &spec, parts: &entrants };
 
         let launcher =
             Launcher { programs, ..Launcher::before_genesis(ganglion, base.task.clone(), &spec) };
         let is_external = spec.has_external_weights();
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
         Box::pin(preflight::check_competition(&launcher.programs.sandbox, &base)).await?;
-        let (tried, tracks) = with_later_workers(scope);
+        let (tried, tracks) = with_later_workers(&spec);
         let preflight =
             Preflight::run(&launcher, &tried, &tracks, genesis_in.is_some(), screen).await?;
 
         announce(&spec, &layout, epochs.is_some(), screen);
         let mut ports = Ports::default();
-        let made = make_nodes(&layout, scope, &mut ports, &mut base)?;
-        let prepare = |it| Neurons::prepare(it, scope, &base.participants, (&layout, &mut ports));
+        let made = make_nodes(&layout, &spec, &mut ports, &mut base)?;
+        let prepare = |it| Neurons::prepare(it, &spec, &base.participants, (&layout, &mut ports));
         let neurons = launch.map(prepare).transpose()?;
 
         // Genesis is set last, so that the steps above use none of the nodes' time to start.
         let wait = plan_genesis(genesis_in, &preflight, &spec, &base, screen);
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
-        write_files(&layout, &made, &text, scope, &launcher.programs)?;
+        write_files(&layout, &made, &text, &spec, &launcher.programs)?;
 
         screen.note(&describe_schedule(&base, wait.as_secs()));
         if neurons.is_some() {
-            describe_chain(scope, &base, screen);
+            describe_chain(&spec, &base, screen);
         }
         show_urls(&base, &made, screen);
         configure_prometheus(&layout, screen);
@@ -105,8 +103,8 @@ impl Run {
 
         let rules = base.hyperparameters.extensions;
         Ok(Self {
-            scenario: super::Scenario::prepare(&fleet, (&spec, &entrants), &base)?,
-            prize: entrants.prize.clone().and_then(|own| super::prize::Prize::start(own, &fleet)),
+            scenario: super::Scenario::prepare(&fleet, &spec, &base)?,
+            prize: spec.prize.clone().and_then(|own| super::prize::Prize::start(own, &fleet)),
             fleet,
             epochs,
             batch_size: base.task.batch_size,
@@ -116,16 +114,15 @@ impl Run {
             commands: JoinSet::new(),
             progress: ProgressReporter::new(is_external),
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
-            first_weights: is_external.then(|| first_weights(scope, &base)),
+            first_weights: is_external.then(|| first_weights(&spec, &base)),
             neurons,
-            reserved: reserved(&base, &entrants),
+            reserved: reserved(&base, &spec),
             first_done: None,
             began: (tokio::time::Instant::now(), units::now_ms()),
             load_state: LoadState::new(spec.load_of(epochs)),
             authorisation: (rules.least_stake > 0).then(GatewayAuthorisation::default),
-            contest: rules.leader_rule().map(|_| Contest::new(entrants.entries)),
+            contest: rules.leader_rule().map(|_| Contest::new(spec.entries)),
             assertions: spec.assertions,
-            work_assertions: entrants.work_assertions,
             has_offline_nodes: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
             offline_task: None,
             services,
@@ -152,12 +149,11 @@ fn configure(
 /// Starts the file's chain, if any, and adds its settings to `spec`.
 async fn start_chain(
     spec: &mut Spec,
-    parts: &Entrants,
     layout: &Layout,
     ganglion: &Path,
     screen: &mut Screen,
 ) -> Result<Option<Arc<Chain>>, UpError> {
-    let Some(own) = parts.chain else { return Ok(None) };
+    let Some(own) = spec.chain else { return Ok(None) };
     let chain = Box::pin(Chain::create(own, spec, layout, ganglion)).await?;
 
     screen.note(&format!(
@@ -193,11 +189,11 @@ fn plan_genesis(
 }
 
 /// Adds a node for each worker that an event starts, so that those are tried too.
-fn with_later_workers(Scope { spec, parts }: Scope<'_>) -> (Spec, TrackPlan) {
-    let mut tracks = parts.tracks.clone();
+fn with_later_workers(spec: &Spec) -> (Spec, TrackPlan) {
+    let mut tracks = spec.tracks.clone();
     let mut latest_track = tracks.nodes.clone();
     let mut all = spec.clone();
-    for event in &parts.events {
+    for event in &spec.events {
         if let Action::Track(track) = &event.action {
             let choice = Choice { track: track.clone(), line: event.line };
             for node in &event.nodes {
@@ -224,14 +220,14 @@ fn with_later_workers(Scope { spec, parts }: Scope<'_>) -> (Spec, TrackPlan) {
 /// there, only an account with the balance that it will stake.
 fn make_nodes(
     layout: &Layout,
-    Scope { spec, parts }: Scope<'_>,
+    spec: &Spec,
     ports: &mut Ports,
     base: &mut Manifest,
 ) -> Result<Vec<Made>, UpError> {
     let made = spec.nodes.iter().map(|node| setup::make_node(layout, node, ports));
     let mut made: Vec<Made> = made.collect::<Result<_, _>>()?;
 
-    for node in made.iter_mut().filter(|node| joins_late(&parts.events, &node.record.name)) {
+    for node in made.iter_mut().filter(|node| joins_late(&spec.events, &node.record.name)) {
         node.record.from_genesis = false;
         if let Some(entry) = node.participant.take().filter(|entry| !entry.stake.is_zero()) {
             // One more unit covers fees and the minimum balance.
@@ -243,12 +239,12 @@ fn make_nodes(
 
     for node in &made {
         if let Some(keys) = &node.participant {
-            parts.tracks.place(base, &node.record.name, keys.hotkey);
+            spec.tracks.place(base, &node.record.name, keys.hotkey);
         }
     }
 
     let of_nodes = made.iter().filter_map(|node| node.participant.clone());
-    base.participants = setup::arrange_by_uid(spec, parts, of_nodes)?;
+    base.participants = setup::arrange_by_uid(spec, of_nodes)?;
     Ok(made)
 }
 
@@ -264,8 +260,8 @@ fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {
 }
 
 /// Describes the chain that neurons see.
-fn describe_chain(Scope { spec, parts }: Scope<'_>, base: &Manifest, screen: &mut Screen) {
-    let tempo = parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
+fn describe_chain(spec: &Spec, base: &Manifest, screen: &mut Screen) {
+    let tempo = spec.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
     let block = units::show_ms((spec.epoch_ms / u64::from(tempo)).max(1));
     let burn = spec.external_burn_uid().map_or_else(
         || "no uid burns".into(),
@@ -279,7 +275,7 @@ fn describe_chain(Scope { spec, parts }: Scope<'_>, base: &Manifest, screen: &mu
         "the emission is {alpha:.3} alpha per block; subtensor's is 1 before a halving"
     ));
 
-    screen.note(if parts.neurons.is_strict {
+    screen.note(if spec.neurons.is_strict {
         "strict: the SDK is only redirected; unlike on subtensor, the weights' rate limit is 0 and \
          commit-reveal is off"
     } else {
@@ -288,15 +284,15 @@ fn describe_chain(Scope { spec, parts }: Scope<'_>, base: &Manifest, screen: &mu
 }
 
 /// Returns the tracker of the first external weights, from which `--epochs` counts.
-fn first_weights(Scope { spec, parts }: Scope<'_>, base: &Manifest) -> FirstWeights {
+fn first_weights(spec: &Spec, base: &Manifest) -> FirstWeights {
     let burn_uid = base.hyperparameters.extensions.burn_uid().map(|uid| uid.get());
-    let ignored_uid = burn_uid.filter(|uid| !parts.uids.burn_starts_count(*uid));
+    let ignored_uid = burn_uid.filter(|uid| !spec.uids.burn_starts_count(*uid));
     FirstWeights::new(spec.worker_startup_ms, base.epoch_ms).ignoring(ignored_uid)
 }
 
 /// Returns a node view for each reserved uid, so that assertions can measure it.
-fn reserved(base: &Manifest, parts: &Entrants) -> Vec<NodeView> {
-    let views = parts.uids.reserved.iter().filter_map(|entry| {
+fn reserved(base: &Manifest, spec: &Spec) -> Vec<NodeView> {
+    let views = spec.uids.reserved.iter().filter_map(|entry| {
         let keys = base.participants.get(entry.uid?)?;
         Some(NodeView::new(NodeRecord::new(&entry.as_node(), keys.hotkey, keys.coldkey)))
     });
@@ -388,7 +384,7 @@ fn write_files(
     layout: &Layout,
     made: &[Made],
     text: &str,
-    Scope { spec, parts }: Scope<'_>,
+    spec: &Spec,
     programs: &Programs,
 ) -> Result<(), UpError> {
     files::write_atomic(&layout.manifest(), text.as_bytes(), Access::Shared, true)?;
@@ -413,10 +409,10 @@ fn write_files(
         let record = NodeRecord { model, ..node.record.clone() };
 
         let mut settings = spec.node_settings();
-        if parts.hosts.contains(&record.name) {
+        if spec.hosts.contains(&record.name) {
             settings.push(("host_leader", "true".into()));
         }
-        if parts.offering.contains(&record.name) {
+        if spec.offering.contains(&record.name) {
             settings.push(("offer_leader", "true".into()));
         }
         if let Some(audit) = &audit {
@@ -425,7 +421,7 @@ fn write_files(
 
         let bootnodes = if record.from_genesis { &bootnodes } else { &founders };
         setup::write_node(layout, &record, bootnodes, text, &settings)?;
-        let track = if record.from_genesis { None } else { parts.tracks.name_of(&record.name) };
+        let track = if record.from_genesis { None } else { spec.tracks.name_of(&record.name) };
         ganglion_config::internal::intend_track(&layout.node(&record.name), track)?;
     }
     Ok(())

@@ -102,7 +102,7 @@ mod tests {
     fn failures(run: &Fixture, expected: &[u64]) -> String {
         let mut evidence = Evidence::of(&run.seen, 10, 8, true);
         let own = evidence.excuse(&run.work(), &expected.iter().copied().collect(), 8);
-        [own, evidence.failures()].concat().join("\n")
+        [own, evidence.failures(&Default::default(), &Default::default())].concat().join("\n")
     }
 
     #[test]

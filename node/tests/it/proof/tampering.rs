@@ -30,7 +30,7 @@ impl Forge {
 
     /// Changes the JSON.
     fn json(&mut self, name: &str, code: &'static str, change: impl FnOnce(&mut Value)) {
-        let mut value = ProofFile::to_value(&self.good);
+        let mut value = ProofFile::to_value(&self.good, None);
         change(&mut value);
         self.add(name, value.to_string(), code);
     }

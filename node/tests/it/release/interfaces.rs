@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 
-use ganglion::config::all_settings;
+use ganglion::config::SETTINGS;
 use ganglion::metrics::table::{self, Label, Metric, Values};
 use serde_json::{Value, json};
 
@@ -69,8 +69,7 @@ fn commands_keep_their_flags_variables_and_values() {
 
 #[test]
 fn settings_keep_their_names_and_variables() {
-    let today: Value =
-        all_settings().iter().map(|setting| (setting.field.key, setting.env)).collect();
+    let today: Value = SETTINGS.iter().map(|setting| (setting.field.key, setting.env)).collect();
     assert_deliberate(differences("settings", &NEWEST.recorded("settings.json"), &today));
 }
 
@@ -96,11 +95,43 @@ fn newly_required(release: &Value, today: &Value) -> Vec<String> {
         .collect()
 }
 
+/// Merges the members of each `allOf`, as a generated client does, and drops the schemas that only
+/// those named.
+fn flattened(mut document: Value) -> Value {
+    fn merge(schema: &Value, document: &Value, into: &mut Value) {
+        if let Some(target) = schema["$ref"].as_str() {
+            return merge(document.pointer(&target[1..]).unwrap(), document, into);
+        }
+        let members = schema["allOf"].as_array().into_iter().flatten();
+        members.for_each(|member| merge(member, document, into));
+        for (name, property) in schema["properties"].as_object().into_iter().flatten() {
+            into["properties"][name] = property.clone();
+        }
+        let required = schema["required"].as_array().into_iter().flatten().cloned();
+        into["required"].as_array_mut().unwrap().extend(required);
+    }
+
+    let original = document.clone();
+    for schema in document["components"]["schemas"].as_object_mut().unwrap().values_mut() {
+        if schema.get("allOf").is_some() {
+            let mut merged = json!({"type": "object", "properties": {}, "required": []});
+            merge(schema, &original, &mut merged);
+            *schema = merged;
+        }
+    }
+
+    let text = document.to_string();
+    let schemas = document["components"]["schemas"].as_object_mut().unwrap();
+    schemas.retain(|name, _| text.contains(&format!("\"#/components/schemas/{name}\"")));
+    document
+}
+
 #[test]
 fn routes_keep_their_schemas_and_require_no_new_field() {
     let files = Files::unpack(NEWEST);
     let today = start(&files, &[]).get("/v1/openapi.json").unwrap();
-    let recorded = NEWEST.recorded("openapi.json");
+    let today = flattened(today);
+    let recorded = flattened(NEWEST.recorded("openapi.json"));
     assert_deliberate(differences("openapi", &recorded, &today));
     assert_deliberate(newly_required(&recorded, &today));
 }

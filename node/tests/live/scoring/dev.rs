@@ -11,7 +11,7 @@ use ganglion_worker::Program;
 
 use super::answers::Random;
 use super::settings::{self, MINERS};
-use super::subnet::{Delivery, Scorer, Subnet};
+use super::subnet::{Scorer, Subnet};
 use crate::support::world;
 
 const MINER: &str = include_str!("miner.sh");
@@ -65,8 +65,7 @@ impl Case {
 
     fn in_a_subnet(&self) -> Results {
         let script = |_, _, miner| self.answers.get(&miner).cloned();
-        let mut subnet =
-            Subnet::start(self.manifest.clone(), self.scorer, &script, Delivery::Whole);
+        let mut subnet = Subnet::start(self.manifest.clone(), self.scorer, &script);
         subnet.set_weights(r#"{"weights":null}"#);
         let scores = subnet.run_epoch().remove(0).scores.unwrap_or_default();
         // The weights of that round are revealed in the next epoch.

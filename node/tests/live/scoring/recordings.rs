@@ -10,7 +10,7 @@ use ganglion_subnet::MinerScore;
 use ganglion_types::internal::Rules;
 use ganglion_types::marking::Lines;
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{Body, Canonical as _, Digest, ExtensionOp, Item, Manifest, Operation, Sheet};
+use ganglion_types::{Body, Canonical as _, Digest, Item, Manifest, Operation, Sheet};
 use serde_json::{Value, json};
 
 use super::answers::{Random, TASKS, fingerprint};
@@ -18,7 +18,7 @@ use super::settings::{
     self, ALL_RULES, MINERS, competition, leader_rule, marking, plain_weights, round_format_1,
     shared_answers, tracks,
 };
-use super::subnet::{Delivery, Observed, Scorer, Subnet};
+use super::subnet::{Observed, Scorer, Subnet};
 use crate::support::world;
 
 const VALIDATORS: u8 = 3;
@@ -83,11 +83,11 @@ impl Mode {
         Some(answers)
     }
 
-    fn record(self, rules: Rules, delivery: Delivery) -> String {
+    fn record(self, rules: Rules) -> String {
         let manifest = self.manifest(rules);
         let is_competition = manifest.hyperparameters.extensions.competition.is_some();
         let script = |epoch, validator, miner| self.answers(rules, epoch, validator, miner);
-        let mut subnet = Subnet::start(manifest, self.scorer, &script, delivery);
+        let mut subnet = Subnet::start(manifest, self.scorer, &script);
 
         let mut text = format!("# rules {rules:?}\n");
         for epoch in 1..=self.epochs {
@@ -108,7 +108,7 @@ impl Mode {
 
     fn check(self) {
         let runs = ALL_RULES.into_iter().filter(|rules| *rules >= self.since);
-        let actual: String = runs.map(|rules| self.record(rules, Delivery::Whole)).collect();
+        let actual: String = runs.map(|rules| self.record(rules)).collect();
 
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/scoring");
         let path = dir.join(format!("{}.txt", self.name));
@@ -120,9 +120,6 @@ impl Mode {
             assert_eq!(actual, recorded, "line {} of {}", number + 1, path.display());
         }
         assert_eq!(actual.lines().count(), recorded.lines().count());
-
-        let adapted = self.record(Rules::V5, Delivery::Released);
-        assert!(recorded.ends_with(&adapted), "the released inputs give:\n{adapted}");
     }
 }
 
@@ -133,8 +130,8 @@ fn submit_entry(subnet: &mut Subnet<'_>, miner: u8) {
     let work = PowChallenge::for_submission(state.subnet(), &hotkey, 0, &commitment, 1);
     let difficulty = 2 * state.submission_difficulty().unwrap();
     let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap();
-    let entry = ExtensionOp::Submit { commitment, size: 1, pow_nonce };
-    subnet.submit(miner, Operation::Extension(entry));
+    let entry = Operation::Submit { commitment, size: 1, pow_nonce };
+    subnet.submit(miner, entry);
 }
 
 /// What `weigh` returns: new weights, the last ones again, none at all, or an invalid result.

@@ -10,15 +10,16 @@ use std::sync::mpsc::Receiver;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Driver, DriverMessage};
+use ganglion::driver::{Arrived, Driver, DriverMessage};
 use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::Workers;
+use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
+use ganglion_subnet::internal::scoring::RoundResult;
 use ganglion_subnet::{
-    AnswerToken, AskId, Behaviour, Channel, Config, Effect, GossipToken, Input, InputExtension,
-    Job, MinerScore, Now, Participant, Recovered, Report, Response, Schedule, Ticket, Timer,
+    AnswerToken, AskId, Behaviour, Channel, Config, Effect, GossipToken, Input, Job, MinerScore,
+    Now, Participant, Recovered, Report, Response, Schedule, Ticket, Timer,
 };
 use ganglion_types::{
     BatchOutputs, Body, Canonical as _, Epoch, Hotkey, Item, ItemId, Manifest, Operation,
@@ -29,6 +30,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 
 use super::answers::{first_word, payload};
+use crate::support::jobs::is_remark;
 use crate::support::world;
 
 pub(super) const SCORER: &str = include_str!("scorer.sh");
@@ -57,15 +59,6 @@ impl Scorer {
     }
 }
 
-/// How a scoring job's result reaches the participant.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum Delivery {
-    /// As one input, like in a node.
-    Whole,
-    /// As the released inputs, like in a program that embeds the jobs.
-    Released,
-}
-
 /// What one validator made of one epoch.
 #[derive(Debug, Default)]
 pub(super) struct Observed {
@@ -81,7 +74,7 @@ struct Validator {
     participant: Participant,
     timers: BTreeMap<Timer, u64>,
     jobs: mpsc::Sender<Job>,
-    results: Receiver<DriverMessage>,
+    results: Receiver<Arrived>,
     view: View,
     dir: PathBuf,
 }
@@ -104,13 +97,7 @@ pub(super) struct Subnet<'a> {
 }
 
 impl Validator {
-    async fn start(
-        manifest: &Arc<Manifest>,
-        uid: u8,
-        scorer: Scorer,
-        delivery: Delivery,
-        dir: PathBuf,
-    ) -> Self {
+    async fn start(manifest: &Arc<Manifest>, uid: u8, scorer: Scorer, dir: PathBuf) -> Self {
         fs::create_dir(&dir).unwrap();
         let state = State::genesis(Arc::clone(manifest)).unwrap();
         let config = Config {
@@ -133,20 +120,20 @@ impl Validator {
 
         let worker = Worker::Command(scorer.command(&dir));
         let role = Some(Role::Validator);
-        let workers = Workers::new(&worker, manifest, role, Path::new(""), &dir).unwrap();
+        let workers = Workers::start(
+            &worker,
+            manifest,
+            Setup::at_genesis(manifest, role),
+            Path::new(""),
+            &dir,
+        )
+        .unwrap();
         let view = View::new(world::hotkey(uid), state);
         let (driver, results) = Driver::channel();
         let (jobs, queue) = mpsc::channel(8);
         let blobs = Blobs::spooled_in(&dir);
         let shared = view.clone();
-        match delivery {
-            Delivery::Whole => {
-                tokio::spawn(jobs::run_in_node(queue, workers, driver, network, blobs, shared))
-            }
-            Delivery::Released => {
-                tokio::spawn(jobs::run(queue, workers, driver, network, blobs, shared))
-            }
-        };
+        tokio::spawn(jobs::run(queue, workers, driver, network, blobs, shared));
         Self { participant, timers: BTreeMap::new(), jobs, results, view, dir }
     }
 
@@ -164,12 +151,9 @@ impl Validator {
         self.jobs.blocking_send(job).unwrap();
         let mut inputs = Vec::new();
         loop {
-            let message = self.results.recv_timeout(WATCHDOG).unwrap();
+            let message = self.results.recv_timeout(WATCHDOG).unwrap().message;
             let DriverMessage::Input(input) = message else { panic!("{message:?}") };
-            let is_last = match &input {
-                Input::Extension(input) => matches!(input, InputExtension::RoundScored { .. }),
-                input => !matches!(input, Input::ServiceFactors { .. }),
-            };
+            let is_last = !is_remark(&input);
             inputs.push(input);
             if is_last {
                 return inputs;
@@ -179,12 +163,7 @@ impl Validator {
 }
 
 impl<'a> Subnet<'a> {
-    pub(super) fn start(
-        manifest: Manifest,
-        scorer: Scorer,
-        script: Script<'a>,
-        delivery: Delivery,
-    ) -> Self {
+    pub(super) fn start(manifest: Manifest, scorer: Scorer, script: Script<'a>) -> Self {
         let manifest = Arc::new(manifest);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -198,7 +177,7 @@ impl<'a> Subnet<'a> {
         let mut inputs = VecDeque::new();
         for at in 0..count {
             let own = dir.path().join(at.to_string());
-            let validator = Validator::start(&manifest, at as u8, scorer, delivery, own);
+            let validator = Validator::start(&manifest, at as u8, scorer, own);
             validators.push(runtime.block_on(validator));
             inputs.push_front((at, Input::Started));
             let peers = (0..count).filter(|peer| *peer != at);
@@ -382,7 +361,7 @@ impl<'a> Subnet<'a> {
             }
             Job::Score { job, responses, .. } if is_competition => {
                 let scores = responses.iter().filter_map(|entry| self.evaluate(at, entry));
-                vec![Input::Scored { job, scores: scores.collect() }]
+                vec![RoundResult::from_scores(&scores.collect::<Vec<_>>()).into_input(job)]
             }
             job => self.validators[at].run(job),
         };

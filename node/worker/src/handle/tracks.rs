@@ -11,12 +11,11 @@
 use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};
 
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::WorkerHandle;
-use crate::protocol::{Hello, Role};
+use crate::protocol::Role;
 use crate::spec::WorkerSpec;
 
 /// What one process is told about its track.
@@ -30,23 +29,6 @@ pub struct TrackSetup {
     pub has_own_dir: bool,
 }
 
-/// The parameters of `hello`, with the fields that the released [`Hello`] lacks.
-#[derive(Debug, Serialize, Deserialize)]
-pub struct TrackHello {
-    /// The other fields.
-    #[serde(flatten)]
-    pub hello: Hello,
-    /// The track that the process serves.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub track: Option<String>,
-    /// For a validator: whether that is the subnet's oldest track, which continues its former task.
-    #[serde(default, rename = "first_track", skip_serializing_if = "std::ops::Not::not")]
-    pub is_first: bool,
-    /// For a validator: the path of its test set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub data: Option<std::path::PathBuf>,
-}
-
 /// Takes one track's input out of a published task. Without a track, the task is the input.
 #[must_use]
 pub fn track_input(task: Vec<u8>, track: Option<&str>) -> Option<Vec<u8>> {
@@ -55,7 +37,6 @@ pub fn track_input(task: Vec<u8>, track: Option<&str>) -> Option<Vec<u8>> {
     Some(inputs.get(track)?.get().into())
 }
 
-#[doc(hidden)]
 impl WorkerHandle {
     /// Returns the role in which the worker runs.
     pub fn role(&self) -> Role {

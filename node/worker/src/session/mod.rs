@@ -18,7 +18,7 @@ use crate::child::{Child, PipeEvent};
 use crate::error::WorkerError;
 use crate::handle::WorkerState;
 use crate::health::HealthChecks;
-use crate::internal::{NO_ANSWER, TestData, TrackHello};
+use crate::internal::{NO_ANSWER, TestData};
 use crate::launch::{Launch, Program, Standby};
 use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
@@ -222,6 +222,11 @@ impl Session {
                 .map_err(|error| format!("its directory cannot be created: {error}"))?;
         }
 
+        let is_first = role == Role::Validator && track.name.is_some() && !track.has_own_dir;
+        if role != Role::Validator {
+            self.data = None;
+        }
+        let data = self.data.as_ref().map(|data| data.links.as_ref().unwrap_or(&data.path).clone());
         let hello = Hello {
             protocol: PROTOCOL,
             role,
@@ -237,13 +242,10 @@ impl Session {
             max_input_bytes: Some(spec.payloads.input),
             max_output_bytes: Some(spec.payloads.output),
             max_line_bytes: Some(spec.payloads.line()),
+            track: track.name,
+            is_first,
+            data,
         };
-        let is_first = role == Role::Validator && track.name.is_some() && !track.has_own_dir;
-        if role != Role::Validator {
-            self.data = None;
-        }
-        let data = self.data.as_ref().map(|data| data.links.as_ref().unwrap_or(&data.path).clone());
-        let hello = TrackHello { hello, track: track.name, is_first, data };
         let result = self.exchange(Request::Hello(hello)).await?;
         let info = self.on_hello(&result)?;
         link.isolation().startup = started.elapsed();

@@ -155,7 +155,8 @@ async fn a_short_external_timeout_does_not_kill_a_healthy_worker() {
     spec.limits.hung = Duration::from_millis(100);
     let worker = WorkerHandle::spawn(spec);
     worker.ready(WATCHDOG).await.expect("starts");
-    let call = worker.forward_outside(br#""slow""#.to_vec(), None, Duration::from_millis(100));
+    let call =
+        worker.forward_streamed(br#""slow""#.to_vec(), None, Duration::from_millis(100), None);
     assert_matches!(call.await, Err(WorkerError::Timeout { .. }));
     assert_eq!(external_call(worker.clone(), None, "fine").await, Ok(()));
     assert_eq!(worker.last_outside_offence(), None);

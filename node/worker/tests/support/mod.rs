@@ -56,7 +56,10 @@ pub(crate) async fn external_call(
     input: &str,
 ) -> Result<(), WorkerError> {
     let caller = Caller { hotkey: format!("{uid:?}"), uid, stake: 0, permit: false };
-    worker.forward_outside(json!(input).to_string().into(), Some(caller), WATCHDOG).await.map(drop)
+    worker
+        .forward_streamed(json!(input).to_string().into(), Some(caller), WATCHDOG, None)
+        .await
+        .map(drop)
 }
 
 pub(crate) async fn wait_for_line(worker: &WorkerHandle, line: &str) {

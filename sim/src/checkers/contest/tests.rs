@@ -1,9 +1,7 @@
 //! Tests that each checker accepts the epochs of a real ledger and rejects altered ones.
 
 use ganglion_types::proto;
-use ganglion_types::{
-    Canonical as _, Competition, ExtensionOp, Extensions, Operation, PayoutRules,
-};
+use ganglion_types::{Canonical as _, Competition, Extensions, Operation, PayoutRules};
 
 use super::step::{LOST, ON_TRIAL, QUEUED, Step, View};
 use super::violations;
@@ -25,16 +23,18 @@ fn steps(is_competition: bool) -> Vec<Step> {
     competition.work = 1;
     competition.fetch_epochs = 1;
     competition.trials = 2;
-    let mut extensions = Extensions::default();
-    extensions.payout = Some(payout);
-    extensions.records_per_uid = 1;
-    extensions.competition = is_competition.then_some(competition);
+    let extensions = Extensions {
+        payout: Some(payout),
+        records_per_uid: 1,
+        competition: is_competition.then_some(competition),
+        ..Extensions::default()
+    };
     let mut subnet = Subnet::new(3, extensions).unwrap();
-    let record = ExtensionOp::SetRecord { name: "name".into(), value: vec![1] };
+    let record = Operation::SetRecord { name: "name".into(), value: vec![1] };
     let step = |epoch| {
         match epoch {
             1 if is_competition => (0..3).for_each(|at| subnet.submit(miner(at), at as u8)),
-            2 => subnet.operate(miner(0), Operation::Extension(record.clone())),
+            2 => subnet.operate(miner(0), record.clone()),
             16 => subnet.operate(miner(0), Operation::Deregister),
             _ => {}
         }

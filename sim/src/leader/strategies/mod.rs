@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_consensus::internal::{TrackState, longest_trial, track_results, winning_submission};
 use ganglion_consensus::ledger::{State, SubmissionStatus};
 use ganglion_types::internal::{Rules, Track};
-use ganglion_types::{Competition, ExtensionOp, Extensions, Operation, PayoutRules, Uid};
+use ganglion_types::{Competition, Extensions, Operation, PayoutRules, Uid};
 
 use self::entries::{Entry, Tasks};
 use self::prizes::Prizes;
@@ -74,10 +74,12 @@ impl Run {
         competition.time_limit_ms /= tracks as u64;
         competition.fetch_epochs = 1;
         competition.trials = random.between(1, 3) as u16;
-        let mut extensions = Extensions::default();
-        extensions.rules = rules;
-        extensions.payout = Some(payout);
-        extensions.competition = Some(competition);
+        let extensions = Extensions {
+            rules,
+            payout: Some(payout),
+            competition: Some(competition),
+            ..Extensions::default()
+        };
         let count = [1, 2, 4][random.index(3)];
         let mut entries = vec![Entry::honest(500_000); tracks];
         entries.extend((0..TRICKSTERS * tracks).map(|_| Entry::trickster(&mut random)));
@@ -194,7 +196,7 @@ impl Run {
                 self.subnet.operate(*other, Operation::Deregister);
             } else if self.tracks > 1 && self.random.permille(300) {
                 let track = ["large", "small"][self.random.index(2)].into();
-                self.subnet.operate(*other, Operation::Extension(ExtensionOp::SetTrack { track }));
+                self.subnet.operate(*other, Operation::SetTrack { track });
             } else {
                 self.submit(*other);
             }

@@ -54,7 +54,7 @@ impl MarkingRound {
         let seed = seed::task_seed(&head, element);
         // The seed is published during the round, so the sample is drawn from the secret element.
         let sample = Sample::new(&head, element);
-        inject!(RuleBug::SampleMisdrawn, sample = Sample::new(&head, &seed));
+        inject!(Bug::SampleMisdrawn, sample = Sample::new(&head, &seed));
 
         let selections = ctx.state().tasks_to_mark(uid, &sample);
         let targets = selections.into_iter().filter_map(|selection| {

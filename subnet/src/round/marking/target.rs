@@ -79,7 +79,7 @@ impl Target {
         }
         let Some((_, sent)) = &self.batch else { return };
         let matches_batch = inputs.iter().map(Payload::digest).eq(sent.iter().copied());
-        inject!(RuleBug::FalseSeedMarked, matches_batch = true);
+        inject!(Bug::FalseSeedMarked, matches_batch = true);
         self.stage = if inputs.is_empty() {
             Stage::NotDrawn
         } else if matches_batch {

@@ -58,9 +58,9 @@ impl Scores {
     /// Returns whether the miners that answered have at least half of the sum of all averages, or
     /// the previous eight calls returned false.
     ///
-    /// Releases up to 0.4.0 counted a round only then. The node no longer does, because that lets
-    /// miners keep their pay by staying away.
-    pub fn counts(&mut self, answered: impl Iterator<Item = Hotkey>) -> bool {
+    /// Only an injected bug counts a round by this rule, which lets miners keep their pay by staying
+    /// away.
+    pub(crate) fn counts(&mut self, answered: impl Iterator<Item = Hotkey>) -> bool {
         let held = answered.map(|hotkey| self.effective(&hotkey)).fold(0, u64::saturating_add);
         let all = self.averages.keys().map(|hotkey| self.effective(hotkey));
         let all = all.fold(0, u64::saturating_add);
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counts_keeps_its_released_behaviour() {
+    fn half_of_the_averages_or_a_ninth_round_counts() {
         let [large, small] = [1, 2].map(|byte| Hotkey::new([byte; 32]));
         let mut scores = Scores::default();
         scores.fold(large, 500_000, 1_000_000);

@@ -84,7 +84,7 @@ impl Scores {
 
     /// Whether a track's averages are too old, or its miners silent for too long, to give weight.
     pub(crate) fn is_track_expired(&self, state: &State, track: TrackId) -> bool {
-        inject!(RuleBug::TrackNeverExpires, return false);
+        inject!(Bug::TrackNeverExpires, return false);
         let cutoff = state.hyperparameters().activity_cutoff;
         let rounds = self.tracks.get(&track);
         rounds.is_some_and(|rounds| rounds.is_silent() || age(state, rounds.scored) > cutoff)
@@ -92,7 +92,7 @@ impl Scores {
 
     /// Deletes the averages of the miners that have switched tracks after `self.epoch`.
     pub(super) fn forget_switched(&mut self, state: &State) {
-        inject!(RuleBug::TrackSwitchKeepsAverage, return);
+        inject!(Bug::TrackSwitchKeepsAverage, return);
         if !tracks(state).is_empty() {
             let known = self.epoch;
             self.retain(|miner| {

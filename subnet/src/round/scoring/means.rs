@@ -130,7 +130,7 @@ pub fn submission_mean(scores: impl ExactSizeIterator<Item = Option<i64>>) -> i6
     total.checked_div(tasks).unwrap_or(0)
 }
 
-/// Limits a score to the range from 0 to 1. Only a host that uses the released inputs can exceed it.
+/// Limits a score to the range from 0 to 1. Only a result built from bare scores can exceed it.
 fn in_range(score: i64) -> i64 {
     score.clamp(0, MILLION.into())
 }

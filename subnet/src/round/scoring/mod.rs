@@ -19,7 +19,6 @@
 
 mod means;
 mod outcome;
-mod released;
 mod result;
 mod tally;
 #[cfg(test)]
@@ -31,9 +30,7 @@ use ganglion_types::{Hyperparameters, TaskSpec};
 
 pub use self::means::{EqualAnswers, MeanScore, submission_mean};
 pub use self::outcome::{AnswerOutcome, Reply};
-pub(crate) use self::released::PartialResult;
-pub use self::released::{ScoreRows, Unmeasured};
-pub use self::result::{RoundResult, Weighing};
+pub use self::result::{RoundResult, ScoreRows, Weighing};
 pub use self::tally::Tally;
 
 /// The settings of a subnet that affect how replies become scores.

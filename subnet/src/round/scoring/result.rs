@@ -6,7 +6,10 @@ use ganglion_types::Hotkey;
 use ganglion_types::extensions::MILLION;
 
 use super::{AnswerOutcome, ScoringRules};
-use crate::input::{Input, InputExtension, JobId};
+use crate::input::{Input, JobId};
+
+/// Each miner's scores by task, in millionths; `None` where an answer has no score.
+pub type ScoreRows = Vec<(Hotkey, Vec<Option<i64>>)>;
 
 /// The result of a scorer's method `weigh`, with which it sets the weights itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +40,26 @@ impl RoundResult {
     /// Returns the input that gives this result of `job` to the participant.
     #[must_use]
     pub fn into_input(self, job: JobId) -> Input {
-        Input::Extension(InputExtension::RoundScored { job, result: Box::new(self) })
+        Input::Scored { job, result: Box::new(self) }
+    }
+
+    /// Builds a result from bare scores, which do not say why an answer has none.
+    #[must_use]
+    pub fn from_scores(scores: &[(Hotkey, Vec<Option<i64>>)]) -> Self {
+        let outcome =
+            |score: &Option<i64>| score.map_or(AnswerOutcome::NoScore, AnswerOutcome::Scored);
+        let mut result = Self::default();
+        for (miner, row) in scores {
+            result.insert(*miner, row.iter().map(outcome).collect());
+        }
+        result
+    }
+
+    /// The bare scores.
+    #[must_use]
+    pub fn scores(&self) -> ScoreRows {
+        let scores = |outcomes: &[AnswerOutcome]| outcomes.iter().map(|it| it.score()).collect();
+        self.miners().map(|(miner, outcomes)| (miner, scores(outcomes))).collect()
     }
 
     /// Sets the outcomes of a miner's answers.

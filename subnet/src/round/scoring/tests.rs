@@ -4,7 +4,7 @@ use super::AnswerOutcome::{
     Barred, Disqualified, Missing, NoScore, Scored, ScorerError, Skipped, Unmeasured,
 };
 use super::*;
-use crate::input::{Input, InputExtension, JobId, Response};
+use crate::input::Response;
 use crate::round::triage::{Bar, BatchResult, Fault, Status};
 
 const PLAIN: ScoringRules =
@@ -124,29 +124,6 @@ fn with_marking_a_missing_answer_counts_as_zero_as_it_does_in_the_ledger() {
         let result = tally(rules, &[response(0, " ")], &[FULL]).result(&BatchResult::for_all(1));
         assert_eq!(result.outcomes(&hotkey(0)).unwrap(), [Missing { score: Some(score) }]);
     }
-}
-
-#[test]
-fn the_released_inputs_carry_a_whole_result() {
-    let tally = tally(MARKING, &[response(0, "ab")], &[FULL]);
-    let mut result =
-        tally.result(&BatchResult { unfinished: [1].into(), ..BatchResult::for_all(1) });
-    result.apply_service_factors(MARKING, &[(hotkey(0), 500_000)]);
-    result.weighing = Some(Weighing::Renewed);
-
-    let inputs = <[Input; 4]>::try_from(result.clone().into_released_inputs(JobId(1))).unwrap();
-    let [
-        Input::Extension(InputExtension::Weighed { values: None, .. }),
-        Input::Extension(InputExtension::Unmeasured { tasks: unmeasured, .. }),
-        Input::ServiceFactors { factors: service_factors, .. },
-        Input::Scored { scores, .. },
-    ] = inputs
-    else {
-        panic!("{inputs:?}")
-    };
-    let restored = PartialResult { unmeasured, service_factors }.complete(&scores);
-    assert_eq!(restored.outcomes(&hotkey(0)), result.outcomes(&hotkey(0)));
-    assert_eq!(restored.service_factors, result.service_factors);
 }
 
 #[test]

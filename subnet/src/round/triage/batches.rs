@@ -28,7 +28,7 @@ impl Triage {
             self.end_round(id, clock);
         }
 
-        inject!(RuleBug::CrashForgotten, {
+        inject!(Bug::CrashForgotten, {
             self.records = super::Records::default();
             self.search = None;
         });
@@ -115,7 +115,7 @@ impl Triage {
         if let Some(search) = Search::after_errors(plan, &self.records, clock)
             && (!search.is_severe || self.restart_backoff.allows(clock.epoch))
         {
-            inject!(RuleBug::ErrorsNeverRestart, return);
+            inject!(Bug::ErrorsNeverRestart, return);
             let weights_due_at = plan.weights_due_at();
             self.reserved_until = (weights_due_at > clock.now).then_some(weights_due_at);
             self.process.needs_restart = true;

@@ -181,7 +181,7 @@ impl Scheduler {
         };
         let round = self.round.insert(continued.unwrap_or(new));
         round.scores.retain(|key, _| self.records.contains_key(key));
-        inject!(RuleBug::OldScoreMeetsNewTasks, round.drawn = epoch);
+        inject!(Bug::OldScoreMeetsNewTasks, round.drawn = epoch);
         round.drawn
     }
 
@@ -280,7 +280,7 @@ impl Scheduler {
             Incident::ScorerStopped => false,
         };
         inject!(
-            RuleBug::StalledTurnExcused,
+            Bug::StalledTurnExcused,
             repeats = if incident == Incident::ScorerStopped {
                 let probation = self.current.probation;
                 self.record(uid).excuse(Excuse::Void, probation)

@@ -260,6 +260,7 @@ impl Host for TestHost {
             }
             Report::Phase { phase, .. } => self.phase = Some(phase),
             Report::Odd(note) => self.odd.push(note),
+            Report::Lagged | Report::AnswersDropped(_) => self.odd.push(format!("{report:?}")),
             Report::Scored { miners, .. } => {
                 self.scored.push(miners.iter().map(|miner| (miner.hotkey, miner.score)).collect());
             }
@@ -274,7 +275,7 @@ impl Host for TestHost {
                     *self.rejected.entry(rejection).or_default() += 1;
                 }
             }
-            Report::Voting { active, .. } => self.signing = active,
+            Report::Signing { active, .. } => self.signing = active,
             Report::Said(step) => *self.signed_steps.entry(step.name()).or_default() += 1,
             Report::Heard { step, rejected: None } => {
                 *self.received_steps.entry(step.name()).or_default() += 1;

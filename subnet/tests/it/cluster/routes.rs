@@ -1,7 +1,7 @@
 //! The network layer's part in routing for lean miners.
 
 use ganglion_subnet::internal::{Routes, is_lean, lacks_votes};
-use ganglion_subnet::{Channel, Input, InputExtension};
+use ganglion_subnet::{Channel, Input};
 use ganglion_types::{AgreementMessage, Canonical as _, limits};
 
 use super::{Cluster, Event};
@@ -45,7 +45,7 @@ impl Cluster {
         self.announced = now;
         for at in serving.clone() {
             let routes = Routes { is_carrier: self.carrier == Some(at), ..routes.clone() };
-            let input = Input::Extension(InputExtension::Routes(routes));
+            let input = Input::Routes(routes);
             self.push(5, Event::Input(at, self.nodes[at].incarnation, input));
         }
     }

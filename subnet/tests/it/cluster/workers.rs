@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_subnet::{Input, InputExtension, Job, JobId, Response};
+use ganglion_subnet::internal::scoring::{RoundResult, Weighing};
+use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::bundle::BundleIndexer;
-use ganglion_types::{Digest, Payload};
+use ganglion_types::{Digest, Hotkey, Payload};
 
 use super::{Cluster, Event};
 
@@ -34,13 +35,19 @@ pub(crate) struct Workers {
     pub(crate) unscored: BTreeSet<(usize, usize)>,
     /// Validators whose worker ignores their own seed.
     pub(crate) forging: BTreeSet<usize>,
-    /// The input that every scorer sends before its scores, if the scorers implement `weigh`.
-    pub(crate) weigh: Option<fn(JobId) -> InputExtension>,
+    /// What `weigh` returns in every scorer, if the scorers implement it.
+    pub(crate) weigh: Option<Weighing>,
     /// Answers that the validators were asked to score: to their own tasks, and to others'.
     pub(crate) scored: (usize, usize),
 }
 
 impl Workers {
+    fn scored_and_weighed(&self, job: JobId, scores: &[(Hotkey, Vec<Option<i64>>)]) -> Input {
+        let mut result = RoundResult::from_scores(scores);
+        result.weighing.clone_from(&self.weigh);
+        result.into_input(job)
+    }
+
     fn pack(&mut self, digits: Vec<u8>, bundled: bool) -> Vec<Payload> {
         if !bundled {
             return digits.into_iter().map(|digit| Payload::Inline(vec![digit])).collect();
@@ -94,10 +101,6 @@ fn score(response: &Response, rights: &[u8]) -> Vec<Option<i64>> {
 impl Cluster {
     pub(super) fn work(&mut self, at: usize, job: Job) {
         let bundled = self.manifest.task.uses_bundles();
-        if let (Job::Score { job, .. }, Some(weigh)) = (&job, self.workers.weigh) {
-            let weighed = Input::Extension(weigh(*job));
-            self.push(40, Event::Input(at, self.nodes[at].incarnation, weighed));
-        }
         let (after, input) = match job {
             Job::MakeTasks { job, .. } if self.workers.without_tasks.contains(&at) => {
                 (30, Input::TasksMade { job, inputs: Vec::new() })
@@ -106,7 +109,7 @@ impl Cluster {
                 (100, Input::Forwarded { job, outputs: vec![Payload::EMPTY; inputs.len()] })
             }
             Job::Score { job, .. } if self.workers.without_scores.contains(&at) => {
-                (50, Input::Scored { job, scores: Vec::new() })
+                (50, self.workers.scored_and_weighed(job, &[]))
             }
             Job::MakeTasks { job, seed, count, .. } => {
                 let seed = if self.workers.forging.contains(&at) { Digest::ZERO } else { seed };
@@ -145,7 +148,7 @@ impl Cluster {
                 let rights = &self.nodes[at].made[&made];
                 let scores =
                     responses.iter().map(|response| (response.hotkey, score(response, rights)));
-                (50, Input::Scored { job, scores: scores.collect() })
+                (50, RoundResult::from_scores(&scores.collect::<Vec<_>>()).into_input(job))
             }
             Job::Score { job, made, mut responses, deadline_ms } => {
                 responses.retain(|miner| !self.workers.unscored.contains(&(miner.uid.index(), at)));
@@ -155,7 +158,7 @@ impl Cluster {
                 let scores =
                     responses.iter().map(|response| (response.hotkey, score(response, &rights)));
                 let after = if self.workers.scores_late { deadline_ms + 1 } else { 50 };
-                (after, Input::Scored { job, scores: scores.collect() })
+                (after, self.workers.scored_and_weighed(job, &scores.collect::<Vec<_>>()))
             }
             Job::Feedback(_) => return,
         };

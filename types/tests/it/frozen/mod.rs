@@ -13,13 +13,13 @@ use ganglion_types::op::{PowChallenge, consent_hash};
 use ganglion_types::parameters::Change;
 use ganglion_types::weights::{CommitScope, commitment, salt, score_leaf, score_root};
 use ganglion_types::{
-    AgreementMessage, BatchOutputs, Body, Canonical, Certificate, Coldkey, Cut, CutId, Digest,
-    Epoch, EpochBundle, Evidence, ExternalMember, ExternalRegistry, GenesisParticipant, Hotkey,
-    Hyperparameters, InclusionList, Item, ItemId, Kind, ListBody, Manifest, Operation, OutputBatch,
-    OutputCommit, Payload, PeerRecord, Phases, PolkaCertificate, Proposal, Rao, Receipt,
-    RegistryOp, RegistrySource, Role, Round, RoundCertificate, Signature, SubnetId, TaskBatch,
-    TaskSpec, Uid, Vote, VoteType, WeightCommit, WeightReveal, Weights, limits, merkle, seed, sign,
-    task,
+    AgreementMessage, BatchOutputs, Body, Canonical, Certificate, Coldkey, Cut, CutId, DecodeError,
+    Digest, Epoch, EpochBundle, Evidence, ExternalMember, ExternalRegistry, GenesisParticipant,
+    Hotkey, Hyperparameters, InclusionList, Item, ItemId, Kind, ListBody, Manifest, Operation,
+    OutputBatch, OutputCommit, Payload, PeerRecord, Phases, PolkaCertificate, Proposal, Rao,
+    Receipt, RegistryOp, RegistrySource, Role, Round, RoundCertificate, Signature, SubnetId,
+    TaskBatch, TaskSpec, Uid, Vote, VoteType, WeightCommit, WeightReveal, Weights, limits, merkle,
+    proto, seed, sign, task,
 };
 
 use crate::vectors::{self, Line};
@@ -286,6 +286,29 @@ fn line<T: Canonical + PartialEq + Debug>(name: &str, value: &T, digest: Option<
 fn item_line(name: &str, item: &Item) -> Line {
     assert!(item.verify(), "{name} does not verify");
     line(name, item, Some(Digest::new(*item.id().as_bytes())))
+}
+
+/// An operation of the optional rules, which encodes as the `ExtensionOp` that it is nested in.
+#[derive(Debug, PartialEq)]
+struct Nested(Operation);
+
+impl Canonical for Nested {
+    type Proto = proto::ExtensionOp;
+
+    fn to_proto(&self) -> proto::ExtensionOp {
+        let operation = self.0.clone();
+        let op = RegistryOp { signer: [0; 32], nonce: 0, valid_until: EPOCH, operation };
+        match op.to_proto().op {
+            Some(proto::registry_op::Op::Extension(nested)) => nested,
+            other => panic!("{other:?} is not nested"),
+        }
+    }
+
+    fn from_proto(nested: proto::ExtensionOp) -> Result<Self, DecodeError> {
+        let op = Some(proto::registry_op::Op::Extension(nested));
+        let op = proto::RegistryOp { signer: vec![0; 32], op, ..Default::default() };
+        RegistryOp::from_proto(op).map(|op| Self(op.operation))
+    }
 }
 
 fn lines() -> Vec<Line> {

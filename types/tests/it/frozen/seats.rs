@@ -2,9 +2,9 @@
 
 use ganglion_types::extensions::{CommitteeRules, RewardRules};
 use ganglion_types::internal::Rules;
-use ganglion_types::{Digest, ExtensionOp, Operation};
+use ganglion_types::{Digest, Operation};
 
-use super::{hotkey, line, manifest};
+use super::{Nested, hotkey, line, manifest};
 use crate::vectors::Line;
 
 pub(super) fn lines() -> Vec<Line> {
@@ -21,12 +21,16 @@ pub(super) fn lines() -> Vec<Line> {
     let approve = Box::new(Operation::Approve { revision: 3 });
     vec![
         line("manifest/seats", &manifest, Some(id)),
-        line("extension/heartbeat", &ExtensionOp::Heartbeat, None),
-        line("extension/admit", &ExtensionOp::Admit { hotkey: hotkey(2) }, None),
-        line("extension/restake", &ExtensionOp::Restake { hotkey: hotkey(2), on: true }, None),
+        line("extension/heartbeat", &Nested(Operation::Heartbeat), None),
+        line("extension/admit", &Nested(Operation::Admit { hotkey: hotkey(2) }), None),
+        line(
+            "extension/restake",
+            &Nested(Operation::Restake { hotkey: hotkey(2), on: true }),
+            None,
+        ),
         line("manifest/rules", &second, Some(Digest::new(*second.subnet_id().as_bytes()))),
-        line("extension/withdraw", &ExtensionOp::Withdraw { revision: 3 }, None),
-        line("extension/by_hotkey", &ExtensionOp::ByHotkey(approve), None),
+        line("extension/withdraw", &Nested(Operation::Withdraw { revision: 3 }), None),
+        line("extension/by_hotkey", &Nested(Operation::ByHotkey(approve)), None),
         line("manifest/rules3", &third, Some(Digest::new(*third.subnet_id().as_bytes()))),
     ]
 }

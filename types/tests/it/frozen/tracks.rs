@@ -1,7 +1,9 @@
 //! The encodings of rules 4, written out from the schema.
 
 use ganglion_types::internal::{Track, TrackFlags, TrackId, Tracks};
-use ganglion_types::{Canonical as _, Epoch, ExtensionOp};
+use ganglion_types::{Canonical as _, Epoch, Operation};
+
+use super::Nested;
 
 fn table(tracks: &[(&str, u32)]) -> Tracks {
     let track =
@@ -12,21 +14,22 @@ fn table(tracks: &[(&str, u32)]) -> Tracks {
 #[test]
 fn operations_on_tracks_keep_their_bytes() {
     let tracks = table(&[("a", 0), ("b", 1_000_000)]);
-    let revise = ExtensionOp::ReviseTracks { effective: Epoch::new(7), tracks };
+    let revise = Operation::ReviseTracks { effective: Epoch::new(7), tracks };
     for (op, bytes) in [
-        (ExtensionOp::SetTrack { track: "b".into() }, &b"\x4a\x03\x0a\x01b"[..]),
+        (Operation::SetTrack { track: "b".into() }, &b"\x4a\x03\x0a\x01b"[..]),
         (revise, b"\x52\x12\x08\x07\x12\x0e\x0a\x03\x0a\x01a\x0a\x07\x0a\x01b\x10\xc0\x84\x3d"),
     ] {
+        let op = Nested(op);
         assert_eq!(op.to_bytes(), bytes);
-        assert_eq!(ExtensionOp::from_bytes(bytes, 99), Ok(op));
+        assert_eq!(Nested::from_bytes(bytes, 99), Ok(op));
     }
 }
 
 #[test]
 fn a_vote_to_revoke_keeps_its_bytes() {
-    let op = ExtensionOp::Revoke { revision: 3 };
+    let op = Nested(Operation::Revoke { revision: 3 });
     assert_eq!(op.to_bytes(), b"\x5a\x02\x08\x03");
-    assert_eq!(ExtensionOp::from_bytes(&op.to_bytes(), 99), Ok(op));
+    assert_eq!(Nested::from_bytes(&op.to_bytes(), 99), Ok(op));
 }
 
 #[test]

@@ -5,20 +5,18 @@ use std::collections::BTreeSet;
 use ganglion_types::internal::{Declaration, Rules, Track, Tracks};
 use ganglion_types::manifest::CarriedRow;
 use ganglion_types::package::PARAM;
-use ganglion_types::{
-    Canonical as _, Change, Digest, ExtensionOp, Operation, ParamValue, TaskParams,
-};
+use ganglion_types::{Canonical as _, Change, Digest, Operation, ParamValue, TaskParams};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 
 use super::*;
 use crate::ledger::fixture::model;
-use crate::ledger::receipt::ExtensionRefusal;
+use crate::ledger::receipt::Refusal;
 use crate::ledger::revocation::{RETURN_DELAY, last_upgrade};
 use crate::ledger::tracks::tracks;
 
 const OWNER: u16 = 3;
-const TOO_LATE: Outcome = Outcome::Failed(Failure::Extension(ExtensionRefusal::NotRevocable));
+const TOO_LATE: Outcome = Outcome::Failed(Failure::Extension(Refusal::NotRevocable));
 
 /// A subnet whose members have 40, 30 and 30 at stake, with a delay of 10 epochs. Its state is
 /// read from its rows after every epoch, as after a restart.
@@ -49,7 +47,7 @@ impl Net {
     }
 
     fn vote(&self, signer: u16, revision: u64) -> Item {
-        self.item(signer, Operation::Extension(ExtensionOp::Revoke { revision }))
+        self.item(signer, Operation::Revoke { revision })
     }
 
     fn close(&mut self, items: &[Item]) -> Vec<Outcome> {
@@ -227,10 +225,10 @@ fn table(name: &str, share: u32) -> Tracks {
 
 fn revise_task(params: Option<&str>, tracks: Tracks) -> Operation {
     let effective = Epoch::GENESIS;
-    Operation::Extension(match params.map(model) {
-        Some(params) => ExtensionOp::ReviseTask { effective, params, tracks },
-        None => ExtensionOp::ReviseTracks { effective, tracks },
-    })
+    match params.map(model) {
+        Some(params) => Operation::ReviseTask { effective, params, tracks },
+        None => Operation::ReviseTracks { effective, tracks },
+    }
 }
 
 impl Net {
@@ -296,11 +294,11 @@ fn code_is_dropped_with_tracks_that_an_earlier_revision_has_outdated() {
     let mut net = Net::with_tracks(Rules::V5, Some("first"));
     let effective = Epoch::new(20);
     let retired = table("good", 100);
-    let tracks = ExtensionOp::ReviseTracks { effective, tracks: retired.clone() };
-    net.decide(Operation::Extension(tracks));
+    let tracks = Operation::ReviseTracks { effective, tracks: retired.clone() };
+    net.decide(tracks);
     let both =
-        ExtensionOp::ReviseTask { effective, params: model("second"), tracks: table("new", 50) };
-    net.decide(Operation::Extension(both));
+        Operation::ReviseTask { effective, params: model("second"), tracks: table("new", 50) };
+    net.decide(both);
     assert_eq!((net.open(20), net.open_tracks(20)), (model("first"), retired));
 }
 
@@ -309,8 +307,8 @@ fn code_is_dropped_with_tracks_that_parameters_of_the_same_epoch_forbid() {
     let mut net = Net::new(Rules::V5);
     let effective = Epoch::new(20);
     let both =
-        ExtensionOp::ReviseTask { effective, params: model("second"), tracks: table("new", 50) };
-    net.decide(Operation::Extension(both));
+        Operation::ReviseTask { effective, params: model("second"), tracks: table("new", 50) };
+    net.decide(both);
     let limit = Change { parameter: Declaration::known("max_weights_limit").number, value: 60_000 };
     net.decide(Operation::Revise { effective, changes: vec![limit] });
 
@@ -322,11 +320,11 @@ fn code_is_dropped_with_tracks_that_parameters_of_the_same_epoch_forbid() {
 fn code_is_kept_with_tracks_that_follow_those_of_the_same_epoch() {
     let mut net = Net::with_tracks(Rules::V5, Some("first"));
     let effective = Epoch::new(20);
-    let shares = ExtensionOp::ReviseTracks { effective, tracks: table("good", 70) };
-    net.decide(Operation::Extension(shares));
+    let shares = Operation::ReviseTracks { effective, tracks: table("good", 70) };
+    net.decide(shares);
     let both =
-        ExtensionOp::ReviseTask { effective, params: model("second"), tracks: table("new", 60) };
-    net.decide(Operation::Extension(both));
+        Operation::ReviseTask { effective, params: model("second"), tracks: table("new", 60) };
+    net.decide(both);
     assert_eq!((net.open(20), net.open_tracks(20)), (model("second"), table("new", 60)));
 }
 
@@ -344,8 +342,8 @@ fn an_owners_package_does_not_remove_approved_tracks() {
         net.item(OWNER, Operation::ReviseTaskParams { effective, params: with_package(2) })
     ]);
     let both =
-        ExtensionOp::ReviseTask { effective, params: with_package(1), tracks: table("good", 20) };
-    net.decide(Operation::Extension(both));
+        Operation::ReviseTask { effective, params: with_package(1), tracks: table("good", 20) };
+    net.decide(both);
     assert_eq!((net.open(15), net.open_tracks(15)), (with_package(2), table("good", 20)));
 }
 
@@ -354,10 +352,10 @@ fn raising_the_rules_does_not_erase_a_decided_return() {
     let mut net = Net::with_tracks(Rules::V4, Some("first"));
     net.propose("second");
     let effective = Epoch::new(14);
-    let tracks = ExtensionOp::ReviseTracks { effective, tracks: table("new", 50) };
+    let tracks = Operation::ReviseTracks { effective, tracks: table("new", 50) };
     let changes = vec![Change { parameter: Declaration::known("rules").number, value: 5 }];
     let raise = net.item(2, Operation::Revise { effective, changes });
-    net.close(&[net.item(0, Operation::Extension(tracks))]);
+    net.close(&[net.item(0, tracks)]);
     net.close(&[raise, net.item(1, Operation::Approve { revision: 2 })]);
     net.close(&[net.item(0, Operation::Approve { revision: 3 })]);
 

@@ -1,11 +1,9 @@
-//! Describes the fields that the optional tables had in release 0.2.0. The lengths of these arrays are
-//! part of the API, so later parameters appear only in [`ganglion_types::Parameter::ALL`].
+//! Describes the fields of the optional tables that no parameter declares.
 
 use ganglion_base::document::Field;
 
-use crate::manifest::declared::{first, named};
-
-pub(crate) const SHARES: Field = Field {
+/// The list that stands for the four shares of `[payout]`.
+pub const SHARES: Field = Field {
     key: "shares",
     unit: "list of decimals",
     bounds: "1 to 4 shares, not rising, at most 1 in all",
@@ -14,7 +12,8 @@ pub(crate) const SHARES: Field = Field {
     origin: "",
 };
 
-pub(super) const EXTERNAL: Field = Field {
+/// The only field of `[weights]`.
+pub const EXTERNAL: Field = Field {
     key: "external",
     unit: "true or false",
     bounds: "true or false",
@@ -22,30 +21,3 @@ pub(super) const EXTERNAL: Field = Field {
     about: "Whether validators' own programs set the weights, in place of rounds. Cannot be revised.",
     origin: "",
 };
-
-/// Fields of `[payout]`, all optional.
-pub const PAYOUT: [Field; 8] = {
-    let [burn, leader, margin, hold, floor, decay] = first("payout");
-    [burn, named("payout.burn_uid"), leader, margin, hold, floor, decay, SHARES]
-};
-
-/// Fields of `[records]`, all optional.
-pub const RECORDS: [Field; 1] = first("records");
-
-/// Fields of `[competition]`, all optional.
-pub const COMPETITION: [Field; 8] = first("competition");
-
-/// A field of `[marking]`.
-pub const EXCUSE_UNANSWERED: Field = named("marking.excuse_unanswered");
-
-/// The name and the fields of each table.
-pub const TABLES: [(&str, &[Field]); 8] = [
-    ("payout", &PAYOUT),
-    ("records", &RECORDS),
-    ("competition", &COMPETITION),
-    ("weights", &[EXTERNAL]),
-    ("links", &first::<1>("links")),
-    ("committee", &first::<3>("committee")),
-    ("rewards", &first::<2>("rewards")),
-    ("serving", &first::<1>("serving")),
-];

@@ -62,7 +62,16 @@ fn read_rules(notes: &mut Notes, root: &mut Section<'_>) -> Option<Rules> {
 
 /// Returns the optional tables other than `[marking]`, in the order of the file.
 fn table_names() -> Vec<&'static str> {
-    let mut names = fields::TABLES.map(|(name, _)| name).to_vec();
+    let mut names = vec![
+        "payout",
+        "records",
+        "competition",
+        "weights",
+        "links",
+        "committee",
+        "rewards",
+        "serving",
+    ];
     for parameter in DECLARATIONS.iter().filter(|parameter| parameter.is_in_optional_table()) {
         if parameter.table != "marking" && !names.contains(&parameter.table) {
             names.push(parameter.table);

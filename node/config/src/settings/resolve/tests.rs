@@ -49,7 +49,7 @@ fn defaults_apply_if_nothing_is_set() {
     assert_eq!(config.api, "127.0.0.1:7880".parse().unwrap());
     assert_eq!((config.max_connections, config.metrics_uids), (128, 256));
     assert_eq!((config.worker, config.log_format), (Worker::Auto, LogFormat::Pretty));
-    assert_eq!(config.shown.len(), all_settings().len());
+    assert_eq!(config.shown.len(), SETTINGS.len());
     assert!(config.shown.iter().all(|shown| shown.source == Source::Default));
 }
 
@@ -317,8 +317,7 @@ fn a_rendered_file_reads_back_and_sets_only_what_was_given() {
     let spelled = Case::new(&uncommented).resolve().unwrap();
     let spelled =
         spelled.shown().iter().filter(|setting| setting.source != Source::Default).count();
-    let with_default =
-        all_settings().iter().filter(|setting| !setting.field.default.is_empty()).count();
+    let with_default = SETTINGS.iter().filter(|setting| !setting.field.default.is_empty()).count();
     assert_eq!(spelled, with_default);
 }
 

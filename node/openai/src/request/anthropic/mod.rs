@@ -131,7 +131,6 @@ struct NamedSchema {
 
 /// A Messages request translated into a chat request.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Translation {
     /// The request body for [`Route::Chat`](crate::Route::Chat), not yet validated as such.
     pub chat: Vec<u8>,

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::sync::{MutexGuard, PoisonError};
 
 use ganglion_consensus::internal::TrackState;
+use ganglion_subnet::Input;
 use ganglion_subnet::internal::evaluations_expire;
-use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::internal::TrackId;
 use ganglion_worker::{Launch, WorkerError, WorkerState};
 
@@ -17,7 +17,7 @@ impl JobContext {
     /// States that this epoch has no evaluation for a reason that a submission may have caused.
     pub(super) fn excuse_epoch(&self) {
         if evaluations_expire(&self.state) {
-            self.driver.input(Input::Extension(InputExtension::RoundExcused));
+            self.driver.input(Input::RoundExcused);
         }
     }
 

@@ -25,7 +25,7 @@ use ganglion_subnet::internal::triage::{
     Action, Bar, Batch, BatchResult, Call, Clock, Damage, DrawOutcome, Entrant, Fault, Outcome,
     Triage,
 };
-use ganglion_subnet::{InputExtension, Schedule};
+use ganglion_subnet::{Input, Schedule};
 use ganglion_types::internal::TrackId;
 use ganglion_types::marking::AUTHORS;
 use ganglion_worker::internal::Assessed;
@@ -97,13 +97,13 @@ impl JobContext {
     }
 
     /// Returns the excuse for the round that begins now, if a miner may be to blame for its loss.
-    pub(in crate::jobs) fn excuse(&self) -> Option<InputExtension> {
+    pub(in crate::jobs) fn excuse(&self) -> Option<Input> {
         let excused = self.scoring.iter().filter(|(_, queue)| queue.is_excused());
         let tracks: Vec<_> = excused.map(|(track, _)| *track).collect();
         if tracks.len() == self.scoring.len() {
-            return Some(InputExtension::RoundExcused);
+            return Some(Input::RoundExcused);
         }
-        (!tracks.is_empty()).then_some(InputExtension::TracksExcused { tracks })
+        (!tracks.is_empty()).then_some(Input::TracksExcused(tracks))
     }
 }
 

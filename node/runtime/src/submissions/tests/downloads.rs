@@ -40,8 +40,7 @@ impl Node {
     async fn site(&self) -> Site {
         let Shared { view, network, .. } = &*self.submissions.0;
         let store = Arc::new(self.submissions.clone());
-        let mut settings = Explorer::default();
-        settings.download_rate = 1 << 30;
+        let settings = Explorer { download_rate: 1 << 30, ..Explorer::default() };
         Site::start(view, network, settings, |server| server.with_submissions(store)).await
     }
 }

@@ -52,11 +52,7 @@ impl Subnet {
         let mut table = tracks(&self.state).clone();
         change(&mut table.0);
         let effective = self.state.next_epoch().next().next();
-        self.operate(
-            101,
-            0,
-            Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks: table.clone() }),
-        );
+        self.operate(101, 0, Operation::ReviseTracks { effective, tracks: table.clone() });
         let revision = *self.state.revisions().keys().next().unwrap();
         self.operate(102, 0, Operation::Approve { revision });
         self.close_until(|state| *tracks(state) == table);
@@ -224,7 +220,7 @@ fn retiring_a_track_releases_its_winner_and_nothing_else() {
         [&other, &winner, &challenger].map(|row| Privacy::of(&subnet.state, row).is_private);
     assert_eq!(private, [true, false, true]);
 
-    subnet.operate(5, 1, Operation::Extension(ExtensionOp::SetTrack { track: "a".into() }));
+    subnet.operate(5, 1, Operation::SetTrack { track: "a".into() });
     subnet.record(5, Digest::new([9; 32]), 2_048);
     assert!(!Privacy::of(&subnet.state, &winner).is_private);
 }

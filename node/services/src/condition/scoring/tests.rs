@@ -4,7 +4,7 @@ use ganglion_api::condition::MissingValidator;
 use ganglion_types::internal::{TrackFlags, TrackId};
 use ganglion_types::weights::score_root;
 use ganglion_types::{
-    Competition, Digest, ExtensionOp, Manifest, Operation, PayoutRules, RegistryOp, WeightReveal,
+    Competition, Digest, Manifest, Operation, PayoutRules, RegistryOp, WeightReveal,
 };
 
 use super::by_track::TrackScorers;
@@ -137,7 +137,7 @@ fn submission(state: &State, miner: u8) -> Item {
         signer: *hotkey(miner).as_bytes(),
         nonce: 0,
         valid_until: state.next_epoch(),
-        operation: Operation::Extension(ExtensionOp::Submit { commitment, size: 1, pow_nonce: 0 }),
+        operation: Operation::Submit { commitment, size: 1, pow_nonce: 0 },
     };
     Item::sign(*state.subnet(), Body::RegistryOp(op), &key(miner))
 }

@@ -1,7 +1,7 @@
 //! Metrics for the gateway, a miner's calls and a validator's probes.
 
 use ganglion_gateway::metrics::{
-    ALL_PROBE_RESULTS, AUDIT_RESULTS, MINER_RESULTS, REASONS, RESULTS, ROUTES, SOURCES,
+    AUDIT_RESULTS, MINER_RESULTS, PROBE_RESULTS, REASONS, RESULTS, ROUTES, SOURCES,
 };
 
 use super::{Section, Unit, counter, gauge, histogram, words};
@@ -58,7 +58,7 @@ pub(super) const CALLS: Section = Section {
             Unit::Of("probes"),
             "This validator's probes, by gateway and outcome; skipped and excused ones count against no miner",
         )
-        .by(&[words("source", &SOURCES), words("result", &ALL_PROBE_RESULTS)]),
+        .by(&[words("source", &SOURCES), words("result", &PROBE_RESULTS)]),
         counter(
             "ganglion_audited_calls_total",
             CALL,

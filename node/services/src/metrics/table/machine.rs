@@ -149,6 +149,7 @@ pub(super) const STORE: Section = Section {
                     "local",
                     "anchors",
                     "worker",
+                    "prizes",
                     "log",
                     "forks",
                     "settings",

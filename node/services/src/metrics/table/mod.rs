@@ -149,7 +149,7 @@ pub struct Section {
 }
 
 /// All sections, in page order.
-pub const SECTIONS: [&Section; 17] = [
+pub const SECTIONS: &[&Section] = &[
     &subnet::EPOCHS,
     &subnet::AGREEMENT,
     &subnet::REWARDS,
@@ -171,7 +171,7 @@ pub const SECTIONS: [&Section; 17] = [
 
 /// Returns every metric.
 pub fn all() -> impl Iterator<Item = &'static Metric> {
-    SECTIONS.into_iter().flat_map(|section| section.metrics)
+    SECTIONS.iter().flat_map(|section| section.metrics)
 }
 
 /// Returns the allowlist of libp2p's own metrics. Others are not exported.

@@ -119,9 +119,11 @@ impl Subnet {
         };
         let commit = close(&state, (1..=4).map(weights).collect());
 
-        let mut scoring = Scoring::default();
-        scoring.total_rao = Amount(4);
-        scoring.scoring_rao = Amount(if self.do_others_score { 4 } else { 1 });
+        let scoring = Scoring {
+            total_rao: Amount(4),
+            scoring_rao: Amount(if self.do_others_score { 4 } else { 1 }),
+            ..Scoring::default()
+        };
         self.view.set_condition(Condition { scoring: Some(scoring), ..Condition::default() });
         self.view.update(|now| {
             let result = Arc::new(commit.result);

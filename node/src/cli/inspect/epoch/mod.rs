@@ -11,9 +11,9 @@ use comfy_table::{Cell, Color};
 use super::{marking, payout};
 use crate::api::Explanation;
 use crate::api::about::NodeInfo;
-use crate::api::competition::{EpochListEntry, EpochReport, PayoutOutcome};
+use crate::api::competition::PayoutOutcome;
 use crate::api::history::EpochCut;
-use crate::api::types::{Amount, EpochSummary, Status};
+use crate::api::types::{Amount, EpochDetail, EpochSummary, Status};
 use crate::audit::ASK_AN_ARCHIVE;
 use crate::cli::common::api::{
     ApiArgs, Rows, share, short, short_hash, short_units, units, with_hint,
@@ -111,7 +111,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
         return freshness.print_json(value);
     }
 
-    let epochs: Vec<EpochListEntry> = client.typed(output::escaped(value))?;
+    let epochs: Vec<EpochSummary> = client.typed(output::escaped(value))?;
     let mut rows = Rows::new(&[
         ">EPOCH",
         "CUT",
@@ -125,7 +125,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
         "",
     ]);
     for entry in &epochs {
-        let epoch = &entry.summary;
+        let epoch = &entry;
         let latency = epoch.latency_ms.map_or_else(String::new, |ms| format!("{ms} ms"));
         let missed = if epoch.missed { Cell::new("missed").fg(Color::Red) } else { Cell::new("") };
         rows.add([
@@ -142,7 +142,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
         ]);
     }
 
-    let last = epochs.iter().map(|entry| entry.summary.epoch).max();
+    let last = epochs.iter().map(|entry| entry.epoch).max();
     let oldest = args.from.or(last.map(|last| last.saturating_sub(args.limit - 1))).unwrap_or(0);
     // Nodes of release 0.1.0 lack this route, and keep every result.
     let first_stored = client.get::<NodeInfo>("/v1/node").map_or(1, |node| node.first_epoch);
@@ -154,7 +154,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
         );
     }
     let first = oldest.max(first_stored);
-    let listed = epochs.iter().filter(|entry| entry.summary.epoch >= first).count() as u64;
+    let listed = epochs.iter().filter(|entry| entry.epoch >= first).count() as u64;
     if last.is_some_and(|last| last >= first.saturating_add(listed)) {
         text.push_str(
             "Epochs without a result on this node are left out, such as those that snapshot sync \
@@ -192,7 +192,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         let explanation: Explanation = client.typed(output::escaped(value))?;
         return freshness.print(&explanation_text(&explanation));
     }
-    let report: EpochReport = client.typed(output::escaped(value))?;
+    let report: EpochDetail = client.typed(output::escaped(value))?;
     freshness.print(&detail_text(&report))
 }
 
@@ -246,8 +246,8 @@ pub(crate) fn wrapped(paragraph: &str) -> String {
     text
 }
 
-fn detail_text(report: &EpochReport) -> String {
-    let detail = &report.detail;
+fn detail_text(report: &EpochDetail) -> String {
+    let detail = &report;
     let head = &detail.summary;
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
@@ -265,7 +265,7 @@ fn detail_text(report: &EpochReport) -> String {
     let missed = if head.missed { ", MISSED: too late" } else { "" };
     line("decided", format!("in voting round {}{latency}{missed}", head.round));
     let signed = units(head.signed_rao);
-    let when = if report.gaps.signed_stake_is_todays { " today" } else { "" };
+    let when = if report.summary.gaps.signed_stake_is_todays { " today" } else { "" };
     line("certificate", format!("{} signers with {signed} units of stake{when}", head.signers));
 
     let kinds: Vec<String> =
@@ -278,8 +278,8 @@ fn detail_text(report: &EpochReport) -> String {
         kinds.join(", ")
     };
     line("items", format!("{kinds}; named by {} lists", head.lists));
-    line("paid out", format!("{} units", units(paid_out(head, &report.payout))));
-    for (name, value) in payout::lines(&report.payout, &report.tracks) {
+    line("paid out", format!("{} units", units(paid_out(head, &report.summary.payout))));
+    for (name, value) in payout::lines(&report.summary.payout, &report.summary.tracks) {
         line(name, value);
     }
 
@@ -297,9 +297,9 @@ fn detail_text(report: &EpochReport) -> String {
     text
 }
 
-fn rewards_text(report: &EpochReport) -> String {
-    let results = &report.detail.rows;
-    let standings = report.payout.standings;
+fn rewards_text(report: &EpochDetail) -> String {
+    let results = &report.rows;
+    let standings = report.summary.payout.standings;
     let marked: Vec<_> =
         results.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
     let has_factors = !marked.is_empty();
@@ -314,7 +314,9 @@ fn rewards_text(report: &EpochReport) -> String {
         cells.extend(shares.map(share).map(Cell::new));
         cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
         cells.push(Cell::new(short_units(row.paid_rao)));
-        cells.extend(standings.map(|all| payout::standing_cell(all, &report.tracks, row.uid)));
+        cells.extend(
+            standings.map(|all| payout::standing_cell(all, &report.summary.tracks, row.uid)),
+        );
         rows.add(cells);
     }
     [rows.render(), marking::measures(&marked), marking::notes(&marked)].concat()

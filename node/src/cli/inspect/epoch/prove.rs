@@ -195,7 +195,7 @@ fn from_directory(
                 None => error.into(),
             }
         })?;
-        return Ok(ProofFile::to_value_with(&proof, HeaderProof::build(reader, epoch)?.as_ref()));
+        return Ok(ProofFile::to_value(&proof, HeaderProof::build(reader, epoch)?.as_ref()));
     }
 
     let at = match at.unwrap_or_default() {

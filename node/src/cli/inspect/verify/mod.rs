@@ -24,7 +24,7 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::manifest;
-use crate::proof::{FILE_BYTES_MAX, ProofFile, Refusal, check_with_header};
+use crate::proof::{FILE_BYTES_MAX, ProofFile, Refusal, check};
 
 /// Properties that a proof cannot establish, listed in every report.
 const NOT_CHECKED: [&str; 4] = [
@@ -120,7 +120,7 @@ fn forward(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verified, Refusa
         Some(checkpoint) => checkpoint,
         None => ProofFile::parse(bytes)?.checkpoint,
     };
-    let (proof, proven, header) = check_with_header(bytes, checkpoint)?;
+    let (proof, proven, header) = check(bytes, checkpoint)?;
     let mut report = report(&proof, &proven, checkpoint);
     if let Some(header) = header {
         report["header"] = json!(PayoutOutcome::from(header));

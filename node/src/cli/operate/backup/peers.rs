@@ -86,11 +86,11 @@ pub(crate) fn answering(subnet: SubnetId, addresses: &[String]) -> Result<Vec<St
     let settings = p2p::Config {
         bootnodes: addresses.iter().take(p2p::limits::BOOTNODES_MAX).cloned().collect(),
         discover: false,
+        is_listed: false,
         ..p2p::Config::new(SigningKey::from_bytes(&secret), subnet)
     };
     crate::cli::operate::run::runtime()?.block_on(async {
-        let (network, _events) =
-            p2p::internal::start_unlisted(settings).await.map_err(NodeError::from)?;
+        let (network, _events) = p2p::start(settings).await.map_err(NodeError::from)?;
         // `agent` is set once a peer has identified this subnet.
         let identified = || -> BTreeMap<String, Vec<String>> {
             let peers = network.peers().into_iter().filter(|peer| peer.agent.is_some());

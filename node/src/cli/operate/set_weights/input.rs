@@ -24,9 +24,7 @@ fn invalid(message: impl Into<String>) -> Failure {
 }
 
 fn by_hotkey(weights: BTreeMap<String, Option<f64>>) -> SetWeights {
-    let mut request = SetWeights::default();
-    request.weights = Some(weights);
-    request
+    SetWeights { weights: Some(weights), ..SetWeights::default() }
 }
 
 pub(super) fn parse_pairs(pairs: &[String]) -> Result<SetWeights, Failure> {

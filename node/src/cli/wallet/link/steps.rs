@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_config::wallet::Sr25519Key;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
-use ganglion_types::{Epoch, ExtensionOp, Hotkey, Operation, RegistryOp, Role, Signature};
+use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp, Role, Signature};
 
 use crate::api::types::{OpCheck, Status};
 use crate::cli::exit::Failure;
@@ -167,7 +167,7 @@ impl<'a> Linker<'a> {
     }
 
     fn operation(&self, link: LinkOp, valid_until: Epoch) -> RegistryOp {
-        let operation = Operation::Extension(ExtensionOp::Link(link));
+        let operation = Operation::Link(link);
         RegistryOp { signer: *self.key.as_bytes(), nonce: 0, valid_until, operation }
     }
 }

@@ -89,7 +89,7 @@ impl Fixture {
 
     pub(crate) fn report(&mut self, name: &str, round: RoundReport) {
         self.poll(name, round.epoch, round.epoch * 10, |reply| {
-            reply.rounds = Some(Rounds { problem: None, rounds: vec![round] });
+            reply.rounds = Some(Rounds { rounds: vec![round], ..Rounds::default() });
         });
     }
 
@@ -114,10 +114,12 @@ impl Fixture {
             "assert = [{{ name = 'a', {fields} }}]\nnode = [{{ name = 'v1', role = 'validator' }},\n\
              {{ name = 'm2', role = 'miner', worker = 'digits-knn' }}]\n[chain]"
         );
-        let (spec, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
-        assert!(!crate::measure::judge(&self.seen, &spec.assertions, 10)[0].held);
-        let (outcome, failure) =
-            self.work().evaluate(&spec.assertions[0], &parts.work_assertions["a"], 10);
+        let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
+        let (outcome, failure) = self.work().evaluate(
+            &spec.assertions[0],
+            spec.assertions[0].metric.of_work().unwrap(),
+            10,
+        );
         failure.map_or_else(|| Ok(outcome.measured.unwrap()), Err)
     }
 

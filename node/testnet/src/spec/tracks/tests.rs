@@ -21,22 +21,22 @@ params.limits.n = 1
 share = 0.7
 ";
 
-fn load(text: &str) -> Result<(Manifest, Entrants), String> {
-    let parsed = Spec::parse_with_entrants("t", text, &Flags::default());
-    let (spec, parts) = parsed.map_err(|error| error.to_string())?;
+fn load(text: &str) -> Result<(Manifest, Spec), String> {
+    let parsed = Spec::parse("t", text, &Flags::default());
+    let spec = parsed.map_err(|error| error.to_string())?;
     let manifest = base_manifest(&spec).map_err(|error| error.to_string())?;
-    crate::events::check(&spec, &parts, &manifest, Some(8)).map_err(|error| error.to_string())?;
-    Ok((manifest, parts))
+    crate::events::check(&spec, &manifest, Some(8)).map_err(|error| error.to_string())?;
+    Ok((manifest, spec))
 }
 
 #[test]
 fn tracks_reach_the_manifest_in_the_order_of_the_file() {
-    let (manifest, parts) = load(FILE).unwrap();
+    let (manifest, spec) = load(FILE).unwrap();
     let tracks = manifest.extensions.tracks.tracks;
 
     assert_eq!(list_shares(&tracks), "The tracks are v1.5 (0.3), a (0.7).");
-    assert_eq!(tracks, parts.tracks.genesis);
-    assert!(parts.tracks.of("late").unwrap().params.0.contains_key("n"));
+    assert_eq!(tracks, spec.tracks.genesis);
+    assert!(spec.tracks.of("late").unwrap().params.0.contains_key("n"));
 }
 
 #[test]
@@ -72,10 +72,10 @@ fn a_competition_gets_time_for_the_trials_of_every_track() {
 fn a_scorer_is_tried_on_every_track_of_genesis() {
     let text =
         FILE.replace("node = [", "node = [{ name = 'v', role = 'validator', command = ['s'] },");
-    let (mut spec, mut parts) = Spec::parse_with_entrants("t", &text, &Flags::default()).unwrap();
-    parts.tracks.add_scorers(&mut spec.nodes);
+    let mut spec = Spec::parse("t", &text, &Flags::default()).unwrap();
+    spec.tracks.add_scorers(&mut spec.nodes);
 
     let scorers = spec.nodes.iter().filter(|node| node.role == Role::Validator);
-    let tracks: Vec<_> = scorers.map(|node| &parts.tracks.of(&node.name).unwrap().name).collect();
+    let tracks: Vec<_> = scorers.map(|node| &spec.tracks.of(&node.name).unwrap().name).collect();
     assert_eq!(tracks, ["v1.5", "a"]);
 }

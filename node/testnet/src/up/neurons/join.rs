@@ -12,15 +12,13 @@ use super::{UpError, link_wallet, missing_path};
 use crate::control::{ControlError, Line, Orderer};
 use crate::fleet::{AddedMiner, Fleet, failed, refused};
 use crate::ports::Ports;
-use crate::spec::placeholder::Scope;
 use crate::spec::processes::NodePlan;
-use crate::spec::{Entrants, Model, Spec};
+use crate::spec::{Model, Spec};
 
 /// The parts of the testnet's [`Preparation`] that later miners need too.
 #[derive(Debug)]
 pub(in crate::up) struct Joins {
     pub(super) spec: Spec,
-    pub(super) parts: Entrants,
     pub(super) project: PathBuf,
     pub(super) user_home: Option<PathBuf>,
     pub(super) values: BTreeMap<String, String>,
@@ -33,10 +31,6 @@ impl Joins {
         self.linked.lock().expect("the lock is not poisoned")
     }
 
-    const fn scope(&self) -> Scope<'_> {
-        Scope { spec: &self.spec, parts: &self.parts }
-    }
-
     /// Starts and registers a node, links a new wallet to it, and queues its neuron.
     pub(in crate::up) async fn add(
         &self,
@@ -46,7 +40,7 @@ impl Joins {
         name: Option<String>,
     ) -> Result<serde_json::Value, ControlError> {
         let plan = self.plan(&command)?;
-        let miner = fleet.join(client, name, Model::Command(command), None).await?;
+        let miner = fleet.join(client, name, Model::Command(command), None, None).await?;
         client.send_line(&Line::Note("linking its wallet".into())).await;
         let failure = |error: UpError| failed(error.to_string(), Some(error.hint()));
         let node = self.prepare(fleet, &miner, &plan).map_err(failure)?;
@@ -62,9 +56,9 @@ impl Joins {
             let hint = "Write it like `neuron` in the testnet file, with paths from its directory.";
             refused(format!("invalid neuron command: {reason}"), hint)
         };
-        let plan = self.parts.neurons.of_added(&self.spec, command).map_err(invalid)?;
+        let plan = self.spec.neurons.of_added(&self.spec, command).map_err(invalid)?;
         for process in &plan.processes {
-            let unknown = |word: &String| self.scope().unknown(word, process.at.is_some());
+            let unknown = |word: &String| self.spec.unknown(word, process.at.is_some());
             if let Some(key) = process.words.iter().find_map(unknown) {
                 return Err(invalid(format!("unknown placeholder {{{key}}}")));
             }
@@ -84,7 +78,7 @@ impl Joins {
         // Miners that join at the same time must not overwrite each other's aliases.
         let _guard = self.linked();
         let mut preparation = Preparation {
-            scope: self.scope(),
+            spec: &self.spec,
             layout: &fleet.layout,
             ports: &mut Ports::default(),
             project: &self.project,

@@ -36,9 +36,8 @@ use crate::observe::NodeView;
 use crate::ports::Ports;
 use crate::process;
 use crate::screen::Screen;
-use crate::spec::Role;
-use crate::spec::placeholder::Scope;
 use crate::spec::processes::{Kind, NodePlan};
+use crate::spec::{Role, Spec};
 
 const LAUNCHER: &str = "ganglion-bittensor";
 /// The timeout for linking a wallet is this many epochs plus [`LINK_TIME`].
@@ -56,12 +55,9 @@ pub(super) struct Launch {
 impl Launch {
     /// Locates the launcher and checks that the scripts exist. Returns `None` for a testnet without
     /// neurons.
-    pub(super) fn find(
-        Scope { spec, parts }: Scope<'_>,
-        ganglion: &Path,
-    ) -> Result<Option<Self>, UpError> {
+    pub(super) fn find(spec: &Spec, ganglion: &Path) -> Result<Option<Self>, UpError> {
         let neurons =
-            || spec.nodes.iter().filter_map(|node| Some((node, parts.neurons.of(spec, node)?)));
+            || spec.nodes.iter().filter_map(|node| Some((node, spec.neurons.of(spec, node)?)));
         if neurons().next().is_none() {
             return Ok(None);
         }
@@ -130,18 +126,17 @@ impl Neurons {
     /// Creates a wallet and a home directory, and allocates ports, for every node with neurons.
     pub(super) fn prepare(
         launch: Launch,
-        scope: Scope<'_>,
+        spec: &Spec,
         participants: &[GenesisParticipant],
         (layout, ports): (&Layout, &mut Ports),
     ) -> Result<Self, UpError> {
         let user_home = std::env::home_dir().filter(|home| home.is_absolute());
         let project = &launch.dir;
         let values = BTreeMap::new();
-        let mut preparation = Preparation { scope, layout, ports, project, user_home, values };
+        let mut preparation = Preparation { spec, layout, ports, project, user_home, values };
         let nodes = preparation.run(participants)?;
         let joins = Arc::new(Joins {
-            spec: scope.spec.clone(),
-            parts: scope.parts.clone(),
+            spec: spec.clone(),
             project: project.clone(),
             user_home: preparation.user_home,
             values: preparation.values,

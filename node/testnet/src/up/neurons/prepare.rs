@@ -16,11 +16,9 @@ use crate::layout::Layout;
 use crate::ports::Ports;
 use crate::process;
 use crate::setup::NodeRecord;
-use crate::spec::DEFAULT_TEMPO;
-use crate::spec::placeholder::{
-    NEURON_FIELDS, SERVICE_PORT, Scope, TESTNET, TESTNET_FIELDS, UID_FIELDS,
-};
+use crate::spec::placeholder::{NEURON_FIELDS, SERVICE_PORT, TESTNET, TESTNET_FIELDS, UID_FIELDS};
 use crate::spec::processes::{Env, NodePlan, ProcessSpec};
+use crate::spec::{DEFAULT_TEMPO, Spec};
 
 const KEY_FILE_BYTES_MAX: u64 = 4_096;
 const ALIASES_BYTES_MAX: u64 = 2 << 20;
@@ -44,7 +42,7 @@ const OPTIONS: [(&str, &str); 5] = [
 ];
 
 pub(super) struct Preparation<'a> {
-    pub(super) scope: Scope<'a>,
+    pub(super) spec: &'a Spec,
     pub(super) layout: &'a Layout,
     pub(super) ports: &'a mut Ports,
     /// The directory of the testnet file.
@@ -69,9 +67,9 @@ impl Preparation<'_> {
         &mut self,
         participants: &[GenesisParticipant],
     ) -> Result<Vec<NodeNeurons>, UpError> {
-        let Scope { spec, parts } = self.scope;
-        let netuid = parts.neurons.netuid;
-        let tempo = parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
+        let spec = self.spec;
+        let netuid = spec.neurons.netuid;
+        let tempo = spec.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
         let values = [netuid.unwrap_or(1).to_string(), tempo.to_string(), text(self.project)];
         self.define(TESTNET, TESTNET_FIELDS, values);
         for service in &spec.services {
@@ -84,10 +82,10 @@ impl Preparation<'_> {
         let keys = |uid: usize| {
             [participants[uid].hotkey.to_string(), participants[uid].coldkey.to_string()]
         };
-        for (node, uid) in spec.participants().zip(parts.uids.of_nodes(spec)) {
+        for (node, uid) in spec.participants().zip(spec.uids.of_nodes(spec)) {
             let name = &node.name;
             let [mut hotkey, mut coldkey] = keys(uid);
-            if let Some(plan) = parts.neurons.of(spec, node) {
+            if let Some(plan) = spec.neurons.of(spec, node) {
                 [hotkey, coldkey] =
                     self.wallet(name, &plan).map_err(creation_error("wallet", name))?;
                 aliases.insert(participants[uid].coldkey.to_string(), coldkey.clone());
@@ -96,7 +94,7 @@ impl Preparation<'_> {
             self.define(name, UID_FIELDS, [name.clone(), uid.to_string(), hotkey, coldkey]);
         }
 
-        for (entry, uid) in parts.uids.reserved.iter().filter_map(|entry| Some((entry, entry.uid?)))
+        for (entry, uid) in spec.uids.reserved.iter().filter_map(|entry| Some((entry, entry.uid?)))
         {
             let given =
                 [entry.hotkey.map(|key| key.to_string()), entry.coldkey.map(|key| key.to_string())];
@@ -140,7 +138,7 @@ impl Preparation<'_> {
     }
 
     fn node(&mut self, name: &str, home: Home, plan: &NodePlan) -> Result<NodeNeurons, UpError> {
-        let chain = &self.scope.parts.neurons;
+        let chain = &self.spec.neurons;
         let tempo = chain.tempo.unwrap_or(DEFAULT_TEMPO);
         let listen = self.expand("--listen=127.0.0.1:{node.endpoint_port}", name, true)?;
         let mut endpoint_options = vec![listen, format!("--tempo={tempo}")];
@@ -205,7 +203,7 @@ impl Preparation<'_> {
     }
 
     fn expand(&mut self, template: &str, node: &str, is_strict: bool) -> Result<String, UpError> {
-        self.scope.expand(template, (node, is_strict), |key| {
+        self.spec.expand(template, (node, is_strict), |key| {
             // Placeholders were validated, so an undefined key must be a `port.LABEL` that needs a
             // new port.
             if !self.values.contains_key(key) {
@@ -234,7 +232,7 @@ impl Preparation<'_> {
         process::append_to(&self.layout.process_log(node, &spec.name))
             .map_err(creation_error("log", node))?;
         let dir = self.project.join(self.expand(&spec.dir, node, true)?).components().collect();
-        let env = self.env(node, [&self.scope.parts.neurons.env, &plan.env, &spec.env])?;
+        let env = self.env(node, [&self.spec.neurons.env, &plan.env, &spec.env])?;
         Ok(Job { name: spec.name.clone(), kind: spec.kind, arguments, dir, env })
     }
 
@@ -255,7 +253,7 @@ impl Preparation<'_> {
             // Keep Bittensor's SDK from creating `.bittensor` in the overridden home.
             env.push(("READ_ONLY".into(), "1".into()));
         }
-        if self.scope.parts.neurons.is_strict {
+        if self.spec.neurons.is_strict {
             env.push(("GANGLION_STRICT".into(), "1".into()));
         }
         for (name, value) in VARIABLES.into_iter().chain(given) {

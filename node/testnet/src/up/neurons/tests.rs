@@ -8,7 +8,7 @@ use crate::observe::{Life, Observation};
 use crate::problems;
 use crate::screen::Show;
 use crate::setup;
-use crate::spec::{Entrants, Flags, Spec};
+use crate::spec::{Flags, Spec};
 
 const ALICE: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 const NODES: &str =
@@ -22,11 +22,11 @@ fn prepare(more: &str) -> (TempDir, Layout, Vec<NodeNeurons>) {
         fs::create_dir_all(user.join(dir)).unwrap();
     }
     let text = format!("{NODES}{more}");
-    let (spec, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
+    let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
     let keys = spec.participants().map(|_| setup::keyless_miner().unwrap());
-    let participants = setup::arrange_by_uid(&spec, &parts, keys).unwrap();
+    let participants = setup::arrange_by_uid(&spec, keys).unwrap();
     let mut preparation = Preparation {
-        scope: Scope { spec: &spec, parts: &parts },
+        spec: &spec,
         layout: &layout,
         ports: &mut Ports::default(),
         project: root.path(),
@@ -164,9 +164,7 @@ fn finds_the_first_executable_launcher() {
 fn resolves_scripts_relative_to_the_testnet_file() {
     let text = "[[node]]\nname = 'm'\nrole = 'miner'\nneuron = 'm.py'\n";
     let spec = Spec::parse("/no/t.toml", text, &Flags::default()).unwrap();
-    let error =
-        Launch::find(Scope { spec: &spec, parts: &Entrants::default() }, Path::new("/no/ganglion"))
-            .unwrap_err();
+    let error = Launch::find(&spec, Path::new("/no/ganglion")).unwrap_err();
     assert_eq!(error.to_string(), "cannot run the neuron of m: there is no file /no/m.py");
     assert_eq!(error.code(), Code::TESTNET_SCRIPT);
 }

@@ -4,7 +4,7 @@
 use std::process::Stdio;
 
 use futures::future::try_join_all;
-use ganglion_api::internal::{RevisionsReport, TracksReport};
+use ganglion_api::internal::TracksReport;
 use ganglion_api::types::{InForce, MetagraphRow, RevisionRow, Revisions};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::internal::intended_track;
@@ -177,8 +177,7 @@ impl Stage {
     /// Waits for the first epoch of an approved revision, and checks that its values apply.
     async fn in_force(&self, revision: &RevisionRow) -> Done<Moment> {
         let epoch = revision.effective;
-        let pending: RevisionsReport =
-            self.get(&self.best_node(&SENDERS)?, "/v1/revisions").await?;
+        let pending: Revisions = self.get(&self.best_node(&SENDERS)?, "/v1/revisions").await?;
         let tracks = pending.proposed_tracks.into_iter().find(|own| own.id == revision.id);
 
         let (node, now) = loop {

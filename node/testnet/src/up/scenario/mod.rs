@@ -25,7 +25,7 @@ use crate::events::{Action, Event, Phase, Until};
 use crate::fleet::Fleet;
 use crate::live::LiveFaults;
 use crate::screen::Screen;
-use crate::spec::{Entrants, Spec};
+use crate::spec::Spec;
 use crate::timeline::{Entry, Moment};
 
 /// How often [`Scenario::advance`] should be called.
@@ -78,22 +78,22 @@ impl Scenario {
     /// Returns `None` for a file without events. The nodes' directories must exist.
     pub(super) fn prepare(
         fleet: &Arc<Fleet>,
-        (spec, parts): (&Spec, &Entrants),
+        spec: &Spec,
         manifest: &Manifest,
     ) -> Result<Option<Self>, UpError> {
-        if parts.events.is_empty() {
+        if spec.events.is_empty() {
             return Ok(None);
         }
 
         let stage = Arc::new(Stage {
             fleet: Arc::clone(fleet),
-            events: parts.events.clone(),
-            workers: Workers::new(spec, parts),
+            events: spec.events.clone(),
+            workers: Workers::new(spec),
             clock: Mutex::new(Clock::new(Schedule::new(manifest.epoch_ms, &manifest.phases))),
             parameters: Mutex::new(Parameters::of(manifest)),
             faults: Mutex::default(),
         });
-        stage.prepare(&parts.hosts).map_err(|error| UpError::System {
+        stage.prepare(&spec.hosts).map_err(|error| UpError::System {
             what: "prepare the events".into(),
             source: std::io::Error::other(error),
         })?;
@@ -102,12 +102,12 @@ impl Scenario {
             line: event.line,
             action: event.word,
             nodes: event.nodes.clone(),
-            text: event.text() + &event.new_params(&parts.events, manifest).unwrap_or_default(),
+            text: event.text() + &event.new_params(&spec.events, manifest).unwrap_or_default(),
             ..Entry::default()
         };
         Ok(Some(Self {
-            progress: vec![Progress::Waiting; parts.events.len()],
-            entries: parts.events.iter().map(entry).collect(),
+            progress: vec![Progress::Waiting; spec.events.len()],
+            entries: spec.events.iter().map(entry).collect(),
             actions: JoinSet::new(),
             clock: JoinSet::from_iter([clock::follow(Arc::clone(&stage))]),
             quiet: (0, Instant::now()),

@@ -35,7 +35,7 @@ pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 pub(super) fn is_up(node: &NodeView) -> bool {
-    node.life == Life::Running && !node.is_paused()
+    node.life == Life::Running && !node.is_paused
 }
 
 /// `faults` must not be locked while the fleet's observation is.

@@ -16,7 +16,7 @@ use crate::events::upgrade::{command_of, moved, runs_package};
 use crate::observe::Life;
 use crate::problems::sanitise;
 use crate::spec::competition::RUNNER_SETTING;
-use crate::spec::{Entrants, Model, Role, Spec};
+use crate::spec::{Model, Role, Spec};
 
 const COMMAND: &str = "worker_command";
 const PACKAGE: &str = "package_worker";
@@ -45,13 +45,10 @@ pub(super) struct Upgrade<'a> {
 }
 
 impl Workers {
-    pub(super) fn new(spec: &Spec, parts: &Entrants) -> Self {
-        let is_upgraded = parts.events.iter().any(|event| event.package().is_some());
-        let first = if is_upgraded {
-            parts.package.as_ref().map(|source| source.dir.clone())
-        } else {
-            None
-        };
+    pub(super) fn new(spec: &Spec) -> Self {
+        let is_upgraded = spec.events.iter().any(|event| event.package().is_some());
+        let first =
+            if is_upgraded { spec.package.as_ref().map(|source| source.dir.clone()) } else { None };
         Self { spec: spec.clone(), first, sources: Mutex::default() }
     }
 }

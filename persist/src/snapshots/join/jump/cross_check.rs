@@ -53,7 +53,7 @@ impl<S: Surroundings> CrossCheck<'_, S> {
         history: &History,
         ahead: &Ahead,
     ) -> Result<usize, JumpError> {
-        inject!(RuleBug::JumpUncompared, return Ok(0));
+        inject!(Bug::JumpUncompared, return Ok(0));
         let comparisons = self.peers.iter().copied().map(|peer| async move {
             let epoch = self.epoch.min(*ahead.get(&peer)?);
             let theirs = fetch(self.world, peer, epoch, 1).await?.pop()?.id;

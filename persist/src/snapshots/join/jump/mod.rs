@@ -235,7 +235,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let answers = join_all(requests).await;
         let mut statuses: BTreeMap<Hotkey, proto::Status> = answers.into_iter().flatten().collect();
 
-        inject!(RuleBug::JumpIgnoresCheckpoint, return statuses);
+        inject!(Bug::JumpIgnoresCheckpoint, return statuses);
         if let Some(Checkpoint::Cut(epoch, id)) = self.checkpoint {
             let peers: Vec<Hotkey> = statuses.keys().copied().collect();
             let cuts = self.cuts_of(&peers, epoch).await;
@@ -252,7 +252,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
     /// The history that consists of the trusted cut.
     async fn trusted(&self, former: &Committee, peers: &[Hotkey]) -> Result<History, JumpError> {
         inject!(
-            RuleBug::JumpIgnoresCheckpoint,
+            Bug::JumpIgnoresCheckpoint,
             return Ok(History::from_state(self.state, former.clone()))
         );
         match self.checkpoint {

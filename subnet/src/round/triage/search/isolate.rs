@@ -48,7 +48,7 @@ impl Search {
         context: &mut Context<'_>,
     ) -> Phase {
         let has_failed = reply.is_down() || (reply.is_error() && suspect.symptom == Symptom::Error);
-        inject!(RuleBug::BlamedAfterRival, has_failed = true);
+        inject!(Bug::BlamedAfterRival, has_failed = true);
         if !has_failed {
             return self.after_pass(suspect, reply.took_ms, context);
         }

@@ -148,7 +148,7 @@ impl History {
         let newest = earlier.clone().next_back();
         let is_linked = newest.is_some_and(|newest| has_third_of(&milestone.certificate, newest))
             && earlier.any(|committee| has_quorum_of(&milestone.certificate, committee));
-        inject!(RuleBug::MilestoneUnlinked, return true);
+        inject!(Bug::MilestoneUnlinked, return true);
         is_linked
     }
 

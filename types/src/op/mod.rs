@@ -1,20 +1,22 @@
 //! Operations on the registry and on stake.
 
-use crate::codec::{self, Canonical, DecodeError};
+mod encoding;
+
 use crate::ids::{Coldkey, CutId, Digest, Epoch, Hotkey, Signature, SubnetId};
 use crate::link::LinkOp;
 use crate::manifest::Role;
 use crate::parameters::Change;
 use crate::registry::{ExternalPoint, ExternalRegistry};
 use crate::sign::{self, tagged_hash};
-use crate::{ExtensionOp, Rao, TaskParams, limits, proto};
+use crate::tracks::Tracks;
+use crate::{Rao, TaskParams};
 
 /// A ledger transaction with its signer and replay protection. The type of operation determines
 /// which key must sign it; see `docs/spec/operations.md`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistryOp {
     /// The signing key. It is a hotkey for proof-of-work registrations, `deregister`, `serve`,
-    /// `set_record`, `submit`, heartbeats, links, [`ExtensionOp::ByHotkey`] and external registry
+    /// `set_record`, `submit`, heartbeats, links, [`Operation::ByHotkey`] and external registry
     /// operations, and a coldkey for all others.
     pub signer: [u8; 32],
     /// The nonce of the coldkey's account or of the hotkey's membership. It is 0 for proof-of-work
@@ -120,7 +122,7 @@ pub enum Operation {
     Revise {
         /// The earliest epoch in which the changes should apply.
         effective: Epoch,
-        /// The 1 to [`limits::REVISION_CHANGES`] changes, strictly ascending by parameter number.
+        /// The 1 to [`crate::limits::REVISION_CHANGES`] changes, strictly ascending by parameter number.
         changes: Vec<Change>,
     },
     /// Approves a proposed revision.
@@ -145,8 +147,76 @@ pub enum Operation {
         /// The complete new table.
         params: TaskParams,
     },
-    /// An operation of the optional rules in [`crate::Extensions`].
-    Extension(ExtensionOp),
+    /// Publishes a named value of the signing hotkey's participant.
+    SetRecord {
+        /// The record's name, which must satisfy [`is_record_name`](crate::extensions::is_record_name).
+        name: String,
+        /// At most [`RECORD_VALUE_BYTES`](crate::extensions::RECORD_VALUE_BYTES); an empty value
+        /// deletes the record.
+        value: Vec<u8>,
+    },
+    /// Puts a submission at the back of the queue, in place of the signing hotkey's earlier one.
+    Submit {
+        /// Binds the content to the signer's hotkey.
+        commitment: Digest,
+        /// Size of the packed submission in bytes, above 0.
+        size: u64,
+        /// The proof-of-work solution to [`PowChallenge::for_submission`].
+        pow_nonce: u64,
+    },
+    /// Makes, replaces or revokes a link. Its nonce is 0.
+    Link(LinkOp),
+    /// Shows that a validator's node is running. Its nonce is 0.
+    Heartbeat,
+    /// Approves a validator's admission. A member's coldkey signs it.
+    Admit {
+        /// The validator.
+        hotkey: Hotkey,
+    },
+    /// Turns automatic staking of a validator's pay on or off. The validator's coldkey signs it.
+    Restake {
+        /// The validator.
+        hotkey: Hotkey,
+        /// Whether the pay is staked.
+        on: bool,
+    },
+    /// Withdraws a pending revision, under `rules = 2`. Its proposer's coldkey signs it.
+    Withdraw {
+        /// The revision's number.
+        revision: u64,
+    },
+    /// An operation on revisions, signed by a committee member's hotkey instead of its coldkey. It
+    /// needs `rules = 2` and an external registry. With any other operation inside, it is
+    /// inadmissible and its encoding is invalid.
+    ByHotkey(Box<Self>),
+    /// Moves the signing miner to another track, where it starts without scores.
+    SetTrack {
+        /// The track's name.
+        track: String,
+    },
+    /// Proposes new tracks, under `rules = 4`. It is signed like `revise`.
+    ReviseTracks {
+        /// The first epoch in which they should apply.
+        effective: Epoch,
+        /// The whole table.
+        tracks: Tracks,
+    },
+    /// Proposes task params and tracks as one revision, under `rules = 5`. It is signed like
+    /// `revise`.
+    ReviseTask {
+        /// The first epoch in which both should apply.
+        effective: Epoch,
+        /// All task params.
+        params: TaskParams,
+        /// The whole table.
+        tracks: Tracks,
+    },
+    /// Votes to cancel a decided revision, or to return from the last change of the task params.
+    /// It needs `rules = 4`, and is signed like `approve`.
+    Revoke {
+        /// The revision's number.
+        revision: u64,
+    },
 }
 
 /// Returns the hash that a hotkey without a uid signs to confirm that it belongs to a coldkey:
@@ -166,7 +236,7 @@ impl RegistryOp {
         let (hotkey, consent) = match &self.operation {
             Operation::BurnRegister { hotkey, consent, .. } => (hotkey, consent),
             Operation::RotateHotkey { to, consent, .. } => (to, consent),
-            Operation::Extension(ExtensionOp::Link(link)) => {
+            Operation::Link(link) => {
                 return link.is_signed(subnet, &Hotkey::new(self.signer), self.valid_until);
             }
             _ => return true,
@@ -185,21 +255,18 @@ impl Operation {
             self,
             Self::Deregister
                 | Self::Serve { .. }
-                | Self::Extension(
-                    ExtensionOp::SetRecord { .. }
-                        | ExtensionOp::Submit { .. }
-                        | ExtensionOp::SetTrack { .. }
-                        | ExtensionOp::ByHotkey(_)
-                )
+                | Self::SetRecord { .. }
+                | Self::Submit { .. }
+                | Self::SetTrack { .. }
+                | Self::ByHotkey(_)
         )
     }
 
-    /// The operation inside an [`ExtensionOp::ByHotkey`], or else this one. Unsupported.
-    #[doc(hidden)]
+    /// The operation inside an [`Operation::ByHotkey`], or else this one.
     #[must_use]
     pub const fn inner(&self) -> &Self {
         match self {
-            Self::Extension(ExtensionOp::ByHotkey(operation)) => operation,
+            Self::ByHotkey(operation) => operation,
             _ => self,
         }
     }
@@ -207,14 +274,14 @@ impl Operation {
     /// Whether this is a heartbeat, which a hotkey signs without a nonce.
     #[must_use]
     pub const fn is_heartbeat(&self) -> bool {
-        matches!(self, Self::Extension(ExtensionOp::Heartbeat))
+        matches!(self, Self::Heartbeat)
     }
 
     /// The link that this operation creates or revokes, if any.
     #[must_use]
     pub const fn as_link(&self) -> Option<&LinkOp> {
         match self {
-            Self::Extension(ExtensionOp::Link(link)) => Some(link),
+            Self::Link(link) => Some(link),
             _ => None,
         }
     }
@@ -246,7 +313,18 @@ impl Operation {
             Self::ObserveRegistry { .. } => "observe_registry",
             Self::ProvideRegistry { .. } => "provide_registry",
             Self::ReviseTaskParams { .. } => "revise_task_params",
-            Self::Extension(op) => op.name(),
+            Self::SetRecord { .. } => "set_record",
+            Self::Submit { .. } => "submit",
+            Self::Link(LinkOp { revoke: false, .. }) => "link",
+            Self::Link(_) => "unlink",
+            Self::Heartbeat => "heartbeat",
+            Self::Admit { .. } => "admit",
+            Self::Restake { .. } => "restake",
+            Self::Withdraw { .. } => "withdraw",
+            Self::ByHotkey(operation) => operation.name(),
+            Self::SetTrack { .. } => "set_track",
+            Self::ReviseTracks { .. } | Self::ReviseTask { .. } => "revise_tracks",
+            Self::Revoke { .. } => "revoke",
         }
     }
 }
@@ -329,228 +407,14 @@ impl PowChallenge {
     }
 }
 
-impl Canonical for RegistryOp {
-    type Proto = proto::RegistryOp;
-
-    fn to_proto(&self) -> proto::RegistryOp {
-        proto::RegistryOp {
-            signer: self.signer.to_vec(),
-            nonce: self.nonce,
-            valid_until: self.valid_until.get(),
-            op: Some(self.operation.to_proto()),
-        }
-    }
-
-    fn from_proto(proto: proto::RegistryOp) -> Result<Self, DecodeError> {
-        let op = proto.op.ok_or(DecodeError::field("op", "is missing"))?;
-        Ok(Self {
-            signer: codec::hash32("signer", &proto.signer, |bytes| bytes)?,
-            nonce: proto.nonce,
-            valid_until: Epoch::new(proto.valid_until),
-            operation: Operation::from_proto(op)?,
-        })
-    }
-}
-
-impl Operation {
-    pub(crate) fn to_proto(&self) -> proto::registry_op::Op {
-        use proto::registry_op::Op;
-
-        match self {
-            Self::Register { coldkey, role, seed_tail, prev, pow_nonce } => {
-                Op::Register(proto::Register {
-                    coldkey: coldkey.as_bytes().to_vec(),
-                    role: role.number(),
-                    seed_tail: optional_bytes(seed_tail.as_ref()),
-                    prev: prev.as_bytes().to_vec(),
-                    pow_nonce: *pow_nonce,
-                })
-            }
-            Self::BurnRegister { hotkey, role, seed_tail, max_price, consent } => {
-                Op::BurnRegister(proto::BurnRegister {
-                    hotkey: hotkey_bytes(hotkey),
-                    role: role.number(),
-                    seed_tail: optional_bytes(seed_tail.as_ref()),
-                    max_price: max_price.get(),
-                    consent: consent.as_bytes().to_vec(),
-                })
-            }
-            Self::Extension(op) => Op::Extension(op.to_proto()),
-            Self::Deregister => Op::Deregister(proto::Deregister {}),
-            Self::Serve { role, seed_tail } => Op::Serve(proto::Serve {
-                role: role.number(),
-                seed_tail: optional_bytes(seed_tail.as_ref()),
-            }),
-            Self::SetTake { hotkey, take } => {
-                Op::SetTake(proto::SetTake { hotkey: hotkey_bytes(hotkey), take: (*take).into() })
-            }
-            Self::RotateHotkey { from, to, consent } => Op::RotateHotkey(proto::RotateHotkey {
-                from: hotkey_bytes(from),
-                to: hotkey_bytes(to),
-                consent: consent.as_bytes().to_vec(),
-            }),
-            Self::Revise { effective, changes } => Op::Revise(proto::Revise {
-                effective: effective.get(),
-                changes: changes.iter().map(Change::to_proto).collect(),
-            }),
-            Self::ReviseTaskParams { effective, params } => {
-                Op::ReviseTaskParams(proto::ReviseTaskParams {
-                    effective: effective.get(),
-                    params: Some(params.to_proto()),
-                })
-            }
-            Self::Approve { revision } => Op::Approve(proto::Approve { revision: *revision }),
-            Self::ObserveRegistry { point } => Op::ObserveRegistry(proto::ObserveRegistry {
-                height: point.height,
-                block: point.block.as_bytes().to_vec(),
-                digest: point.digest.as_bytes().to_vec(),
-            }),
-            Self::ProvideRegistry { registry } => {
-                Op::ProvideRegistry(proto::ProvideRegistry { registry: Some(registry.to_proto()) })
-            }
-            Self::Stake { hotkey, amount } => {
-                Op::Stake(proto::Stake { hotkey: hotkey_bytes(hotkey), amount: amount.get() })
-            }
-            Self::Unstake { hotkey, amount } => {
-                Op::Unstake(proto::Unstake { hotkey: hotkey_bytes(hotkey), amount: amount.get() })
-            }
-            Self::Delegate { hotkey, amount } => {
-                Op::Delegate(proto::Delegate { hotkey: hotkey_bytes(hotkey), amount: amount.get() })
-            }
-            Self::Undelegate { hotkey, amount } => Op::Undelegate(proto::Undelegate {
-                hotkey: hotkey_bytes(hotkey),
-                amount: amount.get(),
-            }),
-            Self::Transfer { to, amount } => {
-                Op::Transfer(proto::Transfer { to: to.as_bytes().to_vec(), amount: amount.get() })
-            }
-        }
-    }
-
-    pub(crate) fn from_proto(op: proto::registry_op::Op) -> Result<Self, DecodeError> {
-        use proto::registry_op::Op;
-
-        Ok(match op {
-            Op::Register(op) => Self::Register {
-                coldkey: codec::hash32("coldkey", &op.coldkey, Coldkey::new)?,
-                role: Role::from_number(op.role)?,
-                seed_tail: optional_digest(&op.seed_tail)?,
-                prev: codec::hash32("prev", &op.prev, CutId::new)?,
-                pow_nonce: op.pow_nonce,
-            },
-            Op::Stake(op) => Self::Stake {
-                hotkey: read_hotkey("hotkey", &op.hotkey)?,
-                amount: amount(op.amount)?,
-            },
-            Op::Unstake(op) => Self::Unstake {
-                hotkey: read_hotkey("hotkey", &op.hotkey)?,
-                amount: amount(op.amount)?,
-            },
-            Op::Transfer(op) => Self::Transfer {
-                to: codec::hash32("to", &op.to, Coldkey::new)?,
-                amount: amount(op.amount)?,
-            },
-            Op::BurnRegister(op) => Self::BurnRegister {
-                hotkey: read_hotkey("hotkey", &op.hotkey)?,
-                role: Role::from_number(op.role)?,
-                seed_tail: optional_digest(&op.seed_tail)?,
-                max_price: Rao::new(op.max_price),
-                consent: consent(&op.consent)?,
-            },
-            Op::Extension(op) => Self::Extension(ExtensionOp::from_proto(op)?),
-            Op::Deregister(proto::Deregister {}) => Self::Deregister,
-            Op::Serve(op) => Self::Serve {
-                role: Role::from_number(op.role)?,
-                seed_tail: optional_digest(&op.seed_tail)?,
-            },
-            Op::Delegate(op) => Self::Delegate {
-                hotkey: read_hotkey("hotkey", &op.hotkey)?,
-                amount: amount(op.amount)?,
-            },
-            Op::Undelegate(op) => Self::Undelegate {
-                hotkey: read_hotkey("hotkey", &op.hotkey)?,
-                amount: amount(op.amount)?,
-            },
-            Op::SetTake(op) => Self::SetTake {
-                hotkey: read_hotkey("hotkey", &op.hotkey)?,
-                take: codec::u16_field("take", op.take)?,
-            },
-            Op::RotateHotkey(op) => Self::RotateHotkey {
-                from: read_hotkey("from", &op.from)?,
-                to: read_hotkey("to", &op.to)?,
-                consent: consent(&op.consent)?,
-            },
-            Op::Revise(op) => {
-                Self::Revise { effective: Epoch::new(op.effective), changes: changes(&op.changes)? }
-            }
-            Op::ReviseTaskParams(op) => Self::ReviseTaskParams {
-                effective: Epoch::new(op.effective),
-                params: task_params(op.params)?,
-            },
-            Op::Approve(op) => Self::Approve { revision: op.revision },
-            Op::ObserveRegistry(op) => {
-                let height = op.height;
-                let block = codec::hash32("block", &op.block, Digest::new)?;
-                let digest = codec::hash32("digest", &op.digest, Digest::new)?;
-                Self::ObserveRegistry { point: ExternalPoint { height, block, digest } }
-            }
-            Op::ProvideRegistry(op) => {
-                let registry = op.registry.ok_or(DecodeError::field("registry", "is missing"))?;
-                Self::ProvideRegistry { registry: ExternalRegistry::from_proto(registry)? }
-            }
-        })
-    }
-}
-
-fn read_hotkey(field: &'static str, bytes: &[u8]) -> Result<Hotkey, DecodeError> {
-    codec::hash32(field, bytes, Hotkey::new)
-}
-
-fn hotkey_bytes(hotkey: &Hotkey) -> Vec<u8> {
-    hotkey.as_bytes().to_vec()
-}
-
-fn optional_bytes(digest: Option<&Digest>) -> Vec<u8> {
-    digest.map(|digest| digest.as_bytes().to_vec()).unwrap_or_default()
-}
-
-fn optional_digest(bytes: &[u8]) -> Result<Option<Digest>, DecodeError> {
-    if bytes.is_empty() {
-        Ok(None)
-    } else {
-        codec::hash32("seed_tail", bytes, Digest::new).map(Some)
-    }
-}
-
-fn consent(bytes: &[u8]) -> Result<Signature, DecodeError> {
-    Signature::from_slice(bytes).ok_or(DecodeError::field("consent", "must be 64 bytes"))
-}
-
-fn changes(changes: &[proto::Change]) -> Result<Vec<Change>, DecodeError> {
-    let changes: Vec<Change> = changes.iter().map(Change::from_proto).collect();
-    if !(1..=limits::REVISION_CHANGES).contains(&changes.len()) {
-        return Err(DecodeError::field("changes", "must be 1 to 32"));
-    }
-    if !changes.is_sorted_by(|a, b| a.parameter < b.parameter) {
-        return Err(DecodeError::field("changes", "must be strictly ascending by parameter"));
-    }
-    Ok(changes)
-}
-
-fn task_params(params: Option<proto::TaskParams>) -> Result<TaskParams, DecodeError> {
-    TaskParams::from_proto(params.ok_or(DecodeError::field("params", "is missing"))?)
-}
-
-fn amount(rao: u64) -> Result<Rao, DecodeError> {
-    if rao == 0 { Err(DecodeError::field("amount", "must be above 0")) } else { Ok(Rao::new(rao)) }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::ParamValue;
+    use crate::codec::{Canonical as _, DecodeError};
     use crate::ids::Uid;
     use crate::registry::ExternalMember;
+    use crate::{limits, proto};
 
     fn challenge(role: Role) -> PowChallenge {
         PowChallenge::new(

@@ -4,61 +4,20 @@ use std::ops::RangeInclusive;
 
 use ganglion_api::internal::RankingTable;
 use ganglion_base::{text, units};
-use serde::Serialize;
 
 use crate::history::Halt;
 use crate::measure::{RoundCount, Work};
 use crate::observe::NodeView;
-use crate::rankings::TrackRanking;
 use crate::report::{Case, Charts, FAILED, Report};
 use crate::timeline::{Entry, Moment};
 use crate::{burn, table, tracks};
 
 pub(crate) const TIMELINE_COLUMNS: [&str; 6] = ["", "event", "line", "began", "ended", ""];
 
-/// The result of `testnet up --epochs N`.
-#[derive(Debug, Serialize)]
-pub struct Summary {
-    /// The verdict and its evidence.
-    #[serde(flatten)]
-    pub report: Report,
-    /// The burned share of the miners' emission, 0 to 1, averaged over the epochs that count
-    /// towards `--epochs`.
-    pub burned: f64,
-    /// Start of the first epoch, in Unix milliseconds.
-    genesis_ms: u64,
-    /// The events in the order in which they began.
-    timeline: Vec<Entry>,
-    pub(crate) halts: Vec<Halt>,
-    pub(crate) rounds: RoundCount,
-    /// What the checks allowed for, if nodes lagged.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) lag: Option<String>,
-    /// The tracks at the end of the run.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    tracks: Vec<ganglion_api::internal::TrackRow>,
-    #[serde(skip)]
-    pub(crate) track_rows: Vec<Vec<String>>,
-    /// The leaderboards at the end of the run.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    leaderboards: Vec<TrackRanking>,
-    #[serde(skip)]
-    pub(crate) ranking_tables: Vec<(String, RankingTable)>,
-    /// The tracks that had no scores at the end of the run, for no reason that an event explains.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    unscored_tracks: Vec<String>,
-    #[serde(skip)]
-    pub(crate) cases: Vec<Case>,
-    #[serde(skip)]
-    pub(crate) charts: Charts,
-    /// The time from genesis to the end of the run.
-    #[serde(skip)]
-    pub(crate) seconds: f64,
-}
-
-impl Summary {
-    pub(crate) fn new(
-        mut report: Report,
+impl Report {
+    /// Adds what the history of the run shows. `epochs` are those that count towards `--epochs`.
+    pub(crate) fn with_work(
+        mut self,
         work: &Work<'_>,
         reserved: &[NodeView],
         epochs: RangeInclusive<u64>,
@@ -69,7 +28,7 @@ impl Summary {
         let charts = Charts::new(work, *epochs.end());
         let unscored_tracks = work.dead_tracks(*epochs.end());
         let leaderboards = work.history.rankings.clone();
-        for row in report.metagraph.iter_mut().filter(|row| row.name.is_none()) {
+        for row in self.metagraph.iter_mut().filter(|row| row.name.is_none()) {
             let holder = reserved.iter().find(|node| node.record.hotkey == row.hotkey);
             row.name = holder.map(|node| node.record.name.clone());
         }
@@ -78,13 +37,10 @@ impl Summary {
         let sum = shares.iter().fold(0.0, |sum, share| sum + share);
 
         Self {
-            report,
             burned: sum / shares.len().max(1) as f64,
-            genesis_ms: seen.genesis_ms,
             timeline: work.timeline.to_vec(),
             halts: work.halts.clone(),
             rounds,
-            lag: None,
             tracks: work.history.tracks.clone(),
             track_rows: tracks::rows(seen, &work.history.tracks),
             ranking_tables: leaderboards.iter().filter_map(|board| board.table(seen)).collect(),
@@ -93,6 +49,7 @@ impl Summary {
             cases,
             charts,
             seconds: work.history.end_ms.saturating_sub(seen.genesis_ms) as f64 / 1e3,
+            ..self
         }
     }
 
@@ -122,7 +79,7 @@ impl Summary {
         tracks.chain(self.rounds.warning())
     }
 
-    /// Renders the summary as text.
+    /// Renders the report as text.
     #[must_use]
     pub fn text(&self) -> String {
         let end = if self.burned < 1.0 { "" } else { ": no miner was paid" };
@@ -135,7 +92,7 @@ impl Summary {
             let table = table::plain(&headers, rows.iter().cloned());
             text += &format!("{title}:\n{table}{}\n\n", notes.join("\n"));
         }
-        text += &self.report.tables();
+        text += &self.tables();
         if !self.timeline.is_empty() {
             text += &table::plain(&TIMELINE_COLUMNS, self.timeline_rows().into_iter());
             text.push('\n');
@@ -148,8 +105,8 @@ impl Summary {
 
         text.extend(burned);
         text.extend(self.lag.iter().map(|lag| format!("{lag}\n")));
-        text += &self.report.sentences();
-        let warnings = self.warnings().filter(|text| self.report.failures.last() != Some(text));
+        text += &self.sentences();
+        let warnings = self.warnings().filter(|text| self.failures.last() != Some(text));
         text.extend(warnings.map(|warning| format!("Warning: {warning}.\n")));
         text
     }

@@ -1,9 +1,149 @@
-//! Injected bugs in the optional rules, bundles and group commits.
+//! The list of injected bugs.
+
+macro_rules! bugs {
+    ($(#[doc = $what:literal] $bug:ident = $name:literal,)+) => {
+        /// A bug that can be injected.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        pub enum Bug {
+            $(#[doc = $what] $bug,)+
+        }
+
+        impl Bug {
+            /// All bugs.
+            pub const ALL: &[Self] = &[$(Self::$bug,)+];
+
+            /// The bug's short name.
+            #[must_use]
+            pub const fn name(self) -> &'static str {
+                match self {
+                    $(Self::$bug => $name,)+
+                }
+            }
+
+            /// A one-sentence description of the faulty behaviour.
+            #[must_use]
+            pub fn what(self) -> &'static str {
+                match self {
+                    $(Self::$bug => $what.trim_ascii(),)+
+                }
+            }
+        }
+    };
+}
 
 bugs! {
-    /// A bug that can be injected, beyond those of [`Bug`](super::Bug).
-    #[non_exhaustive]
-    enum RuleBug;
+    /// A quorum is more than half of the stake.
+    SimpleMajority = "simple-majority",
+    /// Exactly 2/3 of the stake counts as a quorum.
+    QuorumTwoThirds = "quorum-two-thirds",
+    /// A signer that a certificate names twice counts twice.
+    SignerCountedTwice = "signer-counted-twice",
+    /// The signature of a vote is not verified.
+    VoteUnverified = "vote-unverified",
+    /// Signatures do not cover the subnet.
+    SubnetUnsigned = "subnet-unsigned",
+    /// A locked node prevotes for whatever valid cut is proposed.
+    LockIgnored = "lock-ignored",
+    /// Timers are not set after round 0.
+    RoundTimerLost = "round-timer-lost",
+    /// Own votes are not written to the agreement log.
+    OwnVoteNotLogged = "own-vote-not-logged",
+    /// Votes are sent before their records are synced.
+    SentBeforeSync = "sent-before-sync",
+    /// A restart does not replay the agreement log.
+    LogNotReplayed = "log-not-replayed",
+    /// A restart leaves out the last record of the log.
+    LogEndNotReplayed = "log-end-not-replayed",
+    /// A restart replays only the node's own votes, and so loses its lock.
+    LockNotRestored = "lock-not-restored",
+    /// Item sequence numbers start at 0 again after a restart.
+    NumbersFromZero = "numbers-from-zero",
+    /// A restart loses the weight vectors that were committed to.
+    SealedLost = "sealed-lost",
+    /// A restarted node commits to different weights for the same epoch.
+    CommitMadeAnew = "commit-made-anew",
+    /// A restart in the first epoch does not resume agreement from the log.
+    FirstHeightNotResumed = "first-height-not-resumed",
+    /// Own votes from before a restart are mistaken for those of another process.
+    OwnVotesForeign = "own-votes-foreign",
+    /// The items of a list or of a voted cut are not written to the agreement log.
+    ItemsNotLogged = "items-not-logged",
+    /// The agreement log is written and not synced.
+    RecordNotSynced = "record-not-synced",
+    /// The directory entry of a new file is not synced.
+    NameNotSynced = "name-not-synced",
+    /// A failed sync is retried, and the second result is trusted.
+    SyncTriedAgain = "sync-tried-again",
+    /// The certificate log is written and not synced.
+    CertificateNotSynced = "certificate-not-synced",
+    /// The tables are written before the certificate log.
+    TablesBeforeLog = "tables-before-log",
+    /// A torn tail stays in the agreement log, and new records are appended after it.
+    TornTailKept = "torn-tail-kept",
+    /// The watermark is always written to the same slot.
+    WatermarkOneSlot = "watermark-one-slot",
+    /// A snapshot omits the open commits.
+    SnapshotIncomplete = "snapshot-incomplete",
+    /// A joining node accepts a peer's cuts without verifying their certificates.
+    CutsUnverified = "cuts-unverified",
+    /// The chunks of a snapshot are not verified against its header.
+    ChunkUnverified = "chunk-unverified",
+    /// A peer that has pruned the data it offered is penalized.
+    PrunedBlamed = "pruned-blamed",
+    /// A cut may cite two lists of one member.
+    MemberCitedTwice = "member-cited-twice",
+    /// A cut may cite lists of another epoch.
+    StaleListCounted = "stale-list-counted",
+    /// A member's third list is refused even if a proposal cites it.
+    ThirdListRefused = "third-list-refused",
+    /// A cut is not checked for omitted mandatory items.
+    OmissionUnseen = "omission-unseen",
+    /// Only the first four mandatory items are required.
+    MandatoryCapped = "mandatory-capped",
+    /// A cut's time is that of the fastest clock instead of the median.
+    TimeOfFastest = "time-of-fastest",
+    /// The signatures in evidence are not verified.
+    EvidenceUnverified = "evidence-unverified",
+    /// Two statements with different sequence numbers count as an equivocation.
+    EvidenceOfNone = "evidence-of-none",
+    /// Conflicting votes or proposals are detected, but no evidence is submitted.
+    EquivocatorSpared = "equivocator-spared",
+    /// A peer that forwards a stale message is penalized.
+    LateBlamed = "late-blamed",
+    /// A transfer to oneself adds the amount to the balance from before the debit.
+    SelfTransfer = "self-transfer",
+    /// An unbonded amount is paid out and also stays in the queue.
+    UnbondedTwice = "unbonded-twice",
+    /// The remainder of a split amount is lost.
+    RemainderLost = "remainder-lost",
+    /// Registration fees are not added to the burned total.
+    BurnUncounted = "burn-uncounted",
+    /// Slashed stake is counted as slashed but not deducted.
+    SlashKept = "slash-kept",
+    /// All queued stake enters and leaves at once.
+    ChurnUnbounded = "churn-unbounded",
+    /// The bonds on a uid pass to its next participant.
+    BondsInherited = "bonds-inherited",
+    /// Remainders are assigned in hash map order.
+    UnstableOrder = "unstable-order",
+    /// A weight vector is revealed together with its commit.
+    ShownEarly = "shown-early",
+    /// The certificate of a fetched epoch is not verified.
+    CertificateUnverified = "certificate-unverified",
+    /// A fetched cut need not be the one that its certificate names.
+    CutUnbound = "cut-unbound",
+    /// A syncing node never switches from a peer that does not deliver the epochs it claims.
+    LiarAskedForever = "liar-asked-forever",
+    /// List bodies that gossip lost are not requested.
+    BodiesNotFetched = "bodies-not-fetched",
+    /// Missing data is requested only once.
+    FetchedOnce = "fetched-once",
+    /// Messages are sent once, and never resent or reconciled with peers.
+    SaidOnce = "said-once",
+    /// The committee is not updated until a restart.
+    CommitteeKept = "committee-kept",
+    /// Agreement starts only once the lists of all members have arrived.
+    WaitsForAll = "waits-for-all",
     /// `records.per_uid` does not limit new records.
     RecordsUnlimited = "records-unlimited",
     /// A record can be changed again in the epoch in which it was set.
