@@ -148,7 +148,8 @@ impl Chain {
         std::fs::remove_file(&list).map_err(start_error)?;
 
         for (name, key) in names.iter().zip(&accounts.private_keys) {
-            files::write_atomic(&self.key_file(name), key.as_bytes(), Access::Private, true)?;
+            let file = self.layout.claim_anchor_key(name)?;
+            files::write_atomic(&file, key.as_bytes(), Access::Private, false)?;
         }
         let payers = names.iter().filter(|name| **name != NAME).zip(accounts.available_accounts);
         self.payers =

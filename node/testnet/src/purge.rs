@@ -19,6 +19,8 @@ use crate::layout::{GITIGNORE, GITIGNORE_TEXT, Layout};
 use crate::setup::{NodeRecord, SetupError, State};
 
 const CREATED_BYTES_MAX: u64 = 16 << 20;
+/// The start of the line that notes an anchor key. No node's name has a colon.
+const ANCHOR_KEY_NOTE: &str = "anchor:";
 
 /// The directories that the testnet shares with the user's commands, each before its parent.
 const SHARED_DIRS: [&str; 12] = [
@@ -44,11 +46,27 @@ impl Layout {
     /// Fails if the user has a node, a key or a wallet of this name.
     pub(crate) fn require_unused(&self, name: &str) -> Result<(), SetupError> {
         let keys = [KeyKind::Hotkey, KeyKind::Coldkey].map(|kind| self.home().key_file(kind, name));
-        let mut paths = keys.into_iter().flatten().chain(self.files_of(name));
-        match paths.find(|path| path.symlink_metadata().is_ok()) {
-            Some(path) => Err(SetupError::NameTaken { name: name.into(), path }),
-            None => Ok(()),
-        }
+        // The chain starts before the nodes are created, and has made their anchor keys.
+        let own = self.noted_anchor_keys(&self.notes());
+        let paths = keys.into_iter().flatten().chain(self.files_of(name));
+        require_absent(name, paths.filter(|path| !own.contains(path)))
+    }
+
+    /// Notes that the testnet's chain will write the anchor key of this name, and returns its path.
+    /// Fails if the user has such a key.
+    pub(crate) fn claim_anchor_key(&self, name: &str) -> Result<PathBuf, SetupError> {
+        require_absent(name, [self.anchor_key(name)])?;
+        self.note(&format!("{ANCHOR_KEY_NOTE}{name}\n"))?;
+        Ok(self.anchor_key(name))
+    }
+
+    fn noted_anchor_keys(&self, notes: &str) -> Vec<PathBuf> {
+        let names = notes.lines().filter_map(|line| line.strip_prefix(ANCHOR_KEY_NOTE));
+        names.filter(|name| self.home().node(name).is_ok()).map(|it| self.anchor_key(it)).collect()
+    }
+
+    fn notes(&self) -> String {
+        files::read_text(&self.created(), CREATED_BYTES_MAX).unwrap_or_default()
     }
 
     /// Notes that the testnet has created a node. The state file would miss it if the setup failed.
@@ -88,9 +106,9 @@ impl Layout {
 
     fn own_files(&self) -> Vec<PathBuf> {
         let state = State::read(self).ok().flatten();
-        let notes = files::read_text(&self.created(), CREATED_BYTES_MAX).unwrap_or_default();
+        let notes = self.notes();
         let home = self.home();
-        let mut own = Vec::new();
+        let mut own = self.noted_anchor_keys(&notes);
 
         for [name, hotkey, coldkey] in self.own_nodes(&notes, state.as_ref()) {
             // The user may have replaced a key since.
@@ -198,6 +216,11 @@ fn remove(path: &Path) -> Result<(), FileError> {
     }
 }
 
+fn require_absent(name: &str, paths: impl IntoIterator<Item = PathBuf>) -> Result<(), SetupError> {
+    let taken = paths.into_iter().find(|path| path.symlink_metadata().is_ok());
+    taken.map_or(Ok(()), |path| Err(SetupError::NameTaken { name: name.into(), path }))
+}
+
 #[cfg(test)]
 mod tests {
     use ganglion_types::Rao;
@@ -273,5 +296,20 @@ mod tests {
             assert!(matches!(create(&layout, name), Err(SetupError::NameTaken { .. })), "{name}");
         }
         assert_eq!(layout.purge().unwrap(), kept);
+    }
+
+    #[test]
+    fn the_chain_makes_its_keys_before_the_nodes_and_replaces_none() {
+        let dir = tempfile::tempdir().unwrap();
+        let layout = testnet(dir.path());
+        fs::create_dir_all(layout.anchor_keys()).unwrap();
+        for name in ["a", "never-created"] {
+            fs::write(layout.claim_anchor_key(name).unwrap(), "").unwrap();
+        }
+        create(&layout, "a").unwrap();
+
+        fs::write(layout.anchor_key("mine"), "").unwrap();
+        assert!(layout.claim_anchor_key("mine").is_err() && create(&layout, "mine").is_err());
+        assert_eq!(layout.purge().unwrap(), [layout.anchor_key("mine")]);
     }
 }
