@@ -13,7 +13,7 @@ pub fn environment_proxy(uri: &Uri) -> Option<Proxy> {
 }
 
 /// Returns whether `host` begins with an entry of `NO_PROXY` that ends in a dot, such as `192.168.`.
-/// Releases up to 0.6.0 accepted that form, but the HTTP client now knows only `192.168.*`.
+/// The HTTP client knows only `192.168.*`.
 fn has_exempt_prefix(host: &str) -> bool {
     let host = host.to_ascii_lowercase();
     let list = std::env::var("NO_PROXY").or_else(|_| std::env::var("no_proxy"));

@@ -150,7 +150,7 @@ impl Service {
         if !self.preferred.contains(id) || !mesh.any(|peer| peer == id) {
             return false;
         }
-        // Older releases cannot say which member they lack.
+        // Only peers that announce this word say which member they lack.
         let connected = self.peers.connected().filter(|(.., link)| link.announces(SERVES_LEAN));
         let miners = connected.filter(|(_, peer, _)| self.position.miners.contains(&peer.hotkey));
         let (reaching, lacking): (Vec<_>, Vec<_>) =

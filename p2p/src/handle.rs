@@ -124,7 +124,7 @@ impl Fault {
 /// The channel has a capacity of 1,024. If the receiver falls behind, gossip is ignored, requests
 /// are refused as busy, and other events are queued.
 #[derive(Debug)]
-#[allow(clippy::large_enum_variant, reason = "boxing the item would change a released type")]
+#[allow(clippy::large_enum_variant, reason = "the large variant is the common one")]
 pub enum Event {
     /// A gossiped message, which needs a [`Handle::verdict`] within 4 s. This node's own messages
     /// and those on [`Topic::Peers`] are not reported.

@@ -173,7 +173,7 @@ impl Service {
     }
 
     /// Closes the duplicates of a live connection, unless something may depend on them. Only one end
-    /// does, since the two could choose differently: the lower id, and never an older release.
+    /// does, since the two could choose differently: the lower id, if it announces `+lean`.
     fn close_duplicates(&mut self, id: &PeerId) {
         let Some(peer) = self.peers.get(id) else { return };
         let Some(connected) = &peer.connected else { return };

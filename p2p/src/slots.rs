@@ -32,8 +32,8 @@ pub const SLOT_WAIT: Duration = Duration::from_secs(30);
 /// Interval at which a node behind NAT that has no slot dials a bootnode or a former relay.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The word in the agent string of nodes whose relays have a slot for every peer. Release 0.3.0 has
-/// 64, which nodes behind NAT need, and a slot cannot be returned.
+/// The word in the agent string of nodes whose relays have a slot for every peer. Other relays may
+/// have few, which nodes behind NAT need, and a slot cannot be returned.
 pub(crate) const MANY_SLOTS: &str = "+slots";
 
 /// How far a relay can be relied on, best first. A stranger can grant slots and refuse circuits.
@@ -94,9 +94,9 @@ impl Slots {
     }
 }
 
-/// Returns the addresses of a connected relay that others should dial, IPv4 first, since release
-/// 0.3.0 uses only the first. Public ones go before private ones, and among those, the one that this
-/// node dialed. The list is empty if the peer is no relay.
+/// Returns the addresses of a connected relay that others should dial, IPv4 first. Public ones go
+/// before private ones, and among those, the one that this node dialed. The list is empty if the
+/// peer is no relay.
 fn relay_bases(peer: &Peer) -> Vec<Multiaddr> {
     let connected = peer.connected.as_ref();
     let Some(connected) = connected.filter(|link| link.relays && link.direct().is_some()) else {

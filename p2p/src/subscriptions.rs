@@ -1,7 +1,7 @@
 //! What a node subscribes to, and what its peers' subscriptions say about them.
 //!
 //! Besides choosing messages, subscriptions announce which committee members a node is connected
-//! to. Gossipsub sends each change to every peer once, and older releases ignore those that they
+//! to. Gossipsub sends each change to every peer once, and nodes ignore those that they
 //! do not know.
 //!
 //! All connections to a peer take their messages from one queue. With two of them, a change can

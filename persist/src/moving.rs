@@ -1,6 +1,4 @@
 //! The values that move with a key, besides its watermark.
-//!
-//! The exported file keeps schema 1, so that a key can still move to a node of release 0.3.0.
 
 use std::collections::BTreeMap;
 

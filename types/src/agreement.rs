@@ -333,7 +333,7 @@ impl Canonical for RoundCertificate {
 /// A message that is gossiped on the agreement topic or pushed directly to a peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[allow(missing_docs, reason = "each variant is named like the type it holds")]
-#[allow(clippy::large_enum_variant, reason = "boxing the item would change a released type")]
+#[allow(clippy::large_enum_variant, reason = "the large variant is the common one")]
 pub enum AgreementMessage {
     Vote(Vote),
     Proposal(Box<Proposal>),

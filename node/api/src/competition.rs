@@ -60,10 +60,10 @@ pub struct Leaderboard {
     /// Whether this node answers tasks by running the leading submission.
     #[serde(default)]
     pub hosts_leader: bool,
-    /// Every miner's score, metrics and pay, and the best score over time; null from nodes before 0.6.0.
+    /// Every miner's score, metrics and pay, and the best score over time.
     #[serde(default)]
     pub ranking: Option<Ranking>,
-    /// How long a win takes; omitted outside a competition, and by nodes up to 0.6.0.
+    /// How long a win takes; omitted outside a competition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub win_time: Option<WinTime>,
     /// The track that this leaderboard is for; omitted without tracks.
@@ -280,7 +280,7 @@ pub struct QueueRow {
     /// Maximum number of epochs until the trial, if every epoch counts and the leader does not
     /// change.
     pub longest_wait: u64,
-    /// When the verdict is expected; omitted by nodes up to 0.6.0.
+    /// When the verdict is expected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub estimate: Option<Estimate>,
 }

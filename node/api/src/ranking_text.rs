@@ -131,7 +131,7 @@ pub fn source_of_figures(ranking: &Ranking) -> String {
     } else {
         format!(
             "Only {stake} of the stake has reported scores to this node, and over a third is \
-             needed. Validators report after their first weights, from release 0.6.0 on."
+             needed. Validators report after their first weights."
         )
     }
 }

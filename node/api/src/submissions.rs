@@ -96,7 +96,7 @@ pub struct SubmissionDetail {
     /// The track to which the place and the margin refer; absent in a subnet without tracks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track: Option<String>,
-    /// When the verdict is expected; omitted once there is one, and by nodes up to 0.6.0.
+    /// When the verdict is expected; omitted once there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub estimate: Option<Estimate>,
 }
@@ -184,7 +184,7 @@ pub struct ValidatorReport {
     pub problem: Option<String>,
     /// The epoch in which `problem` occurred.
     pub problem_epoch: Option<u64>,
-    /// Stable code of `problem`, such as `timeout`; null from a validator that runs 0.2.0.
+    /// Stable code of `problem`, such as `timeout`; null in a report that 0.2.0 stored.
     pub problem_code: Option<String>,
     /// The subnet's own metrics.
     #[serde(default)]

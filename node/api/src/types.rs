@@ -118,8 +118,7 @@ pub struct Status {
     /// Epochs with two certified cuts: the node is frozen.
     #[serde(default)]
     pub forks: Vec<ForkSeen>,
-    /// Whether `POST /v1/ops` honours the headers that reserve a nonce.
-    #[serde(default)]
+    /// Always true: `POST /v1/ops` honours the headers that reserve a nonce.
     pub reserves_nonces: bool,
     /// False while the node is syncing, joining or disconnected. All figures refer to `epoch`, and
     /// the subnet may then be further ahead.

@@ -2,7 +2,7 @@
 //!
 //! An SS58 address does not name its key scheme, and Bittensor wallets are sr25519 by default.
 //! Funds sent to such an address can never be spent. About 15 of 16 sr25519 keys are not points of
-//! ed25519's prime-order group, so commands reject those. The released ledger rules have a weaker
+//! ed25519's prime-order group, so commands reject those. The ledger has a weaker
 //! check, which cannot change.
 
 use ed25519_dalek::VerifyingKey;

@@ -4,8 +4,8 @@ pub use crate::dispatch::tasks::{TaskOutcome, TaskReply, least_of_a_peer, run_ta
 pub use crate::track::Track;
 use crate::wire::Failure;
 
-/// Parses the message of a failure that released formats identify only by its text: a miner's RPC
-/// refusal, a task's `reason`, or a gateway's `miner_failed` error. Returns `None` for other text.
+/// Parses the message of a failure that the API identifies only by its text: a task's `reason`, or a
+/// gateway's `miner_failed` error. Returns `None` for other text.
 #[must_use]
 pub fn parse_failure(message: &str) -> Option<Failure> {
     [Failure::Invalid, Failure::ContextLength, Failure::Throttled]
@@ -18,7 +18,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_exact_messages_of_released_nodes_parse() {
+    fn only_the_exact_messages_parse() {
         let throttled = "this caller is throttled, because an earlier task crashed or blocked the \
                          miner's model";
         for (message, failure) in [

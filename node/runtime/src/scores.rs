@@ -103,8 +103,8 @@ async fn ask(
     Ok(response.scores.ok_or(RequestError::Malformed)?.rows)
 }
 
-/// Sends a request only if the validator's agent string has the word `feature`, because older nodes
-/// penalise peers for unknown requests.
+/// Sends a request only if the validator's agent string has the word `feature`, because a node
+/// penalises peers for requests that it does not know.
 pub(crate) async fn ask_if_supported(
     network: &Network,
     validator: Hotkey,

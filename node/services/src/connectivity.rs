@@ -54,7 +54,7 @@ pub fn record_connectivity(connectivity: &Connectivity) {
     }
 }
 
-/// Says how peers reach the node, or `None` for an older node.
+/// Says how peers reach the node, or `None` if the report does not say.
 #[must_use]
 pub fn reached_text(report: &Status) -> Option<String> {
     let network = report.network.as_ref()?;

@@ -436,7 +436,7 @@ pub(super) mod tests {
             "signing": true, "signing_reason": "", "peers": 1, "missed": 0, "behind": null,
             "stake_seen_rao": 0, "stake_total_rao": 0, "stake_to_halt_rao": 0,
             "stake_to_certify_rao": 0, "budget_rao": 100, "difficulty": 1, "task": "digits",
-            "worker": "ready", "halted": null, "current": true,
+            "worker": "ready", "halted": null, "current": true, "reserves_nonces": true,
         }))
         .unwrap()
     }

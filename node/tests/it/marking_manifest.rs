@@ -155,15 +155,15 @@ fn a_revision_switches_marking_on_and_show_follows_the_running_node() {
             &[&["subnet", "revise", "--coldkey", "c0"], changes].concat(),
         );
         assert_eq!(output.code, 0, "{output:?}");
-        (output.err.contains("Every node must be upgraded"), output.err.contains("stays off"))
+        output.err.contains("stays off")
     };
-    assert_eq!(revise(&["kappa=1", "--dry-run"]), (false, false));
-    assert_eq!(revise(&["marking.enforce=true", "--dry-run"]), (true, true));
-    assert_eq!(revise(&["marking.marks=8", "marking.tolerance=0.01"]), (true, false));
+    assert!(!revise(&["kappa=1", "--dry-run"]));
+    assert!(revise(&["marking.enforce=true", "--dry-run"]));
+    assert!(!revise(&["marking.marks=8", "marking.tolerance=0.01"]));
     let pending = ok(&ganglion, &world, &["subnet", "revisions"]);
     assert!(pending.contains("marking.marks 0 -> 8, marking.tolerance 0.15 -> 0.01"), "{pending}");
     world.close();
-    assert_eq!(revise(&["marking.enforce=true", "--dry-run"]), (false, false));
+    assert!(!revise(&["marking.enforce=true", "--dry-run"]));
 
     let all = json(&ganglion, &world, &["subnet", "parameters"]);
     let row =

@@ -177,10 +177,10 @@ fn a_revision_switches_the_leader_rule_on_and_ends_the_owners_power() {
     assert!(refused.code != 0 && refused.err.contains("has no [competition]"), "{refused:?}");
     assert_shows(&revise("c1", &["immunity_period=9", "--dry-run"]).err, &["The owner alone"]);
     let tuned = revise("c0", &["payout.margin=0.03", "--dry-run"]);
-    assert_shows(&tuned.err, &["Every node must be upgraded", "stays off"]);
+    assert_shows(&tuned.err, &["stays off"]);
     let output =
         revise("c0", &["payout.leader=true", "payout.shares=0.8,0.2", "records.per_uid=4"]);
-    assert!(output.code == 0 && output.err.contains("Every node must be upgraded"), "{output:?}");
+    assert_eq!(output.code, 0, "{output:?}");
     world.close();
 
     let file = write(&ganglion, &world.manifest, "");

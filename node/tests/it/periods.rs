@@ -88,7 +88,7 @@ fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
         assert!(output.code == 2 && output.err.contains(cause), "{output:?}");
     }
     let text = new(&ganglion, "--rules 1").out;
-    assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"), "0.2.0 reads it");
+    assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"));
     let with = |line: &str| manifest::parse("m.toml", &format!("{line}\n{text}"));
     assert_eq!(with("rules = 1").unwrap().subnet_id(), with("").unwrap().subnet_id());
     assert!(with("rules = 6").unwrap_err().list[0].cure.contains("newer release"));
@@ -123,7 +123,7 @@ fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
     assert_shows(&run("withdraw 1 --coldkey c0"), &["needs rules = 2"]);
     assert_shows(&run("revise rules=6 --coldkey c0"), &["newer release"]);
     let raised = run("revise rules=2 revision_delay=360 committee.voting_epochs=8640 --coldkey c0");
-    assert_shows(&raised, &["Every node must be upgraded", "revision_delay 2 (20s) -> 360 (1h)"]);
+    assert_shows(&raised, &["cannot be undone", "revision_delay 2 (20s) -> 360 (1h)"]);
     world.close();
     assert_shows(&run("revise rules=1 --coldkey c0"), &["cannot be lowered"]);
     assert_shows(&run("parameters --changed"), &["epochs (1d)"]);

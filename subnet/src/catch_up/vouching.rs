@@ -4,9 +4,8 @@
 //! No signature can prove that an epoch does *not* exist. A validator that lost its disk must
 //! therefore take a peer's word for it, and only a peer without doubts of its own may give it.
 //!
-//! A node with a doubt shows it by appending one byte to the 32-byte cut id in its status. The
-//! released type `Status` cannot gain a field, and a separate request could describe another moment
-//! than the status does.
+//! A node with a doubt shows it by appending one byte to the 32-byte cut id in its status. A
+//! separate request could describe another moment than the status does.
 
 use ganglion_types::{CutId, proto};
 
@@ -14,8 +13,7 @@ use crate::close::marks::LOCAL_RESTORED;
 use crate::context::Context;
 use crate::effect::Effect;
 
-/// The byte after the cut id in the status of a node with a doubt. The released `Status` cannot
-/// gain a field, and older nodes ignore an id of another length.
+/// The byte after the cut id in the status of a node with a doubt.
 const DOUBTFUL: u8 = 1;
 
 /// Why later epochs may exist without this node's knowledge. It is stored as [`LOCAL_RESTORED`].

@@ -169,8 +169,8 @@ pub const fn size_limit(item: &Item) -> usize {
 }
 
 /// Returns whether the subnet's manifest allows this item. A bundle, a revision of task params or a
-/// registry of more than 1,024 members is malformed unless the manifest enables it: older nodes
-/// cannot decode it, and all nodes must treat it alike.
+/// registry of more than 1,024 members is malformed unless the manifest enables it: all nodes must
+/// treat it alike.
 #[must_use]
 pub fn is_defined(item: &Item, manifest: &Manifest) -> bool {
     let Body::RegistryOp(RegistryOp { operation, .. }) = item.body() else {

@@ -160,7 +160,7 @@ impl Participant {
             (RequestKind::Proof(asked), Some(Response::Cuts(cuts))) => {
                 self.on_proof(from, asked, cuts)
             }
-            // Older releases refuse to serve milestones.
+            // A peer that keeps no milestones refuses.
             (RequestKind::Proof(asked), Some(Response::Refused(_))) => {
                 self.on_proof(from, asked, proto::Cuts::default());
             }

@@ -42,7 +42,7 @@ impl Freshness {
         }
     }
 
-    /// What weights mean without a flag, as in all items of releases up to 0.4.0. `has_scores` is
+    /// What weights mean without a flag, which rules 1 to 3 do not require. `has_scores` is
     /// false for a reveal that commits to no scores of its own.
     pub(super) const fn implied(state: &State, has_scores: bool) -> Self {
         if has_scores || state.hyperparameters().extensions.external_weights {
@@ -113,7 +113,7 @@ impl Activity {
         self.0.get(&uid).is_some_and(|seen| seen.expired > seen.scored)
     }
 
-    /// Whether a member has flagged weights as repeated or expired, which 0.4.0 never does.
+    /// Whether a member has flagged weights as repeated or expired.
     pub(super) fn uses_flags(&self, uid: Uid) -> bool {
         self.0.get(&uid).is_some_and(|seen| seen.repeated.is_some() || seen.expired.is_some())
     }

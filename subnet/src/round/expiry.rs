@@ -10,7 +10,7 @@
 //! The flag lets all withdraw in the same epoch. If they did so one by one, a minority would for a
 //! while tip the median between the old weights and the withdrawn ones.
 //!
-//! The flag is in the sequence number, because older releases would refuse a new field. The cost is
+//! The flag is in the sequence number, because the frozen encoding of weights has no field for it. The cost is
 //! that stale validators earn for as long as they keep a minority from deciding.
 
 use ganglion_consensus::internal::{has_weights, is_active};

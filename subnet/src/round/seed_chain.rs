@@ -12,8 +12,7 @@ use crate::context::Context;
 use crate::effect::Report;
 use crate::input::Channel;
 
-/// A numbered chain is replaced once this many elements are left. Until then, release 0.1.0 can
-/// still run with this key.
+/// A numbered chain is replaced once this many elements are left.
 const RENEW_WITHIN: u64 = 8_192;
 /// A renewal is reported as overdue once this many elements are left.
 const WARN_WITHIN: u64 = RENEW_WITHIN / 2;

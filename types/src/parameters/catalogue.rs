@@ -432,8 +432,8 @@ declare! {
     }
     180 "rules" Committee Governance => extension!(rules) {
         unit: Number("version"), bounds: bounds!("1" to "5"), default: "1",
-        about: "Version of the ledger's rules. It can be raised, but never lowered. Upgrade every \
-            node before you raise it (docs/OLDER-SUBNETS.md).",
+        about: "Version of the ledger's rules. It can be raised, but never lowered. See \
+                docs/OLDER-SUBNETS.md.",
         hint: "use 5; higher versions need a newer release of Ganglion",
         since: Rules::V2,
     }

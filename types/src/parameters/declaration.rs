@@ -114,7 +114,7 @@ pub struct Declaration {
     pub origin: &'static str,
     /// The rules that any value but the default needs. Above version 1, it implies `omits_default`.
     pub since: Rules,
-    /// Whether a written file omits the field at its default, so that earlier releases can read it.
+    /// Whether a written file omits the field at its default.
     pub omits_default: bool,
     /// The hint for a value out of bounds. If it is empty, the default is suggested.
     pub(super) hint: &'static str,

@@ -51,7 +51,7 @@ impl Field {
 }
 
 /// Returns whether `item` is a quoted form of the number or boolean that `rule` asks for.
-/// This matches on text, because the released readers in [`take`] return their rule as a string.
+/// This matches on text, because the readers in [`take`] return their rule as a string.
 fn has_wrong_quotes(item: &Item, rule: &str) -> bool {
     match item.as_str().map(|text| text.trim().parse()) {
         Some(Ok(Value::Integer(_))) => rule.contains("whole number"),

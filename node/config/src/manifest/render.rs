@@ -212,7 +212,7 @@ fn extensions(text: &mut String, manifest: &Manifest) {
             line(text, field, value);
         }
         if table == "competition" {
-            // Older releases refuse these keys even with their defaults, so they are comments.
+            // These keys are omitted at their defaults, and the comments show that they exist.
             let fields = super::declared::declared_in(table).map(super::declared::field_of);
             for field in fields.filter(|field| values.iter().all(|(set, _)| set.key != field.key)) {
                 comment(text, field.about);

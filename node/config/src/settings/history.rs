@@ -26,8 +26,7 @@ pub(super) const PRUNE_LOG: Setting = setting!(
     "\"auto\"",
     "Whether the node deletes a block and its certificate once both `history_epochs` and the \
      unbonding period have passed. It keeps the few that others need to verify the history. auto \
-     is true for a new node, except in older subnets, and an archive node never prunes. If older \
-     releases still run, see docs/OLDER-SUBNETS.md first."
+     is true for a new node, except in older subnets, and an archive node never prunes."
 );
 
 pub(super) const REQUIRE_CHECKPOINT: Setting = setting!(

@@ -18,5 +18,5 @@ export type {
 /** What `[payout]` and tracks add to the header of a result. */
 export type Outcome = PayoutOutcome & { tracks?: TrackOutcome[] };
 
-/** Only older nodes send no ranking, and the page comes from the node that it asks. */
+/** Every node sends the ranking, although the schema leaves it optional. */
 export type Leaderboard = AnyLeaderboard & { ranking: Ranking };

@@ -159,7 +159,7 @@ enum StartFailure {
 }
 
 impl StartFailure {
-    /// Classifies a message. The released [`WorkerState::BackOff`] carries only text, and most
+    /// Classifies a message. [`WorkerState::BackOff`] carries only text, and most
     /// causes are known only from the output of the worker's process.
     fn of(reason: &str) -> Self {
         let mut words = reason.split(|c: char| !c.is_alphanumeric());

@@ -93,8 +93,8 @@ fn parent(tag: &str, children: Vec<ReadmeElement>) -> ReadmeElement {
     ReadmeElement { children, ..element(tag) }
 }
 
-/// Creates the HTML element `name`. Clients of release 0.6.0 drop a tag that they do not know with
-/// all its content, so they see the similar `tag` instead.
+/// Creates the HTML element `name`. The API promises a fixed set of tags, so it is a variant of the
+/// similar `tag`.
 fn variant(tag: &str, name: &str) -> ReadmeElement {
     ReadmeElement { variant: Some(name.into()), ..element(tag) }
 }

@@ -45,8 +45,7 @@ impl<'a> BatchReader<'a> {
         Self { payloads, peer, network, deadline, groups: groups(payloads) }
     }
 
-    /// Returns a task's payload. A blob that its group did not bring is requested alone, as peers
-    /// of release 0.3.0 need.
+    /// Returns a task's payload. A blob that its group did not bring is requested alone.
     pub(crate) async fn read(&self, task: usize) -> Result<Vec<u8>, BlobError> {
         let contains =
             |group: &&Group| group.blobs.binary_search_by_key(&task, |blob| blob.0).is_ok();

@@ -130,8 +130,7 @@ impl Prober {
                 continue;
             }
 
-            let may_refuse =
-                may_refuse(call.kind, &track.params, call_state.admits_earlier_release);
+            let may_refuse = may_refuse(call.kind, &track.params);
             // Offset the user number by the source, since equal numbers at two gateways are
             // different users.
             let user = call.user.wrapping_add(u16::try_from(source).unwrap_or_default());
@@ -194,13 +193,10 @@ impl Prober {
     }
 }
 
-/// Returns whether an honest miner might refuse this kind of call.
-///
-/// Some model servers refuse tools if the model's template does not support them. Miners on release
-/// 3beb3b8f refuse some requests that this release accepts, such as `max_tokens: -1`, and a user
-/// could send only such requests.
-fn may_refuse(kind: Kind, params: &Value, admits_earlier_release: bool) -> bool {
-    admits_earlier_release || (kind == Kind::Tools && params["require_tools"] != true)
+/// Returns whether an honest miner might refuse this kind of call. Some model servers refuse tools
+/// if the model's template does not support them.
+fn may_refuse(kind: Kind, params: &Value) -> bool {
+    kind == Kind::Tools && params["require_tools"] != true
 }
 
 async fn ask(gateway: &Server, query: &Query) -> Result<Sample, String> {
@@ -218,7 +214,7 @@ mod tests {
     fn a_refusal_counts_only_where_every_honest_miner_accepts_the_request() {
         let plain = Value::Null;
         let tools = serde_json::json!({"require_tools": true});
-        assert!(!may_refuse(Kind::Short, &plain, false) && !may_refuse(Kind::Tools, &tools, false));
-        assert!(may_refuse(Kind::Short, &plain, true) && may_refuse(Kind::Tools, &plain, false));
+        assert!(!may_refuse(Kind::Short, &plain) && !may_refuse(Kind::Tools, &tools));
+        assert!(may_refuse(Kind::Tools, &plain));
     }
 }

@@ -12,7 +12,7 @@ use ganglion_gateway::wire::{Failure, SILENCE};
 use ganglion_gateway::{Link, Miner, Node, Subnet};
 use ganglion_p2p::{self as p2p, CallError};
 use ganglion_services::view::{Snapshot, View};
-use ganglion_types::{Epoch, Extensions, Hotkey, Role};
+use ganglion_types::{Epoch, Hotkey, Role};
 use serde_json::Value;
 
 use super::callers::Callers;
@@ -33,9 +33,6 @@ pub(super) struct CallState {
     /// The reason why miners do not serve this node's calls; `None` if they do.
     refusal: Option<String>,
     pub(super) is_validator: bool,
-    /// Whether nodes of release 3beb3b8f can take part, which requires that the subnet uses no
-    /// extensions.
-    pub(super) admits_earlier_release: bool,
 }
 
 impl CallState {
@@ -98,7 +95,6 @@ impl CallState {
             params,
             callers: Callers::of(state),
             refusal: ganglion_services::serving::refusal(state, &now.hotkey),
-            admits_earlier_release: state.hyperparameters().extensions == Extensions::default(),
             is_validator: now.role() == Role::Validator.name(),
         }
     }

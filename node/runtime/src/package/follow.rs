@@ -75,7 +75,7 @@ impl Persisted {
         Digest::from_hex(self.last_run.as_ref()?)
     }
 
-    /// Returns the hex digests of the packages that ran under an earlier release.
+    /// Returns the hex digests of the packages that ran under 0.7.0 or earlier.
     pub(super) fn kept_packages(&self) -> &[String] {
         self.kept.as_ref().map_or(&[], |kept| &kept.packages)
     }

@@ -17,8 +17,8 @@ pub(super) struct Figures {
     recent: f64,
     pub(super) rounds: u32,
     pub(super) service: Option<u32>,
-    /// Whether `own` and `leader` cover exactly one trial. In reports from release 0.2.0 they may
-    /// span several leaders.
+    /// Whether `own` and `leader` cover exactly one trial. In a report that release 0.2.0 stored,
+    /// they may span several leaders.
     is_one_trial: bool,
     metrics: Vec<Measure>,
     pub(super) has_gaps: bool,

@@ -104,8 +104,7 @@ fn subjects(state: &State) -> Vec<Subject> {
     let rows = || state.submissions().iter().map(|(uid, row)| (EntryId::of(*uid, row), row));
     let winners = TrackState::all(state).flat_map(reigns).filter_map(|reign| {
         let id = EntryId::Won(reign.since, reign.submission?);
-        // Set `author` only while the winning submission is still in the ledger. Nodes on 0.2.0
-        // ignore `won_at`, and could otherwise report on a later submission of the same archive.
+        // Set `author` only while the winning submission is still in the ledger.
         let row = rows().find(|(other, _)| *other == id);
         let mut request = request(&reign.hotkey, &reign.submission?, Wanted::Report(true));
         request.author = row.map(|(_, row)| row.author.as_bytes().to_vec()).unwrap_or_default();

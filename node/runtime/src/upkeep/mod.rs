@@ -219,7 +219,7 @@ fn bytes_before(reader: &Reader, before: u64) -> Result<u64, StoreError> {
 fn large_log(bytes: u64) -> Option<(Level, String)> {
     let text = format!(
         "Old cuts take about {} GB in the certificate log. Set `prune_log` to true to delete them \
-         and their results, or to false to keep them. Release 0.3.0 cannot open a pruned directory.",
+         and their results, or to false to keep them.",
         bytes / LARGE_BYTES
     );
     (bytes >= LARGE_BYTES).then_some((Level::Info, text))

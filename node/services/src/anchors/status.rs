@@ -30,7 +30,7 @@ const LOW_BALANCE_ANCHORS: u128 = 100;
 
 /// Anchoring status.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
-// The schema keeps its former name, which the released OpenAPI document uses.
+// The schema keeps its former name, which generated clients use.
 #[schema(as = Board)]
 pub struct AnchorStatus {
     /// The chain, such as `embedded:5…` or `evm:1:0x…`.

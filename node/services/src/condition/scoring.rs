@@ -122,7 +122,7 @@ pub(super) fn scorer(item: &Item, state: &State) -> Option<Uid> {
     let (signer, _, freshness) = Freshness::of(item, state)?;
     let uid = state.uid_behind(&signer)?;
     let counts = match item.body() {
-        // Release 0.4.0 does not flag a withdrawal. With tracks, low scores leave no weights.
+        // A withdrawal need not be flagged. With tracks, low scores leave no weights.
         Body::Weights(_) => has_weights(state, uid) || !tracks(state).is_empty(),
         Body::WeightReveal(_) => true,
         _ => false,

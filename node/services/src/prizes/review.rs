@@ -92,7 +92,7 @@ pub fn doubts(terms: &Terms, report: &PrizesReport) -> Vec<Doubt> {
 }
 
 /// Says where the subnet pays out less than the amount, or lets an author gain by delay. None of
-/// this is grave, because referees of earlier releases accept such prizes too.
+/// this is grave, because referees of 0.7.0 accept such prizes too.
 fn subnet_warnings(terms: &Terms, fit: &PrizeFit) -> Vec<String> {
     let percent = |ppm: u32| show_tokens(ppm.into(), 4);
     let mut all = Vec::new();

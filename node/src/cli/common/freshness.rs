@@ -69,7 +69,6 @@ impl Freshness {
 }
 
 fn cause(status: &Value) -> Option<String> {
-    // Nodes of earlier releases lack this field.
     if status["current"] == true {
         return None;
     }

@@ -105,7 +105,7 @@ const COMMON: [Row; 21] = [
 
 /// The flags that `-h` omits for all other commands.
 const RARE: &str = "data-dir api-token-file nonce no-wait seed-index hotkey-password-file \
-                    until-stdin-closes verbose quiet anchor-blocks no-hint";
+                    until-stdin-closes verbose quiet anchor-blocks";
 
 const EXAMPLES_MAX: usize = 3;
 const SCREEN_LINES: usize = 40;

@@ -15,7 +15,7 @@ use super::scoreboard;
 use crate::api::competition::{
     ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_percent,
 };
-use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, short_units, units, with_hint};
+use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, short_units, units};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
@@ -57,9 +57,7 @@ pub(crate) struct LeaderboardArgs {
 pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
-    let hint = "That node runs an earlier release. Upgrade it, or ask another node.";
-    let mut value =
-        client.get_value("/v1/competition").map_err(|error| with_hint(error, 404, hint))?;
+    let mut value = client.get_value("/v1/competition")?;
     let tracks: TracksReport = match value.get("track") {
         Some(_) => client.typed(output::escaped(client.get_value("/v1/tracks")?))?,
         None => TracksReport::default(),
@@ -292,7 +290,6 @@ impl Page<'_> {
         let table = self.table(("Queue", &headers), &self.board.queue, |row: &QueueRow| {
             let estimate = row.estimate.as_ref();
             let likely = period(estimate.and_then(|it| it.start.as_ref()));
-            // An older node gives no estimate.
             let longest = period(estimate.and_then(|it| it.latest_start.as_ref()))
                 .unwrap_or_else(|| format!("{} epochs", row.longest_wait));
             (

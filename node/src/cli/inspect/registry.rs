@@ -85,9 +85,9 @@ fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
         return freshness.print_json(value);
     }
     let mut text = status_text(&client.typed(output::escaped(value))?);
-    // A node of an earlier release has no such route.
-    if let Some(links) = link::fetch(&client).ok().filter(|all| !all.links.is_empty()) {
-        text.push_str(&format!("\nLinked hotkeys\n{}", link::table(&links.links)));
+    let links = link::fetch(&client)?.links;
+    if !links.is_empty() {
+        text.push_str(&format!("\nLinked hotkeys\n{}", link::table(&links)));
     }
     freshness.print(&text)
 }

@@ -62,7 +62,7 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     }
     let status: Status = client.typed(value)?;
     let ready: Ready = client.readiness()?;
-    // An older node has no round report.
+    // A published explorer does not serve this route.
     let rounds: Rounds = client.get("/v1/rounds?limit=2").unwrap_or_default();
     let prizes = prize::lines(&client).into_iter().chain(prize::missing_payee(&client));
     let more = entry(&client, &status).into_iter().chain(prizes);

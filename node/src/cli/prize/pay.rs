@@ -1,5 +1,5 @@
-//! Shows prizes, and a miner's pay from them, in other commands' screens. Those screens must also
-//! work with an older node, so nothing here fails.
+//! Shows prizes, and a miner's pay from them, in other commands' screens. Those screens matter
+//! more than these lines, so nothing here fails.
 
 use std::fmt;
 

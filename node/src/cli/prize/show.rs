@@ -205,7 +205,6 @@ fn state_rows(prize: &Prize) -> Vec<(&'static str, String)> {
 
 fn print_reported(global: &Global, client: &Client, pay: Option<&Pay>) -> Result<(), Failure> {
     if global.json {
-        // An older node's rows stay as they are, without empty fields.
         let mut prizes = client.get_value("/v1/prizes")?.get("prizes").cloned().unwrap_or_default();
         for row in prizes.as_array_mut().into_iter().flatten() {
             let address = row["address"].as_str().and_then(|text| text.parse().ok());

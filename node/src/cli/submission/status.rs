@@ -119,7 +119,6 @@ pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     // The margin is also 0 against a perfect leader.
     let has_rival = row.unproven_score_ppm.is_some() && is_compared;
     let unit = if row.lead_in_score { "score" } else { "weight" };
-    // An older node gives no estimate.
     let estimate = row.estimate.as_ref().map(|it| format!(" {}", it.text)).unwrap_or_default();
     let turn = if place > 1 { format!(", number {place} to be decided") } else { String::new() };
     match row.status.as_str() {

@@ -337,17 +337,7 @@ fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), 
             old.submitted_at
         ));
     }
-    warn_of_lead(sender, index)?;
-
-    // A node of release 0.6.0 does not say what an operation does to a lead.
-    if old.status == "leading" && !sender.has_warned() && rules_in_force(&sender.client)? >= 5 {
-        output::note(
-            "warning: if a sponsor's prize counts from submission, the next entry that works takes \
-             the lead without having to beat yours, and gets the prize for all epochs since it was \
-             submitted.",
-        );
-    }
-    Ok(())
+    warn_of_lead(sender, index)
 }
 
 /// Warns, and asks on a terminal, if recording these files would end the miner's lead.

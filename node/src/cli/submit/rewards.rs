@@ -37,7 +37,7 @@ impl Owner {
         Self::by_default(global, args, &hotkey)
     }
 
-    /// Local keys come before the one given to `join`, as they did in release 0.6.0.
+    /// Local keys come before the one given to `join`.
     fn by_default(global: &Global, args: &SubmitArgs, hotkey: &Hotkey) -> Result<Self, Failure> {
         let names = global.home().key_names(KeyKind::Coldkey).unwrap_or_default();
         let preferred =

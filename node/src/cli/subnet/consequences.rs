@@ -123,40 +123,13 @@ pub(super) fn warn_of_privacy(now: &InForce, changes: &[Change]) {
     output::note(&format!("Warning: this {effect}."));
 }
 
-/// Warns if the changes would stop nodes of an earlier release that can still run the subnet.
-pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
-    let changed = || changes.iter().filter_map(|change| Declaration::of(change.parameter));
-    let version = in_force(now, RULES).and_then(Rules::from_number).unwrap_or_default();
-    // The API reports an absent manifest table as one whose parameters all have their disabled
-    // values.
-    let adds = |belongs: fn(&Declaration) -> bool| {
-        changed().any(belongs)
-            && now.parameters.iter().all(|row| {
-                let declared =
-                    Declaration::of(row.number).filter(|declaration| belongs(declaration));
-                declared.is_none_or(|declaration| {
-                    declaration.off() == Some(row.value.0) && row.text == row.genesis
-                })
-            })
-    };
-    let target = proposed(changes, RULES).and_then(Rules::from_number);
-    let effect = if let Some(target) = target.filter(|target| *target > version) {
-        format!("raises rules to {}, which cannot be undone", target.number())
-    } else if let Some(declaration) = changed().find(|declaration| declaration.since > version) {
-        format!("names the new parameter {}", declaration.name)
-    } else if version > Rules::V1 {
-        return;
-    } else if adds(|declaration| declaration.table == "marking") {
-        "adds [marking] to the subnet".into()
-    } else if adds(is_extension) {
-        "adds a table, such as [payout], to the subnet".into()
-    } else {
-        return;
-    };
-    output::note(&format!(
-        "Warning: this {effect}. Every node must be upgraded before it is proposed: an older \
-         release stops at the cut that contains the proposal."
-    ));
+/// Warns that raising the rules is final.
+pub(super) fn warn_of_raised_rules(now: &InForce, changes: &[Change]) {
+    if let Some(target) = proposed(changes, RULES)
+        && Some(target) > in_force(now, RULES)
+    {
+        output::note(&format!("Warning: this raises rules to {target}, which cannot be undone."));
+    }
 }
 
 /// Names the values of the public preset, if a revision to rules 3 or later lacks them.
@@ -183,11 +156,6 @@ pub(super) fn suggest_safer_values(client: &Client, now: &InForce, changes: &[Ch
             safer.join(" ")
         ));
     }
-}
-
-/// Returns whether a parameter is stored in `Extensions`, which releases before 0.2.0 do not know.
-fn is_extension(declaration: &Declaration) -> bool {
-    declaration.number >= const { Declaration::known("marking.excuse_unanswered").number }
 }
 
 /// Returns one line per period, counted in epochs, whose duration changes directly or through

@@ -42,9 +42,9 @@ pub(crate) struct InviteArgs {
 pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let status: Status = client.get("/v1/status")?;
-    let report: InvitationReport = client.get("/v1/invitation").map_err(|error| {
-        with_hint(error, 404, "Run this release on the node, and let it listen on a TCP address.")
-    })?;
+    let report: InvitationReport = client
+        .get("/v1/invitation")
+        .map_err(|error| with_hint(error, 404, "Let the node listen on a TCP address."))?;
     let mut invitation: Invitation = report.line.parse().map_err(|error: InvitationError| {
         Failure::environment(Code::NODE_ANSWER, format!("the node sent an {error}"))
     })?;

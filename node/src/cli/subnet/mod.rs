@@ -112,8 +112,7 @@ prepare. Only the owner's closing of registration comes sooner. If the subnet ta
 from subtensor, a validator can sign with --hotkey instead of a coldkey.
 
 The parameter `rules` can be raised, but never lowered. Before you raise it, or revise a subnet that
-has older rules or nodes of an older release, read docs/OLDER-SUBNETS.md: a node stops at a proposal
-that its release does not know.
+has older rules, read docs/OLDER-SUBNETS.md.
 
 --params, --param and --unset-param replace the task params, in a subnet whose manifest has
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect

@@ -71,7 +71,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     consequences::check_validators(&report, &changes)?;
     consequences::check_test_data(&sender.client, now, &changes)?;
     consequences::warn_of_privacy(now, &changes);
-    consequences::warn_of_older_nodes(now, &changes);
+    consequences::warn_of_raised_rules(now, &changes);
     consequences::suggest_safer_values(&sender.client, now, &changes);
     marking::warn_of_revision(now, &changes);
     consequences::note_durations(&report, &changes);

@@ -13,13 +13,9 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::diagnostics::Code;
 
-/// Fetches the tracks in force. A node of an older release has none, and its public address
-/// answers an unknown route with 403.
+/// Fetches the tracks in force.
 pub(crate) fn in_force(client: &Client) -> Result<Tracks, Failure> {
-    match client.get::<TracksReport>("/v1/tracks") {
-        Err(error) if matches!(error.status(), Some(403 | 404)) => Ok(Tracks::default()),
-        report => from_rules(report?.tracks.iter().map(|row| &row.rule)),
-    }
+    from_rules(client.get::<TracksReport>("/v1/tracks")?.tracks.iter().map(|row| &row.rule))
 }
 
 /// The tracks after all revisions that are already decided.

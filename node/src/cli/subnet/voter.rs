@@ -100,7 +100,7 @@ pub(super) const fn may_be_stuck(report: &Revisions) -> bool {
 }
 
 /// Builds the error for `--hotkey` where hotkeys cannot vote. Checking locally avoids a needless
-/// package upload, and a decoding error on older nodes.
+/// package upload.
 fn no_hotkey_votes(report: &Revisions) -> Failure {
     if report.follows_registry {
         let message = "cannot vote with a node key under rules = 1: if the validators' coldkeys are \

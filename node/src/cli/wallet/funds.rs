@@ -111,7 +111,6 @@ impl StakeMove {
 
 /// Warns if the ledger is so large that opening an entry burns a fee.
 fn warn_of_fee(client: &Client, opening: &str) {
-    // Older nodes report no fee, and charge none.
     let fee = client.get::<Ledger>("/v1/ledger").ok().and_then(|all| all.opening_fee_rao);
     if let Some(fee) = fee.filter(|fee| fee.0 > 0) {
         output::note(&format!(

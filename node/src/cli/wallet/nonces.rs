@@ -39,10 +39,6 @@ pub(crate) fn valid_until(status: &Status, own_nonce: bool) -> Epoch {
     if own_nonce {
         return Epoch::new(earliest);
     }
-    if !status.reserves_nonces {
-        // An older node does not distinguish its clients, so each picks a random lane.
-        return Epoch::new(next_in_lane(earliest, getrandom::u64().unwrap_or_default()));
-    }
     let unregistered = || blake3::hash(status.hotkey.as_bytes()).as_bytes()[0].into();
     Epoch::new(next_in_lane(earliest, status.uid.map_or_else(unregistered, u64::from)))
 }

@@ -14,7 +14,6 @@ use super::balances;
 use super::sending::{SendArgs, Sender, unless_busy};
 use crate::api::Client;
 use crate::cli::common::address::{coldkey_or_default, local_key};
-use crate::cli::common::api::with_hint;
 use crate::cli::common::key_cache;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
@@ -99,8 +98,7 @@ fn refused(message: String) -> Failure {
 }
 
 pub(crate) fn prizes(client: &Client) -> Result<PrizesReport, Failure> {
-    unless_busy(|| client.get("/v1/prizes"))
-        .map_err(|error| with_hint(error, 404, "Prizes need a node of release 0.6.0 or later."))
+    Ok(unless_busy(|| client.get("/v1/prizes"))?)
 }
 
 /// Returns the node's notes by coldkey and chain, each with its signature checked.
@@ -108,10 +106,7 @@ pub(crate) fn known_notes(client: &Client) -> Result<BTreeMap<(Coldkey, u64), No
     let mut all = BTreeMap::new();
     let mut query = String::new();
     for _ in 0..PAGES_MAX {
-        let page: PayeesReport = unless_busy(|| client.get(&format!("/v1/payees{query}")))
-            .map_err(|error| {
-                with_hint(error, 404, "Notes need a node of release 0.6.0 or later.")
-            })?;
+        let page: PayeesReport = unless_busy(|| client.get(&format!("/v1/payees{query}")))?;
         let notes = page.notes.iter().filter_map(|text| text.parse::<Note>().ok());
         all.extend(notes.map(|note| ((note.coldkey, note.chain_id), note)));
 

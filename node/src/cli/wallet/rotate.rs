@@ -73,11 +73,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         };
         let mut text = format!("{uid} now belongs to {to}. {next}");
         if is_validator && !has_key {
-            text.push_str(&format!(
-                " That node registers a new task-seed chain by itself. Only with release 0.1.0, \
-                 run `ganglion serve --hotkey {} --role validator`.",
-                args.to
-            ));
+            text.push_str(" That node registers a new task-seed chain by itself.");
         }
         let uid = json!(row.map(|row| row.uid));
         Ok(balances::summary(text, "uid", uid))

@@ -128,8 +128,7 @@ pub(super) fn why_idle(seats: &Seats, hotkey: &str, more: u64) -> Option<String>
     };
     let stake = row.stake_rao.0.saturating_add(more);
     let larger = seats.seats.iter().filter(|other| other.seated && other.stake_rao.0 >= stake);
-    // Older nodes report no number of seats.
-    let is_outranked = (1..=larger.count()).contains(&usize::from(seats.max_validators));
+    let is_outranked = larger.count() >= usize::from(seats.max_validators);
     if row.absent {
         Some("it has no seat, because its node is absent".into())
     } else if stake < seats.stake_threshold_rao.0 {
@@ -148,7 +147,6 @@ pub(super) fn warn_of_stake(client: &Client, operation: &Operation) {
     else {
         return;
     };
-    // Older nodes lack `/v1/seats` and do not cap a new validator's stake, so skip the warning.
     let Ok(seats) = client.get::<Seats>("/v1/seats") else { return };
     let row = row_of(&seats, hotkey);
     if row.is_some_and(|row| row.admitted)

@@ -252,12 +252,6 @@ impl<'a> Sender<'a> {
         self.require(&op, &forecast)?;
         self.warn(&forecast)?;
         confirm()?;
-        if !self.status.reserves_nonces {
-            output::note(
-                "Warning: this node is too old to reserve nonces. Equal operations that other homes \
-                 send with this key at the same time may count as one.",
-            );
-        }
 
         let pair = key_cache::load(&signer.path, signer.kind, &self.args.password.source())?;
         let operation = seal(&pair, op.operation)?;

@@ -80,7 +80,6 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
 
     let account: Account = client.typed(output::escaped(value))?;
     let mut text = text(&account, EpochClock::now(&client)?, args.long);
-    // Nodes of earlier releases lack these routes.
     if let Ok(seats) = client.get("/v1/seats") {
         text.push_str(&idle_stake(&account, &seats));
     }

@@ -154,7 +154,7 @@ impl Tracker<'_> {
         };
         if self.accepted {
             let id = self.signed.id();
-            // Scripts may wait for the released wording, so only a terminal gets the plain one.
+            // Scripts may wait for the wording of 0.7.0, so only a terminal gets the plain one.
             let sent = if std::io::stderr().is_terminal() {
                 let name = self.signed.op.operation.name();
                 format!("Sent the operation `{name}` as {id}; waiting for validators to record it")
@@ -386,8 +386,7 @@ fn is_gap(op: &OpStatus) -> bool {
 
 /// Returns whether the node confirms that no cut has executed the operation so far.
 pub(crate) fn is_unexecuted(op: &OpStatus) -> bool {
-    // An older node that cannot search past cuts reports an expired operation as `unknown` with a
-    // reason.
+    // Without the epoch to search from, a node reports an expired operation as `unknown` with a reason.
     matches!(op.state.as_str(), "pending" | "absent")
         || is_gap(op)
         || (op.state == "unknown" && op.outcome.is_some())

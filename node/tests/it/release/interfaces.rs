@@ -16,6 +16,7 @@ use crate::support::run::Ganglion;
 /// reports. Each needs an upgrade step in the changelog.
 const BREAKS: &[&str] = &[
     "ganglion explain: .alerts[",
+    "ganglion epoch prove lacks --no-hint",
     "ganglion launch lacks --allow-old-rules",
     r#"ganglion config show --node v: .settings.wait_if_empty.value was "false" and is "true""#,
 ];

@@ -326,6 +326,8 @@ class MockNode:
             "burn_uid": None,
             "burned_ppb": self.burned,
             "shares": rows,
+            "incentives": rows,
+            "incentives_burned_ppb": self.burned,
             **self.overrides,
         }
 

@@ -69,7 +69,3 @@ def test_a_burn_that_the_validators_chose_is_still_sent(s, incentives):
 def test_nothing_is_sent_without_usable_incentives(s, incentives, code):
     certify(s, {}, **incentives)
     assert (s.run("--once", *INCENTIVES), s.codes(), s.sent()) == (1, [code], [])
-
-
-def test_a_node_without_incentives_is_reported_before_they_are_needed(s):
-    assert (s.run(*INCENTIVES), s.codes(), s.sent()) == (1, ["old-node"], [])

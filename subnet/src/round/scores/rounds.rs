@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn the_age_is_stored_as_a_row_that_older_releases_ignore() {
+    fn the_age_is_stored_as_a_row_of_no_miner() {
         let mut scores = Scores::default();
         scores.note_scored(Epoch::new(7));
         let bytes = scores.to_bytes();

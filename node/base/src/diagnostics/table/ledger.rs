@@ -233,7 +233,7 @@ area! { RULES "Ledger rules"
     RULE_NO_RESTAKING "rule-no-restaking" "The subnet has no automatic restaking."
         "Run `ganglion stake` instead, or propose `rewards.restaking=true`.";
     RULE_OLD_RULES "rule-old-rules" "The operation needs a higher version of the subnet's rules."
-        "Run `ganglion subnet revise rules=5` once every node is upgraded; the committee must approve it.";
+        "Run `ganglion subnet revise rules=5`; the committee must approve it.";
     RULE_NOT_PROPOSER "rule-not-proposer" "Another key proposed the revision."
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
@@ -245,7 +245,7 @@ area! { RULES "Ledger rules"
     RULE_NO_TRACK "rule-no-track" "The track does not exist, or is retired."
         "List the subnet's tracks with `ganglion subnet parameters`.";
     RULE_TRACKS_NEED_RULES "rule-tracks-need-rules" "Tracks need rules = 4."
-        "Upgrade every node, propose `ganglion subnet revise rules=5`, and wait until it is in force.";
+        "Propose `ganglion subnet revise rules=5`, and wait until it is in force.";
     RULE_LEDGER_FULL "rule-ledger-full" "The ledger has the maximum number of accounts and delegations."
         "Use a coldkey that already has an account, or a validator that it already delegates to.";
     RULE_COLDKEY_ONLY "rule-coldkey-only"

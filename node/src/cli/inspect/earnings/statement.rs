@@ -184,6 +184,6 @@ pub(super) fn statement_error(error: ApiError, args: &EarningsArgs) -> Failure {
             with_hint(error, 410, &hint)
         }
         Some(422) => Failure::input(Code::PERIOD_BEFORE_RELAUNCH, error.to_string()),
-        _ => with_hint(error, 404, "Use a node of this version; older ones have no statements."),
+        _ => error.into(),
     }
 }

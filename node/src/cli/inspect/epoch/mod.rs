@@ -144,8 +144,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
 
     let last = epochs.iter().map(|entry| entry.epoch).max();
     let oldest = args.from.or(last.map(|last| last.saturating_sub(args.limit - 1))).unwrap_or(0);
-    // Nodes of release 0.1.0 lack this route, and keep every result.
-    let first_stored = client.get::<NodeInfo>("/v1/node").map_or(1, |node| node.first_epoch);
+    let first_stored = client.get::<NodeInfo>("/v1/node")?.first_epoch;
     let mut text = rows.render();
     if oldest.max(1) < first_stored {
         let _ = writeln!(

@@ -36,9 +36,6 @@ pub(crate) struct ProveArgs {
     /// Prove a coldkey's total pay in the era (up to 4,096 epochs) that contains EPOCH
     #[arg(long, conflicts_with = "from_checkpoint")]
     era: bool,
-    /// Leave out the anchor's transaction, for verifiers older than 0.6.0
-    #[arg(long, requires = "anchor_rpc")]
-    no_hint: bool,
     #[command(flatten)]
     from: SourceArgs,
     #[command(flatten)]
@@ -61,9 +58,7 @@ pub(crate) fn run(global: &Global, args: &ProveArgs) -> Result<(), Failure> {
         None => from_node(global, args, payee, at)?,
     };
     let anchored = anchor.as_ref().map(|anchor| compare(&proof, anchor)).transpose()?;
-    if !args.no_hint
-        && let Some(anchor) = anchor
-    {
+    if let Some(anchor) = anchor {
         proof["anchor"] = crate::cli::inspect::anchored::hint(&anchor).into();
     }
 

@@ -30,7 +30,7 @@ use super::sending::{SendArgs, Sender, after_success, unless_busy};
 use crate::api::Client;
 use crate::api::links::{LinkRow, Links};
 use crate::cli::common::address::local_key;
-use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::registry::followed;
@@ -188,8 +188,7 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
 
 /// Fetches all links of the node's subnet.
 pub(crate) fn fetch(client: &Client) -> Result<Links, Failure> {
-    let hint = "Upgrade the node: its release does not have links.";
-    unless_busy(|| client.get("/v1/links")).map_err(|error| with_hint(error, 404, hint))
+    Ok(unless_busy(|| client.get("/v1/links"))?)
 }
 
 fn link_of(client: &Client, hotkey: &Hotkey) -> Result<Option<LinkRow>, Failure> {

@@ -42,10 +42,9 @@ def parse(body: Any, netuid: int) -> Shares:
             burned_ppb=burned_ppb,
             by_hotkey=by_hotkey,
         )
-        if "incentives" in body:
-            by_hotkey, burned_ppb = _division(body, "incentives", "incentives_burned_ppb")
-            incentives = replace(shares, by_hotkey=by_hotkey, burned_ppb=burned_ppb)
-            shares = replace(shares, incentives=incentives)
+        by_hotkey, burned_ppb = _division(body, "incentives", "incentives_burned_ppb")
+        incentives = replace(shares, by_hotkey=by_hotkey, burned_ppb=burned_ppb)
+        shares = replace(shares, incentives=incentives)
     except (KeyError, TypeError, ValueError) as error:
         cause = f"no field {error}" if isinstance(error, KeyError) else error
         raise Problem(

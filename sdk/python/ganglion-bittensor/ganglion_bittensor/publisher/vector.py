@@ -77,11 +77,7 @@ class Vector:
 def avoid_full_burn(shares: Shares, subnet: Subnet) -> Shares:
     """The epoch's incentives if the chain would pay no miner for its shares, or else those."""
     incentives = shares.incentives
-    if incentives is None:
-        raise Misconfigured(
-            "old-node",
-            "the node does not report the incentives for --on-full-burn incentives. Upgrade it",
-        )
+    assert incentives is not None, "every answer of a node has them"
     is_empty = not shares.by_hotkey and not shares.burned_ppb
     if is_empty or _pays_a_miner(shares, subnet):
         return shares

@@ -120,7 +120,7 @@ pub(super) struct History {
     kept: BTreeMap<Epoch, Certified>,
     /// Peers that did not respond or sent cuts that could not be verified.
     failed: BTreeSet<Hotkey>,
-    /// Likewise for milestones, which older releases refuse.
+    /// Likewise for milestones, which a peer may lack.
     without_milestones: BTreeSet<Hotkey>,
     short_passes: usize,
 }
