@@ -1,5 +1,7 @@
 //! Chooses the uid that a registration takes in a full subnet (`docs/spec/operations.md`, "Registrations").
 
+mod older_rules;
+
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -85,23 +87,6 @@ impl State {
         inject!(Bug::PaidPrunedFreely, return candidates.weakest());
         inject!(Bug::ImmunePruned, return candidates.immune.iter().min().map(|(.., uid)| *uid));
         self.end_of_long_queue(candidates)
-    }
-
-    fn prunable_despite_immunity(&self, candidates: &Candidates) -> Option<Uid> {
-        let least = usize::from(self.hyperparameters().min_non_immune_uids);
-        let has_idle = self.rules() >= Rules::V2 && candidates.idle() > 0;
-        if let Some((.., immune)) = candidates.immune.iter().min()
-            && candidates.others.len() <= least
-            && !has_idle
-        {
-            if self.rules() < Rules::V2 {
-                return Some(*immune);
-            }
-            inject!(Bug::QueueOutlastsImmunity, return Some(*immune));
-            // Otherwise a newcomer would be pruned while it does the work that a long queue demands.
-            return self.end_of_long_queue(candidates).or(Some(*immune));
-        }
-        candidates.weakest()
     }
 
     /// The last miner that is not immune in a queue that fills over half of the uids.

@@ -8,10 +8,10 @@ use ganglion_types::{Digest, Epoch, Extensions, Hotkey, Uid};
 
 use super::super::tracks::TrackState;
 use super::comparisons::{lead, summarise};
-use super::evidence::Terms;
 use super::leaders::margin_in_score;
 use super::sequential::{Trial, TrialRule};
 use super::stakes::Stakes;
+use super::terms::Terms;
 use super::{Submission, Tally};
 
 /// The rule and the committee of one trial, from `rules = 4` on.

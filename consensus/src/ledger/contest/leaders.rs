@@ -50,7 +50,7 @@ impl<'a> TrackState<'a> {
     pub fn margin(self) -> u32 {
         match self.leader_score() {
             Some(score) if self.state.has_sequential_trials() => {
-                super::evidence::margin_at(self.full_margin(), score)
+                super::terms::margin_at(self.full_margin(), score)
             }
             _ => self.full_margin(),
         }

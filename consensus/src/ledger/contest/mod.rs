@@ -4,13 +4,15 @@
 //! Yuma ──► streaks (live miners) or trials (submissions) ──► leader ──► claims on the emission
 //! end of the epoch: the queue advances
 //! ```
+//!
+//! Today's trial is `sequential` with `monotone`. Those of rules 1 to 4 are in `older`.
 
 mod claims;
 mod comparisons;
-mod evidence;
 mod judge;
 mod leaders;
 mod monotone;
+mod older;
 pub(crate) mod outage;
 mod prize;
 mod queue;
@@ -20,8 +22,8 @@ mod sequential;
 mod stakes;
 mod standings;
 mod streaks;
+mod terms;
 mod trials;
-mod verdicts;
 mod winners;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +34,6 @@ use ganglion_types::{Digest, Epoch, Hotkey, Role, Uid};
 
 pub use claims::steady_pay;
 pub(super) use claims::{TOTAL_INCENTIVE, redistribute};
-pub use evidence::longest as longest_sequential_trial;
 pub use judge::Judge;
 pub use monotone::score_to_exceed;
 pub use prize::{Entrant, PrizeError, Recipient, Settlement, waiting};
@@ -43,9 +44,9 @@ pub use standings::{
     Contender, ResultExtensions, Standings, has_payout, history_roots, track_results,
 };
 pub use streaks::Streak;
+pub use terms::longest as longest_sequential_trial;
 pub(super) use trials::TrialConditions;
-pub use trials::TrialScores;
-pub use verdicts::longest_trial;
+pub use trials::{TrialScores, longest_trial};
 pub(super) use winners::WinningEntry;
 pub use winners::winning_submission;
 
@@ -251,10 +252,10 @@ pub(super) fn advance(
         sequential::advance(state, track, rules.hold, evaluations);
         trials::top_challenger(state.track(track))
     } else if state.compares_mean_scores() {
-        comparisons::advance(state, rules.hold, evaluations);
+        older::rules_3::advance(state, rules.hold, evaluations);
         trials::top_challenger(state.track(track))
     } else if extensions.competition.is_some() {
-        trials::advance(state, &rules, evaluations);
+        older::rules_1_and_2::advance(state, &rules, evaluations);
         trials::top_challenger(state.track(track))
     } else {
         if counted {

@@ -13,8 +13,8 @@ use ganglion_types::internal::{Rules, inject};
 use ganglion_types::{Extensions, PayoutRules};
 
 use super::Tally;
-use super::evidence::{EARLY_WIN, ONE, Terms, UNSEEN_SUCCESSES};
 use super::leaders::margin_in_score;
+use super::terms::{EARLY_WIN, ONE, Terms, UNSEEN_SUCCESSES};
 
 /// How much evidence a verdict needs. Half of the stake may be a cartel and one honest validator,
 /// so it needs more than two thirds do.

@@ -1,7 +1,7 @@
 //! Trials from `rules = 4` on (`docs/spec/competitions.md`, "Trials").
 //!
-//! A trial goes on until enough validators' tallies decide it. Rules 4 read them as [`Evidence`],
-//! and rules 5 as [`Sums`].
+//! A trial goes on until enough validators' tallies decide it. Rules 5 read them as [`Sums`].
+//! `older::rules_4` has the earlier test.
 
 use ganglion_types::Uid;
 use ganglion_types::internal::{Rules, TrackId, inject};
@@ -9,9 +9,9 @@ use ganglion_types::internal::{Rules, TrackId, inject};
 use super::super::state::State;
 use super::super::tracks::TrackState;
 use super::comparisons::{compare, has_quorum};
-use super::evidence::{self, DEFEAT, EARLY_DEFEAT, EARLY_WIN, Evidence, Terms, USUAL_HOLD};
 use super::monotone::{OF_HALF, OF_TWO_THIRDS, Sums};
 use super::stakes::Stakes;
+use super::terms::{self, EARLY_WIN, Terms};
 use super::trials::decide;
 use super::{Evaluations, Submission, Tally, recent};
 
@@ -27,7 +27,7 @@ impl TrackState<'_> {
     pub fn deciding_epochs(self) -> u16 {
         let hold = self.state.hyperparameters().extensions.payout.map_or(0, |rules| rules.hold);
         if self.state.has_sequential_trials() && self.leader().is_some() {
-            return evidence::longest(hold);
+            return terms::longest(hold);
         }
         hold
     }
@@ -119,9 +119,9 @@ impl TrialRule {
 
 /// A submission on trial, after this epoch's comparisons.
 pub(super) struct Trial<'a, S> {
-    stakes: &'a S,
-    row: &'a Submission,
-    rule: TrialRule,
+    pub(super) stakes: &'a S,
+    pub(super) row: &'a Submission,
+    pub(super) rule: TrialRule,
 }
 
 impl<'a, S: Stakes> Trial<'a, S> {
@@ -133,32 +133,10 @@ impl<'a, S: Stakes> Trial<'a, S> {
     pub(super) fn verdict(&self) -> Option<bool> {
         let Some(proven) = self.rule.leader_score else { return self.verdict_without_leader() };
         if self.rule.is_monotone() {
-            return self.monotone_verdict();
+            self.monotone_verdict()
+        } else {
+            self.verdict_of_rules_4(proven)
         }
-
-        let hold = self.rule.terms.hold;
-        let is_held = self.row.epochs >= hold;
-        inject!(Bug::ThirdVetoesTrial, is_held = false);
-
-        // A leader that is impaired for a while must not lose early to an entry that is worse than it
-        // was in its own trial.
-        let is_record = self.score() > proven;
-        let wins_early = is_record
-            && self.row.epochs <= hold.max(USUAL_HOLD)
-            && self.has_quorum(|sums| sums.is_ahead(EARLY_WIN) && sums.has_reserve());
-        let ratio = evidence::win_ratio(hold);
-        let wins = is_held && self.has_majority(|sums| sums.is_ahead(ratio) && sums.has_reserve());
-        if wins_early || wins {
-            return Some(true);
-        }
-
-        // An unproven score comes from other tasks, so a few hard rounds must not decide against it.
-        let is_young = self.row.epochs < evidence::longest(hold) / 4;
-        let judged = if is_young { &self.unbound() } else { self };
-        let is_lost = self.is_out_of_time()
-            || judged.has_quorum(|sums| sums.is_behind(EARLY_DEFEAT))
-            || (is_held && judged.has_majority(|sums| sums.is_behind(DEFEAT)));
-        is_lost.then_some(false)
     }
 
     fn monotone_verdict(&self) -> Option<bool> {
@@ -171,7 +149,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
         // An unproven score comes from other tasks, and the leader can cause one by failing. So it
         // can delay a win, but only the deadline makes it a defeat.
         let judged = self.unbound();
-        let is_old = self.row.epochs >= evidence::longest(self.rule.terms.hold) / 4;
+        let is_old = self.row.epochs >= terms::longest(self.rule.terms.hold) / 4;
         let is_behind =
             |sums: &Sums| sums.is_behind(OF_TWO_THIRDS) || (is_old && !sums.exceeds_margin());
         let is_lost = self.is_out_of_time()
@@ -188,7 +166,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
         let works = if self.rule.is_monotone() {
             self.quorum_finds(Sums::works)
         } else {
-            self.has_quorum(|sums| sums.is_ahead(EARLY_WIN))
+            self.works_under_rules_4()
         };
         if works {
             return Some(true);
@@ -202,33 +180,25 @@ impl<'a, S: Stakes> Trial<'a, S> {
         let has_margin = if self.rule.is_monotone() {
             self.unbound().majority_finds(Sums::exceeds_margin)
         } else {
-            self.unbound().has_majority(Evidence::exceeds_margin)
+            self.unbound().has_margin_under_rules_4()
         };
         let is_unproven = has_margin || (self.is_out_of_time() && self.row.lead > 0);
         if is_unproven { self.score() } else { 0 }
     }
 
     /// This trial against the leader alone.
-    const fn unbound(&self) -> Self {
+    pub(super) const fn unbound(&self) -> Self {
         let terms = Terms { unproven_score: 0, ..self.rule.terms };
         Self { rule: TrialRule { terms, ..self.rule }, ..*self }
     }
 
-    fn is_out_of_time(&self) -> bool {
+    pub(super) fn is_out_of_time(&self) -> bool {
         inject!(Bug::TrialNeverEnds, return false);
-        self.row.epochs >= evidence::longest(self.rule.terms.hold)
+        self.row.epochs >= terms::longest(self.rule.terms.hold)
     }
 
-    fn score(&self) -> u32 {
+    pub(super) fn score(&self) -> u32 {
         self.row.scores.map_or(0, |scores| scores.own)
-    }
-
-    fn has_quorum(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
-        has_quorum(self.stakes, self.row, |tally| holds(&Evidence::new(tally, self.rule.terms)))
-    }
-
-    fn has_majority(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
-        self.is_majority(|tally| holds(&Evidence::new(tally, self.rule.terms)))
     }
 
     fn quorum_finds(&self, holds: impl Fn(&Sums) -> bool) -> bool {
@@ -239,7 +209,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
         self.is_majority(|tally| holds(&Sums::new(tally, self.rule.terms)))
     }
 
-    fn is_majority(&self, holds: impl Fn(&Tally) -> bool) -> bool {
+    pub(super) fn is_majority(&self, holds: impl Fn(&Tally) -> bool) -> bool {
         let members = self.row.tallies.iter().filter(|(_, tally)| holds(tally));
         self.stakes.is_majority(members.map(|(uid, _)| *uid))
     }

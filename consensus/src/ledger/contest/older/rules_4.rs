@@ -1,4 +1,4 @@
-//! What one validator's comparisons show under `rules = 4` (`docs/spec/competitions.md`, "Trials").
+//! What one validator's comparisons show under `rules = 4` (`docs/spec/competitions.md`, "Older rules").
 //!
 //! The test is self-normalised: it divides the squared sum of the differences by the sum of their
 //! squares. That needs no assumption on the scale of the scores, and one round adds at most 1 to the
@@ -11,61 +11,80 @@
 
 use ganglion_types::internal::inject;
 
-use super::Tally;
+use crate::ledger::contest::Tally;
+use crate::ledger::contest::comparisons::has_quorum;
+use crate::ledger::contest::sequential::Trial;
+use crate::ledger::contest::stakes::Stakes;
+use crate::ledger::contest::terms::{
+    EARLY_WIN, ONE, Terms, UNSEEN_SUCCESSES, USUAL_HOLD, longest, margin_at,
+};
 
-/// A perfect score, and a fraction of 1.
-pub(super) const ONE: i128 = 1_000_000;
-/// A shorter `hold` than this does not shorten the time that an entry has to prove itself.
-pub(super) const USUAL_HOLD: u16 = 48;
 /// The ratio for a win by over half of the stake. With a cartel that may be one honest validator, so
 /// this alone must exclude luck, although it is tested in every epoch.
 const WIN: u16 = 18;
-/// The ratio for an early win by over two thirds, which is also its least number of comparisons.
-pub(super) const EARLY_WIN: u16 = 12;
 /// The squared standard errors for a defeat by over half of the stake, and by over two thirds.
-pub(super) const DEFEAT: u16 = 14;
-pub(super) const EARLY_DEFEAT: u16 = 7;
+const DEFEAT: u16 = 14;
+const EARLY_DEFEAT: u16 = 7;
 /// The squared standard errors by which a winner must clear the margin.
 const OVER_MARGIN: i128 = 3;
 /// A winner's lead must cover this many failed rounds. An entry that is equal only because it
 /// sometimes fails gets that far without a failure once in e^5 trials.
 const UNSEEN_FAILURES: i128 = 5;
-/// Likewise for perfect rounds of a leader whose usual score is low.
-pub(super) const UNSEEN_SUCCESSES: i128 = 3;
 
-/// The comparisons after which a trial without a verdict is lost.
-#[must_use]
-pub fn longest(hold: u16) -> u16 {
-    hold.max(USUAL_HOLD).saturating_mul(16)
+impl<S: Stakes> Trial<'_, S> {
+    /// Whether the challenger has passed against a leader that won with the score `proven`; `None`
+    /// while the trial goes on.
+    pub(in crate::ledger::contest) fn verdict_of_rules_4(&self, proven: u32) -> Option<bool> {
+        let hold = self.rule.terms.hold;
+        let is_held = self.row.epochs >= hold;
+        inject!(Bug::ThirdVetoesTrial, is_held = false);
+
+        // A leader that is impaired for a while must not lose early to an entry that is worse than it
+        // was in its own trial.
+        let is_record = self.score() > proven;
+        let wins_early = is_record
+            && self.row.epochs <= hold.max(USUAL_HOLD)
+            && self.has_quorum(|sums| sums.is_ahead(EARLY_WIN) && sums.has_reserve());
+        let ratio = win_ratio(hold);
+        let wins = is_held && self.has_majority(|sums| sums.is_ahead(ratio) && sums.has_reserve());
+        if wins_early || wins {
+            return Some(true);
+        }
+
+        // An unproven score comes from other tasks, so a few hard rounds must not decide against it.
+        let is_young = self.row.epochs < longest(hold) / 4;
+        let judged = if is_young { &self.unbound() } else { self };
+        let is_lost = self.is_out_of_time()
+            || judged.has_quorum(|sums| sums.is_behind(EARLY_DEFEAT))
+            || (is_held && judged.has_majority(|sums| sums.is_behind(DEFEAT)));
+        is_lost.then_some(false)
+    }
+
+    /// Whether an entry without a leader has shown that it works.
+    pub(in crate::ledger::contest) fn works_under_rules_4(&self) -> bool {
+        self.has_quorum(|sums| sums.is_ahead(EARLY_WIN))
+    }
+
+    pub(in crate::ledger::contest) fn has_margin_under_rules_4(&self) -> bool {
+        self.has_majority(Evidence::exceeds_margin)
+    }
+
+    fn has_quorum(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
+        has_quorum(self.stakes, self.row, |tally| holds(&Evidence::new(tally, self.rule.terms)))
+    }
+
+    fn has_majority(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
+        self.is_majority(|tally| holds(&Evidence::new(tally, self.rule.terms)))
+    }
 }
 
 /// The ratio for a win from `hold` on. A longer `hold` lets the leader fail for longer.
-pub(super) fn win_ratio(hold: u16) -> u16 {
+fn win_ratio(hold: u16) -> u16 {
     WIN.max(hold / 4)
 }
 
-/// The margin against a leader with this score. Near a perfect score it is a share of the remaining
-/// error, so that some score always suffices.
-pub(super) fn margin_at(margin: u32, score: u32) -> u32 {
-    inject!(Bug::MarginUnreachable, return margin);
-    let share = (10 * i128::from(margin)).min(ONE / 2);
-    let of_error = (share * (ONE - i128::from(score)).max(0)).checked_div(score.into());
-    of_error.and_then(|lead| u32::try_from(lead).ok()).map_or(margin, |lead| lead.min(margin))
-}
-
-/// What a challenger must achieve. Fractions are in millionths.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Terms {
-    pub(super) hold: u16,
-    /// The margin in score, before [`margin_at`].
-    pub(super) margin: u32,
-    /// The score of an earlier entry, which replaces the leader's if it is higher.
-    pub(super) unproven_score: u32,
-    pub(super) least_score: u32,
-}
-
 /// One validator's sums, in millionths.
-pub(super) struct Evidence {
+struct Evidence {
     rounds: i128,
     leader: i128,
     /// The challenger's sum less the leader's.
@@ -77,7 +96,7 @@ pub(super) struct Evidence {
 }
 
 impl Evidence {
-    pub(super) fn new(tally: &Tally, terms: Terms) -> Self {
+    fn new(tally: &Tally, terms: Terms) -> Self {
         let rounds = i128::from(tally.epochs.max(1));
         let [own, leader] = [tally.own, tally.leader].map(|sum| i128::from(sum).min(rounds * ONE));
 
@@ -95,12 +114,12 @@ impl Evidence {
         }
     }
 
-    pub(super) const fn exceeds_margin(&self) -> bool {
+    const fn exceeds_margin(&self) -> bool {
         self.gain > self.needed
     }
 
     /// Whether the challenger is better by the margin, and luck does not explain it.
-    pub(super) fn is_ahead(&self, ratio: u16) -> bool {
+    fn is_ahead(&self, ratio: u16) -> bool {
         let is_significant = self.gain.pow(2) >= i128::from(ratio) * self.squares;
         inject!(Bug::TrialIgnoresNoise, is_significant = true);
         let clears_margin = self.exceeds_margin()
@@ -110,7 +129,7 @@ impl Evidence {
     }
 
     /// Whether the gain would outlast extreme rounds of a kind that the trial has not yet seen.
-    pub(super) fn has_reserve(&self) -> bool {
+    fn has_reserve(&self) -> bool {
         inject!(Bug::RareRoundsIgnored, return true);
         let failures = UNSEEN_FAILURES * self.leader / self.rounds;
         // A task whose scores are all tiny may have no perfect rounds.
@@ -122,7 +141,7 @@ impl Evidence {
     }
 
     /// Whether the challenger is surely below the margin, or too close to be proven in time.
-    pub(super) fn is_behind(&self, ratio: u16) -> bool {
+    fn is_behind(&self, ratio: u16) -> bool {
         // The gain of an entry that would become significant in half of the longest trial.
         let noise = i128::from(win_ratio(self.hold)) * self.squares;
         let provable = (2 * noise * self.rounds / i128::from(longest(self.hold))).isqrt();
