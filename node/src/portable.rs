@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use ganglion_base::exit::Failure;
-use ganglion_config::internal::remote_worker_files;
 use ganglion_config::paths;
 
 use crate::config::{Config, Shown, Worker};
@@ -23,7 +22,9 @@ pub(crate) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Fa
         ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
         (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
         // Its paths are on the other machine.
-        ("worker_command", ..) if remote_worker_files(config).is_some() => Ok(shown.values.clone()),
+        ("worker_command", ..) if config.remote_worker_files().is_some() => {
+            Ok(shown.values.clone())
+        }
         ("worker_command", _, Worker::Command(words)) => {
             let words = paths::command::portable(words, Path::new("."))?;
             Ok(vec![command_line(&words)])
@@ -31,7 +32,7 @@ pub(crate) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Fa
         ("runner_command", ..) => absolute(&competition.runner_command),
         ("sandbox_command", ..) => absolute(&competition.sandbox_command),
         ("package_paths", ..) => {
-            let paths = &ganglion_config::internal::package_settings(config).paths;
+            let paths = &config.package_settings().paths;
             paths.iter().map(|path| Ok(paths::absolute_text(path)?)).collect()
         }
         ("runner_paths", ..) => {

@@ -261,13 +261,13 @@ impl Service {
     }
 }
 
-/// Returns the bootnode addresses whose last dial failed.
-#[must_use]
-pub fn bootnode_failures(network: &Handle) -> Vec<BootnodeFailure> {
-    network.shared.snapshot.borrow().bootnode_failures.clone()
-}
-
 impl Handle {
+    /// Returns the bootnode addresses whose last dial failed.
+    #[must_use]
+    pub fn bootnode_failures(&self) -> Vec<BootnodeFailure> {
+        self.shared.snapshot.borrow().bootnode_failures.clone()
+    }
+
     /// Returns the bootnodes, and a few other recent peers, that responded but are not the expected
     /// nodes of this subnet.
     #[must_use]

@@ -333,64 +333,67 @@ fn replace<T: PartialEq>(list: &watch::Sender<Vec<T>>, peers: Vec<T>) {
     });
 }
 
-/// Replaces the hotkeys that have a uid, at most 4,096. Peers without one cannot use their budgets.
-pub fn set_registered(network: &Handle, mut peers: Vec<Hotkey>) {
-    peers.truncate(limits::UIDS);
-    replace(&network.shared.registered, peers);
-}
+impl Handle {
+    /// Replaces the hotkeys that have a uid, at most 4,096. Peers without one cannot use their budgets.
+    pub fn set_registered(&self, mut peers: Vec<Hotkey>) {
+        peers.truncate(limits::UIDS);
+        replace(&self.shared.registered, peers);
+    }
 
-/// Replaces the certified rotations, at most 4,096, each from a former hotkey to the current one.
-pub fn set_rotations(network: &Handle, rotations: impl IntoIterator<Item = (Hotkey, Hotkey)>) {
-    replace(&network.shared.rotations, rotations.into_iter().take(limits::UIDS).collect());
-}
+    /// Replaces the certified rotations, at most 4,096, each from a former hotkey to the current one.
+    pub fn set_rotations(&self, rotations: impl IntoIterator<Item = (Hotkey, Hotkey)>) {
+        replace(&self.shared.rotations, rotations.into_iter().take(limits::UIDS).collect());
+    }
 
-/// Replaces the hotkeys of the registered miners. A node that is among them dials few peers besides
-/// its partners.
-pub fn set_miners(network: &Handle, miners: impl IntoIterator<Item = Hotkey>) {
-    let miners = miners.into_iter().take(limits::UIDS).collect();
-    network.shared.position.send_if_modified(|position| {
-        std::mem::replace(&mut position.miners, miners) != position.miners
-    });
-}
+    /// Replaces the hotkeys of the registered miners. A node that is among them dials few peers besides
+    /// its partners.
+    pub fn set_miners(&self, miners: impl IntoIterator<Item = Hotkey>) {
+        let miners = miners.into_iter().take(limits::UIDS).collect();
+        self.shared.position.send_if_modified(|position| {
+            std::mem::replace(&mut position.miners, miners) != position.miners
+        });
+    }
 
-/// Sets which topics and how many peers this node needs.
-pub fn set_needs(network: &Handle, needs: Needs) {
-    let position = &network.shared.position;
-    position.send_if_modified(|position| std::mem::replace(&mut position.needs, needs) != needs);
-}
+    /// Sets which topics and how many peers this node needs.
+    pub fn set_needs(&self, needs: Needs) {
+        let position = &self.shared.position;
+        position
+            .send_if_modified(|position| std::mem::replace(&mut position.needs, needs) != needs);
+    }
 
-/// Returns what the connected peers take and offer. The pointer changes only with the value.
-#[must_use]
-pub fn neighbours(network: &Handle) -> Arc<Neighbours> {
-    Arc::clone(&network.shared.snapshot.borrow().neighbours)
-}
+    /// Returns what the connected peers take and offer. The pointer changes only with the value.
+    #[must_use]
+    pub fn neighbours(&self) -> Arc<Neighbours> {
+        Arc::clone(&self.shared.snapshot.borrow().neighbours)
+    }
 
-/// Like [`Handle::peers`], without copying the table.
-#[must_use]
-pub fn shared_peers(network: &Handle) -> Arc<Vec<PeerInfo>> {
-    Arc::clone(&network.shared.snapshot.borrow().peers)
-}
+    /// Like [`Handle::peers`], without copying the table.
+    #[must_use]
+    pub fn shared_peers(&self) -> Arc<Vec<PeerInfo>> {
+        Arc::clone(&self.shared.snapshot.borrow().peers)
+    }
 
-/// Returns the public addresses at which peers have dialed this node back, most trusted first.
-#[must_use]
-pub fn confirmed_addresses(network: &Handle) -> Vec<String> {
-    network.shared.snapshot.borrow().confirmed.clone()
-}
+    /// Returns the public addresses at which peers have dialed this node back, most trusted first.
+    #[must_use]
+    pub fn confirmed_addresses(&self) -> Vec<String> {
+        self.shared.snapshot.borrow().confirmed.clone()
+    }
 
-/// Returns the peers with a uid that are not connected, and whose last dial failed. Transfer
-/// partners without a known address count too.
-#[must_use]
-pub fn unconnectable(network: &Handle) -> Vec<Hotkey> {
-    network.shared.snapshot.borrow().unconnectable.clone()
-}
+    /// Returns the peers with a uid that are not connected, and whose last dial failed. Transfer
+    /// partners without a known address count too.
+    #[must_use]
+    pub fn unconnectable(&self) -> Vec<Hotkey> {
+        self.shared.snapshot.borrow().unconnectable.clone()
+    }
 
-/// Gossips a message that a peer sent in a request. Peers choose how many of these there are, so
-/// they leave half of the topic's burst to this node's own messages.
-///
-/// # Errors
-/// See [`Handle::publish`].
-pub fn forward(network: &Handle, topic: Topic, bytes: Vec<u8>) -> Result<(), PublishError> {
-    network.publish_leaving(topic, bytes, 0.5)
+    /// Gossips a message that a peer sent in a request. Peers choose how many of these there are, so
+    /// they leave half of the topic's burst to this node's own messages.
+    ///
+    /// # Errors
+    /// See [`Handle::publish`].
+    pub fn forward(&self, topic: Topic, bytes: Vec<u8>) -> Result<(), PublishError> {
+        self.publish_leaving(topic, bytes, 0.5)
+    }
 }
 
 impl fmt::Debug for Handle {

@@ -2,12 +2,8 @@
 
 pub use crate::carriers::{Needs, Neighbours};
 pub use crate::config::has_ipv6;
-pub use crate::dial_outcomes::{BootnodeFailure, bootnode_failures};
+pub use crate::dial_outcomes::BootnodeFailure;
 pub use crate::faults::{FaultControl, NetworkFaults, Reachable};
-pub use crate::handle::{
-    confirmed_addresses, forward, neighbours, set_miners, set_needs, set_registered, set_rotations,
-    shared_peers, unconnectable,
-};
 pub use crate::scope::{is_public, local_address_for};
 pub use crate::service::start_with_faults;
 pub use crate::ticks::idle_pause;

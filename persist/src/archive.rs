@@ -387,7 +387,10 @@ pub fn import(
 }
 
 /// The id of an archive's cut of `epoch`; `None` if it neither has that cut nor builds on it.
-pub(crate) fn cut_in(
+///
+/// # Errors
+/// Fails if the archive is unreadable or belongs to another subnet.
+pub fn cut_in(
     manifest: &Arc<Manifest>,
     from: &mut dyn Read,
     epoch: Epoch,

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{complete_era, epoch_row};
+use ganglion_consensus::internal::epoch_row;
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{backfill, era_file};
 use ganglion_storage::{Reader, StoreError};
 use ganglion_types::internal::history::{EraRow, Leaves};
 use ganglion_types::proto::{self, request::Request, response::Response};
@@ -40,7 +39,7 @@ impl Rows {
     /// Returns any error from the store.
     pub fn read(self, reader: &Reader) -> Result<Option<Vec<Vec<u8>>>, StoreError> {
         match self {
-            Self::Pay(first) => Ok(era_file(reader).get(first)?.and_then(|bytes| decode(&bytes))),
+            Self::Pay(first) => Ok(reader.era_file().get(first)?.and_then(|bytes| decode(&bytes))),
             Self::Epochs { first, end } => {
                 let mut rows = EpochRows::new(reader);
                 (first..end).map(|epoch| rows.get(epoch)).collect()
@@ -100,13 +99,13 @@ impl<'a> EpochRows<'a> {
         if let Ok(Some(cut)) = &cut {
             return Ok(Some(epoch_row(epoch, cut.time, &cut.prev, &cut.result_root)));
         }
-        let Some(epochs) = backfill(self.reader).rows_around(epoch) else {
+        let Some(epochs) = self.reader.backfill().rows_around(epoch) else {
             return cut.map(|_| None);
         };
 
         let first = *epochs.start();
         if self.kept.as_ref().is_none_or(|(read, _)| *read != first) {
-            let bytes = undamaged(backfill(self.reader).rows(epochs))?;
+            let bytes = undamaged(self.reader.backfill().rows(epochs))?;
             self.kept = Some((first, bytes.as_deref().and_then(decode).unwrap_or_default()));
         }
         Ok(self.kept.as_ref().and_then(|(_, rows)| rows.get((epoch - first) as usize)).cloned())
@@ -132,7 +131,7 @@ pub(crate) fn keep_epoch_rows(
     if merkle::root(&leaves).as_bytes()[..] != era.epochs_root {
         return Ok(false);
     }
-    backfill(reader).put_rows(era.first..=era.last, &Leaves { leaves }.encode_to_vec())?;
+    reader.backfill().put_rows(era.first..=era.last, &Leaves { leaves }.encode_to_vec())?;
     Ok(true)
 }
 
@@ -169,12 +168,12 @@ pub(crate) fn serve(reader: &Reader, asked: &proto::ExtensionRequest) -> Respons
 /// # Errors
 /// Returns any I/O error.
 pub fn keep_pay(reader: &Reader, first: u64, leaves: Vec<Vec<u8>>) -> Result<(), StoreError> {
-    era_file(reader).put([(first, Leaves { leaves }.encode_to_vec())])
+    reader.era_file().put([(first, Leaves { leaves }.encode_to_vec())])
 }
 
 /// Stores the pay of an era that ends with `state`, because the next state no longer has it.
 pub(crate) fn keep_complete(reader: &Reader, state: &State) -> Result<(), StoreError> {
-    let Some((era, leaves)) = complete_era(state) else { return Ok(()) };
+    let Some((era, leaves)) = state.complete_era() else { return Ok(()) };
     if Rows::Pay(era.first).read(reader).is_ok_and(|stored| stored.as_ref() == Some(&leaves)) {
         return Ok(());
     }

@@ -19,28 +19,3 @@ pub use crate::snapshots::join::catch_up::{CatchUp, CatchUpState, OBJECTION_TIME
 pub use crate::snapshots::join::jump::{
     AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OwnCuts, adopt,
 };
-use crate::snapshots::join::{Fetched, JoinError, Joiner, Surroundings};
-pub use crate::store_writer::{defer_writes, finish_writes};
-
-/// Joins from a snapshot near the checkpoint. `None` if the peers' snapshots are far from it, or
-/// they lack the cuts in between. The node then starts at genesis, and uses snapshot sync.
-///
-/// # Errors
-/// As [`Joiner::join`].
-pub async fn join_nearby(
-    joiner: &Joiner<'_, impl Surroundings>,
-) -> Result<Option<Fetched>, JoinError> {
-    joiner.fetch(true).await
-}
-
-/// The id of an archive's cut of `epoch`; `None` if it neither has that cut nor builds on it.
-///
-/// # Errors
-/// Fails if the archive is unreadable or belongs to another subnet.
-pub fn cut_in_archive(
-    manifest: &std::sync::Arc<ganglion_types::Manifest>,
-    from: &mut dyn std::io::Read,
-    epoch: ganglion_types::Epoch,
-) -> Result<Option<ganglion_types::CutId>, crate::archive::ArchiveError> {
-    crate::archive::cut_in(manifest, from, epoch)
-}

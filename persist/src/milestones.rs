@@ -7,7 +7,6 @@ use std::sync::Arc;
 use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
-use ganglion_storage::internal::{milestone_file, runs};
 use ganglion_storage::{Reader, StoreError};
 use ganglion_types::internal::inject;
 use ganglion_types::proto::{self, response::Response};
@@ -102,7 +101,7 @@ pub(crate) fn has_quorum_of(certificate: &Certificate, committee: &Committee) ->
 }
 
 fn read(reader: &Reader, epoch: u64) -> Result<Option<proto::Cuts>, StoreError> {
-    let bytes = milestone_file(reader).get(epoch)?;
+    let bytes = reader.milestone_file().get(epoch)?;
     Ok(bytes.and_then(|bytes| proto::Cuts::decode(bytes.as_slice()).ok()))
 }
 
@@ -113,8 +112,8 @@ pub(crate) fn store<'a>(
     let records = milestones
         .into_iter()
         .map(|milestone| (milestone.epoch(), milestone.to_proto().encode_to_vec()));
-    milestone_file(reader).put(records)?;
-    milestone_file(reader).limit(MILESTONES_BYTES_MAX)
+    reader.milestone_file().put(records)?;
+    reader.milestone_file().limit(MILESTONES_BYTES_MAX)
 }
 
 /// The newest stored milestone that can be verified from `start`, or from genesis if that is `None`.
@@ -124,7 +123,7 @@ pub(crate) fn last_linked(
     start: Option<Milestone>,
 ) -> Result<Option<Milestone>, StoreError> {
     let founders = State::genesis(Arc::clone(manifest)).ok().as_ref().and_then(committee_of);
-    let mut epochs = milestone_file(reader).keys()?;
+    let mut epochs = reader.milestone_file().keys()?;
     epochs.retain(|epoch| Some(*epoch) > start.as_ref().map(Milestone::epoch));
 
     let mut linked = VecDeque::from_iter(start);
@@ -160,7 +159,7 @@ pub(crate) fn leading_to_last(chain: &[Arc<Milestone>]) -> Vec<&Milestone> {
 /// Serves milestones from the latest one at or before the requested epoch.
 pub(crate) fn serve(reader: &Reader, asked: &proto::CutsRequest) -> Response {
     let max = usize::try_from(asked.max).unwrap_or(usize::MAX).min(RESPONSE_MILESTONES);
-    let epochs = milestone_file(reader).keys().unwrap_or_default();
+    let epochs = reader.milestone_file().keys().unwrap_or_default();
     let earlier = epochs.partition_point(|epoch| *epoch <= asked.from).saturating_sub(1);
     let mut cuts = Vec::new();
     let mut bytes = 0;
@@ -197,7 +196,7 @@ impl Chooser<'_> {
     pub(crate) fn extend(&self, is_leaving: bool) -> Result<Option<u64>, StoreError> {
         let applied = self.reader.applied()?.unwrap_or(0);
         let mut newest = self.newest()?;
-        for run in runs(self.reader) {
+        for run in self.reader.runs() {
             // Genesis is in no log, and a milestone needs the cut after its own.
             let first = if *run.start() == 1 { 0 } else { *run.start() };
             let last = applied.min(*run.end()).saturating_sub(1);
@@ -217,7 +216,7 @@ impl Chooser<'_> {
     }
 
     fn newest(&self) -> Result<Option<Milestone>, StoreError> {
-        for epoch in milestone_file(self.reader).keys()?.into_iter().rev() {
+        for epoch in self.reader.milestone_file().keys()?.into_iter().rev() {
             if let Some(pair) = read(self.reader, epoch)? {
                 return Ok(Milestone::decode_all(pair).next());
             }

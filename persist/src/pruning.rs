@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use ganglion_consensus::internal::{all_eras, first_era};
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{backfill, inspect_pruned, prune_log, pruned_before, write_local};
+use ganglion_storage::internal::{inspect_pruned, write_local};
 use ganglion_storage::{Reader, Recovered, Store, StoreError};
 use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
@@ -39,9 +38,9 @@ pub fn maintain_log(
     let chooser = Chooser { reader, manifest: state.manifest(), spacing };
     let newest = chooser.extend(false)?;
 
-    let results_from = pruned_before(reader)?;
-    let oldest_era = all_eras(state).find(|era| era.last >= results_from);
-    backfill(reader).remove_rows_before(oldest_era.as_ref().map_or(0, |era| era.first))?;
+    let results_from = reader.pruned_before()?;
+    let oldest_era = state.all_eras().find(|era| era.last >= results_from);
+    reader.backfill().remove_rows_before(oldest_era.as_ref().map_or(0, |era| era.first))?;
 
     let Some((newest, pruning)) = newest.zip(pruning) else { return Ok(0) };
     let expired = state.epoch().get().saturating_sub(kept).min(results_from);
@@ -51,11 +50,11 @@ pub fn maintain_log(
     // The proof of a kept payout needs the rows of its whole era.
     if let Some(era) = oldest_era
         && era.first < before
-        && backfill(reader).rows_around(before - 1).is_none()
+        && reader.backfill().rows_around(before - 1).is_none()
     {
         keep_epoch_rows(reader, &era, Vec::new())?;
     }
-    prune_log(reader, before)
+    reader.prune_log(before)
 }
 
 /// Replaces a damaged retention mark, without making a directory prune that did not before.
@@ -94,5 +93,5 @@ pub fn creation_time(
 #[must_use]
 pub fn is_created_under_rules_3(state: &State, created: u64) -> bool {
     state.manifest().hyperparameters.extensions.rules >= Rules::V3
-        || first_era(state).is_some_and(|era| era.time_before <= created)
+        || state.first_era().is_some_and(|era| era.time_before <= created)
 }

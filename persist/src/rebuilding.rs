@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{backfill, gaps};
 use ganglion_storage::{Logged, Reader, StoreError};
 use ganglion_types::{Canonical as _, Certificate, Manifest, limits};
 
@@ -54,7 +53,7 @@ pub fn restore_snapshot_cuts(reader: &Reader, manifest: &Arc<Manifest>) -> Resul
             && let Ok(loaded) = snapshots::load(&parts, manifest)
             && loaded.cut.id() == next.prev
         {
-            backfill(reader).put(&[(epoch, Logged::Cut(snapshots::commit_of(&loaded).bundle))])?;
+            reader.backfill().put(&[(epoch, Logged::Cut(snapshots::commit_of(&loaded).bundle))])?;
         }
     }
     Ok(())
@@ -64,8 +63,12 @@ pub fn restore_snapshot_cuts(reader: &Reader, manifest: &Arc<Manifest>) -> Resul
 /// if there is none.
 #[must_use]
 pub fn last_break(reader: &Reader) -> u64 {
-    let loss = backfill(reader).lost();
-    let loss =
-        backfill(reader).lost_items().ranges().last().and_then(|lost| loss.range_of(*lost.start()));
-    loss.into_iter().chain(gaps(reader).last()).map(|range| *range.start()).max().unwrap_or(0)
+    let loss = reader.backfill().lost();
+    let loss = reader
+        .backfill()
+        .lost_items()
+        .ranges()
+        .last()
+        .and_then(|lost| loss.range_of(*lost.start()));
+    loss.into_iter().chain(reader.gaps().last()).map(|range| *range.start()).max().unwrap_or(0)
 }

@@ -14,15 +14,12 @@ use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{State, StateError, Table, execute};
 use ganglion_consensus::proof;
 use ganglion_storage::agreement_log::Entry;
-use ganglion_storage::internal::{surviving_log, unfinished_jump};
 use ganglion_storage::{
     FORK_BYTES_MAX, Logged, Reader, Recovered as Found, SigningStatus, StateChange, Store,
     StoreError,
 };
 use ganglion_subnet::divergence::Decided;
-use ganglion_subnet::internal::{
-    LOCAL_ANSWERS, LOCAL_MARKS, disable_restart_wait, restore_answers, restore_marks,
-};
+use ganglion_subnet::internal::{LOCAL_ANSWERS, LOCAL_MARKS};
 use ganglion_subnet::{Behaviour, Commit, Config, Participant, Recovered};
 use ganglion_types::internal::inject;
 use ganglion_types::{
@@ -105,7 +102,7 @@ pub fn recover(
         RestartError::Manifest(rules.collect::<Vec<_>>().join("; "))
     })?;
 
-    if let Some(epoch) = unfinished_jump(store.reader())? {
+    if let Some(epoch) = store.reader().unfinished_jump()? {
         let loaded = logged_snapshot(store.reader(), manifest, epoch)?;
         let loaded = loaded.ok_or(RestartError::NoSnapshot)?;
         store.commit_snapshot(snapshots::commit_of(&loaded))?;
@@ -309,7 +306,7 @@ fn past_without_watermark(store: &Store) -> Result<(Option<u64>, Option<Vec<Entr
     let closing = store.applied().map_or(1, |applied| applied.saturating_add(1));
     let logged = store.mute_through().filter(|epoch| *epoch >= closing);
     if logged == Some(closing)
-        && let Some(entries) = surviving_log(store, closing)?
+        && let Some(entries) = store.surviving_log(closing)?
     {
         return Ok((None, Some(entries)));
     }
@@ -428,18 +425,18 @@ pub fn participant(
     };
     let mut participant = Participant::new(config, state, past).ok_or(RestartError::NoCommittee)?;
     if !who.waits_after_restart {
-        disable_restart_wait(&mut participant);
+        participant.disable_restart_wait();
     }
 
     if let Some(bytes) = reader.local(ganglion_subnet::supplied::LOCAL_SUPPLIED)? {
         participant.restore_supplied(&bytes);
     }
     if let Some(bytes) = reader.local(LOCAL_ANSWERS)? {
-        restore_answers(&mut participant, &bytes);
+        participant.restore_answers(&bytes);
     }
     for key in LOCAL_MARKS {
         if let Some(value) = reader.local(key)? {
-            restore_marks(&mut participant, key, &value);
+            participant.restore_marks(key, &value);
         }
     }
     Ok(participant)

@@ -11,7 +11,6 @@
 
 use std::sync::Arc;
 
-use ganglion_storage::internal::items_before_jump;
 use ganglion_storage::{Compactor, Logged, Reader, StoreError};
 use ganglion_types::{Cut, CutId, Manifest, proto};
 use prost::Message as _;
@@ -41,7 +40,7 @@ pub struct Removed {
 
 /// Whether the oldest segment with items may be old enough to compact. This reads no file.
 pub(crate) fn is_due(reader: &Reader, before: u64) -> bool {
-    let earlier = items_before_jump(reader).map(|epochs| *epochs.start());
+    let earlier = reader.items_before_jump().map(|epochs| *epochs.start());
     let Some(from) = earlier.or_else(|| reader.complete_from()) else { return false };
     from.max(1).next_multiple_of(reader.segment_epochs()) < before
 }
@@ -80,7 +79,7 @@ impl Compaction {
         }
 
         // Otherwise a node that runs only briefly between snapshot syncs would never prune.
-        match items_before_jump(&self.reader).map(|epochs| *epochs.end()) {
+        match self.reader.items_before_jump().map(|epochs| *epochs.end()) {
             Some(jumped) if self.has_valid_snapshot(jumped)? => {
                 Ok(Some(jumped.min(self.before.saturating_sub(1))))
             }

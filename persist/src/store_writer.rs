@@ -9,7 +9,6 @@ use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::certificate_log::BUNDLE_BYTES_MAX;
-use ganglion_storage::internal::{begin_signing, commit_unflushed, flush_tables, has_log_before};
 use ganglion_storage::{
     EpochCommit, GROUP_EPOCHS_MAX, Position, Reader, RoundCut, StateChange, Store, StoreError,
 };
@@ -61,24 +60,24 @@ pub struct StoreWriter {
     owed_log: Option<Epoch>,
 }
 
-/// Lets the writes of a decision wait for [`finish_writes`], except the certificate log and the
-/// results. They also happen before anything that needs them.
-pub const fn defer_writes(writer: &mut StoreWriter, may_wait: bool) {
-    writer.may_defer = may_wait;
-}
-
-/// Performs the writes that have waited.
-///
-/// # Errors
-/// Returns any error from the store.
-pub fn finish_writes(writer: &mut StoreWriter) -> Result<(), StoreError> {
-    if std::mem::take(&mut writer.owes_flush) {
-        flush_tables(&mut writer.store)?;
-    }
-    writer.owed_log.take().map_or(Ok(()), |epoch| writer.reset_log(epoch))
-}
-
 impl StoreWriter {
+    /// Lets the writes of a decision wait for [`finish_writes`], except the certificate log and the
+    /// results. They also happen before anything that needs them.
+    pub const fn defer_writes(&mut self, may_wait: bool) {
+        self.may_defer = may_wait;
+    }
+
+    /// Performs the writes that have waited.
+    ///
+    /// # Errors
+    /// Returns any error from the store.
+    pub fn finish_writes(&mut self) -> Result<(), StoreError> {
+        if std::mem::take(&mut self.owes_flush) {
+            self.store.flush()?;
+        }
+        self.owed_log.take().map_or(Ok(()), |epoch| self.reset_log(epoch))
+    }
+
     /// Wraps a store. With `archive`, the items of every epoch are kept.
     #[must_use]
     pub const fn new(store: Store, archive: bool) -> Self {
@@ -117,7 +116,7 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn log(&mut self, record: &[u8]) -> Result<(), StoreError> {
-        finish_writes(self)?;
+        self.finish_writes()?;
         self.store.record(RECORD, record).map(|_| ())
     }
 
@@ -126,7 +125,7 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn sync(&mut self, watermark: &Watermark) -> Result<(), StoreError> {
-        finish_writes(self)?;
+        self.finish_writes()?;
         self.store.persist(Position {
             round: watermark.round.get(),
             step: watermark.step.number(),
@@ -140,14 +139,14 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn reset_log(&mut self, epoch: Epoch) -> Result<(), StoreError> {
-        if self.owes_flush && has_log_before(&self.store, epoch.get()) {
+        if self.owes_flush && self.store.has_log_before(epoch.get()) {
             self.owed_log = Some(epoch);
             return Ok(());
         }
 
         let is_resumed = self.store.mute_through().is_some()
             && self.reader().local(LOCAL_RESUMED)?.is_some_and(|mark| marks_epoch(&mark, epoch));
-        match begin_signing(&mut self.store, epoch.get(), is_resumed) {
+        match self.store.begin_signing(epoch.get(), is_resumed) {
             // A mute participant signs nothing at this height, so it needs no log.
             Err(StoreError::Mute { .. }) => Ok(()),
             other => other,
@@ -173,13 +172,13 @@ impl StoreWriter {
         if self.group.contains(&commit.bundle.cut.epoch.get()) {
             return Ok(());
         }
-        finish_writes(self)?;
+        self.finish_writes()?;
         eras::keep_complete(self.reader(), &commit.state)?;
 
         let commit = EpochCommit { state: changes(&[commit]), ..logged_parts(commit) };
         self.owes_flush = self.may_defer;
         if self.may_defer {
-            commit_unflushed(&mut self.store, commit)
+            self.store.commit_unflushed(commit)
         } else {
             self.store.commit_epoch(commit)
         }
@@ -194,7 +193,7 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
-        finish_writes(self)?;
+        self.finish_writes()?;
         commits.iter().try_for_each(|commit| eras::keep_complete(self.reader(), &commit.state))?;
         for group in commits.chunks(GROUP_EPOCHS_MAX) {
             let mut epochs: Vec<_> = group.iter().map(|commit| logged_parts(commit)).collect();

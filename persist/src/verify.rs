@@ -13,7 +13,6 @@ use std::sync::Arc;
 use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::ledger::stages::{RESULT, Stage};
-use ganglion_storage::internal::runs;
 use ganglion_storage::{Logged, Part, Reader, StoreError};
 use ganglion_types::{
     Canonical as _, Certificate, Cut, EpochBundle, Item, Manifest, limits, proto,
@@ -153,7 +152,7 @@ fn verify_epochs(
     let Some((first, last)) = reader.certified() else { return Ok(()) };
     let all = last.saturating_sub(first).saturating_add(1);
     let mut before = if first == 1 { genesis.and_then(State::genesis_cut) } else { None };
-    for epoch in runs(reader).into_iter().flatten() {
+    for epoch in reader.runs().into_iter().flatten() {
         // The first cut after a snapshot sync has no stored predecessor.
         before.take_if(|before| before.epoch.next().get() != epoch);
         progress(Walk::Epochs, epoch.saturating_sub(first), all);

@@ -9,7 +9,6 @@ use ganglion_persist::internal::{
 };
 use ganglion_persist::snapshots::join::Surroundings as _;
 use ganglion_storage::Reader;
-use ganglion_subnet::internal::awaits_guidance;
 use ganglion_subnet::{Input, Report};
 use ganglion_types::Epoch;
 
@@ -160,7 +159,7 @@ impl Simulation {
         let unchanged = last.filter(|state| state.epoch() == current.epoch());
         Some(Observation {
             state: unchanged.unwrap_or_else(|| Arc::new(current.clone())),
-            awaits_guidance: awaits_guidance(runner.participant()),
+            awaits_guidance: runner.participant().awaits_guidance(),
             is_syncing: reports.target > Some(current.epoch()),
             is_stranded: reports.pruned > Some(current.epoch()),
             is_stopped: reports.is_frozen,

@@ -1,7 +1,6 @@
 //! Simulated coldkey owners: they move stake, add and remove validators, and vote on the subnet's
 //! rules.
 
-use ganglion_consensus::internal::{is_revocable, last_upgrade};
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Input, Ticket};
 use ganglion_types::internal::Rules;
@@ -182,9 +181,9 @@ impl Simulation {
 
     /// Returns some voters' votes to cancel a revision or to return from it, if there is one.
     pub(crate) fn draw_revocation(&mut self, state: &State) -> Option<Vec<(usize, Operation)>> {
-        let upgrade = last_upgrade(state).map(|upgrade| upgrade.revision);
+        let upgrade = state.last_upgrade().map(|upgrade| upgrade.revision);
         let mut numbers = upgrade.into_iter().chain(state.revisions().keys().copied());
-        let revision = numbers.find(|number| is_revocable(state, *number))?;
+        let revision = numbers.find(|number| state.is_revocable(*number))?;
         if !self.plan.revokes() || !self.random.permille(if upgrade.is_some() { 900 } else { 300 })
         {
             return None;

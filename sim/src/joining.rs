@@ -5,7 +5,6 @@ use std::fmt;
 use std::sync::Arc;
 use std::task::Poll;
 
-use ganglion_persist::internal::join_nearby;
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::snapshots::join::{self, Fetched, JoinError, Joiner, Surroundings as _};
 use ganglion_storage::faulty::Crash;
@@ -44,7 +43,7 @@ impl Joining {
         let world = env.clone();
         let future = Box::pin(async move {
             let joiner = Joiner { world: &world, files, manifest: &manifest, checkpoint };
-            if can_jump { join_nearby(&joiner).await } else { joiner.join().await.map(Some) }
+            if can_jump { joiner.join_nearby().await } else { joiner.join().await.map(Some) }
         });
         Self { future, env, opened }
     }

@@ -273,7 +273,7 @@ impl Node {
         };
         let mut participant = begin(&mut store, found)?;
         if !self.has_takeover_wait || !self.is_honest() {
-            ganglion_subnet::internal::disable_takeover_wait(&mut participant);
+            participant.disable_takeover_wait();
         }
         if self.is_guided {
             require_guidance(&mut participant, store.reader(), self.checkpoint, None)?;

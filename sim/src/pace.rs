@@ -2,10 +2,9 @@
 
 use std::collections::VecDeque;
 
-use ganglion_persist::internal::{defer_writes, finish_writes};
 use ganglion_storage::StoreError;
 use ganglion_storage::faulty::FaultyDisk;
-use ganglion_subnet::internal::{LagCause, Stall, TimedHost, fire_until, handle_arrived};
+use ganglion_subnet::internal::{LagCause, Stall, TimedHost};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Now};
 
@@ -79,11 +78,11 @@ impl TimedHost for SimHost {
     }
 
     fn defer_writes(&mut self, may_wait: bool) {
-        defer_writes(&mut self.writer, may_wait);
+        self.writer.defer_writes(may_wait);
     }
 
     fn finish_writes(&mut self) -> Result<(), StoreError> {
-        finish_writes(&mut self.writer)
+        self.writer.finish_writes()
     }
 }
 
@@ -116,8 +115,8 @@ impl Node {
         let arrived = backlog.inputs.front().map(|(arrived, _)| clock.now(*arrived).mono);
         let is_next = is_prompt || runner.next_timer().is_none_or(|due| Some(due) >= arrived);
         let outcome = match (arrived, backlog.inputs.pop_front_if(|_| is_next)) {
-            (Some(arrived), Some((_, input))) => handle_arrived(runner, arrived, input),
-            (arrived, _) => fire_until(runner, arrived.unwrap_or(clock.now(time).mono)),
+            (Some(arrived), Some((_, input))) => runner.handle_arrived(arrived, input),
+            (arrived, _) => runner.fire_until(arrived.unwrap_or(clock.now(time).mono)),
         };
         backlog.busy_until =
             time + runner.host().watch.elapsed() + pace.map_or(0, |pace| pace.step_ms);

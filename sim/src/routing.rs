@@ -1,7 +1,7 @@
 //! Models what the network layer does for lean miners: it tells each participant what its peers
 //! take, and delivers only the topics that a node subscribes to.
 
-use ganglion_subnet::internal::{Routes, is_lean, lacks_votes};
+use ganglion_subnet::internal::Routes;
 use ganglion_subnet::{Channel, Input};
 use ganglion_types::{AgreementMessage, Canonical as _, limits};
 
@@ -13,11 +13,11 @@ const ANNOUNCE_MS: u64 = 50;
 
 impl Node {
     fn lacks_votes(&self) -> bool {
-        self.runner.as_ref().is_some_and(|runner| lacks_votes(runner.participant()))
+        self.runner.as_ref().is_some_and(|runner| runner.participant().lacks_votes())
     }
 
     fn is_lean(&self) -> bool {
-        self.runner.as_ref().is_some_and(|runner| is_lean(runner.participant()))
+        self.runner.as_ref().is_some_and(|runner| runner.participant().is_lean())
     }
 }
 

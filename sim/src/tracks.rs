@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_consensus::internal::{TrackState, last_upgrade, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Input, Job, Response};
 use ganglion_types::internal::{Rules, TRACKS_MAX, Track, TrackId, Tracks};
@@ -39,7 +39,7 @@ impl Simulation {
 
         let mut operations = Vec::new();
         for _ in 0..if self.random.permille(150) { 2 } else { 1 } {
-            let track = match self.random.pick(&tracks(state).0) {
+            let track = match self.random.pick(&state.tracks().0) {
                 Some(track) if self.random.permille(950) => track.name.clone(),
                 _ => "unknown".into(),
             };
@@ -52,13 +52,14 @@ impl Simulation {
     /// invalidate the next.
     fn revise_tracks(&mut self, state: &State) -> Operations {
         // The time for an undo is short, and other users seldom vote within it.
-        let has_new_params = last_upgrade(state).is_some_and(|last| !last.former_tracks.is_empty());
+        let has_new_params =
+            state.last_upgrade().is_some_and(|last| !last.former_tracks.is_empty());
         if has_new_params && let Some(votes) = self.draw_revocation(state) {
             return votes;
         }
 
         let Some(plan) = &self.tracks else { return Vec::new() };
-        let is_overdue = tracks(state).is_empty()
+        let is_overdue = state.tracks().is_empty()
             && state.hyperparameters().extensions.rules >= Rules::V4
             && state.revisions().len() < 2;
         if !self.random.permille(if is_overdue { 200 } else { plan.revisions }) {
@@ -69,7 +70,7 @@ impl Simulation {
         }
 
         let effective = Epoch::new(state.next_epoch().get() + self.random.below(5));
-        let tracks = revised(tracks(state), &mut self.random);
+        let tracks = revised(state.tracks(), &mut self.random);
         let mut proposers = self.voters(state);
         proposers.push(OWNER);
         let proposer = proposers[self.random.index(proposers.len())];
@@ -94,7 +95,7 @@ impl Simulation {
 
     /// Returns why a track's round in the open epoch of `state` fails for a validator, if it does.
     fn outage(&self, state: &State, validator: usize, track: TrackId) -> Option<Cause> {
-        tracks(state).get(track)?;
+        state.tracks().get(track)?;
         let outage = self.tracks.as_ref()?.outages.iter().find(|outage| {
             outage.track == track
                 && outage.validators >> validator & 1 == 1
@@ -108,7 +109,7 @@ impl Simulation {
         let Some(state) = self.state_of(at) else { return false };
         match job {
             Job::MakeTasks { .. } => {
-                let mut tracks: Vec<TrackId> = tracks(state).active().map(|(id, _)| id).collect();
+                let mut tracks: Vec<TrackId> = state.tracks().active().map(|(id, _)| id).collect();
                 tracks.retain(|track| self.outage(state, at, *track) == Some(Cause::NoTasks));
                 if !tracks.is_empty() {
                     let skipped = Input::TracksSkipped(tracks);
@@ -159,7 +160,7 @@ impl Simulation {
 
     /// Returns the participants on the tracks that have no score at all.
     pub(crate) fn unscored_miners(&self, at: usize, scores: &Scores) -> BTreeSet<Key> {
-        let Some(state) = self.state_of(at).filter(|state| !tracks(state).is_empty()) else {
+        let Some(state) = self.state_of(at).filter(|state| !state.tracks().is_empty()) else {
             return BTreeSet::new();
         };
         let scored = scores.iter().filter(|(_, each)| each.iter().any(Option::is_some));
@@ -175,7 +176,7 @@ impl Simulation {
         let Some(state) = self.state_of(at) else { return };
         let epoch = state.next_epoch().get();
         let mut skipped = Vec::new();
-        for (track, _) in tracks(state).active() {
+        for (track, _) in state.tracks().active() {
             if self.outage(state, at, track) == Some(Cause::NoTasks) {
                 skipped.push(track.0.into());
             }

@@ -136,10 +136,12 @@ pub struct Backfill {
     index: Mutex<Index>,
 }
 
-/// The files that supplement a store's certificate log.
-#[must_use]
-pub fn backfill(reader: &Reader) -> &Backfill {
-    &reader.backfill
+impl Reader {
+    /// The files that supplement a store's certificate log.
+    #[must_use]
+    pub fn backfill(&self) -> &Backfill {
+        &self.backfill
+    }
 }
 
 #[allow(clippy::missing_errors_doc, reason = "all are I/O errors, or report damage")]

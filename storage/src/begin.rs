@@ -106,7 +106,7 @@ impl Store {
         match self.applied {
             None => Ok(()),
             Some(0) if self.log.last().is_none() => Ok(()),
-            Some(_) if crate::jump::unfinished_jump(&self.reader)? == Some(epoch) => Ok(()),
+            Some(_) if self.reader.unfinished_jump()? == Some(epoch) => Ok(()),
             Some(applied) => {
                 Err(StoreError::OutOfOrder { epoch, expected: applied.saturating_add(1) })
             }

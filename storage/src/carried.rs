@@ -107,46 +107,48 @@ fn open_in(store: &Store, epoch: u64) -> Result<Option<(AgreementLog, Vec<Entry>
     })
 }
 
-/// The records of `epoch` in a store whose watermark is lost; `None` if they are lost too.
-///
-/// # Errors
-/// Returns any I/O error.
-pub fn surviving_log(store: &Store, epoch: u64) -> Result<Option<Vec<Entry>>, StoreError> {
-    Ok(open_in(store, epoch)?.map(|(_, entries)| entries))
-}
+impl Store {
+    /// The records of `epoch` in a store whose watermark is lost; `None` if they are lost too.
+    ///
+    /// # Errors
+    /// Returns any I/O error.
+    pub fn surviving_log(&self, epoch: u64) -> Result<Option<Vec<Entry>>, StoreError> {
+        Ok(open_in(self, epoch)?.map(|(_, entries)| entries))
+    }
 
-/// Like [`Store::begin_epoch`], for a node that has listened for its own key: it needs no
-/// watermark. With `is_resumed`, the operator has overruled every record from this epoch on.
-///
-/// # Errors
-/// As [`Store::begin_epoch`].
-pub fn begin_signing(store: &mut Store, epoch: u64, is_resumed: bool) -> Result<(), StoreError> {
-    let refusal = match store.begin_epoch(epoch) {
-        Ok(()) if store.watermark.is_some() => return Ok(()),
-        Ok(()) => None,
-        Err(StoreError::Mute { epoch: Some(last) }) if last < u64::MAX => Some(last),
-        Err(error) => return Err(error),
-    };
+    /// Like [`Store::begin_epoch`], for a node that has listened for its own key: it needs no
+    /// watermark. With `is_resumed`, the operator has overruled every record from this epoch on.
+    ///
+    /// # Errors
+    /// As [`Store::begin_epoch`].
+    pub fn begin_signing(&mut self, epoch: u64, is_resumed: bool) -> Result<(), StoreError> {
+        let refusal = match self.begin_epoch(epoch) {
+            Ok(()) if self.watermark.is_some() => return Ok(()),
+            Ok(()) => None,
+            Err(StoreError::Mute { epoch: Some(last) }) if last < u64::MAX => Some(last),
+            Err(error) => return Err(error),
+        };
 
-    store.write(|store| {
-        if store.watermark.is_none()
-            && refusal == Some(epoch)
-            && let Some((log, _)) = open_in(store, epoch)?
-        {
-            return restore_watermark(store, log);
-        }
-        if refusal.is_some() && !is_resumed {
-            return Err(StoreError::Mute { epoch: refusal });
-        }
+        self.write(|store| {
+            if store.watermark.is_none()
+                && refusal == Some(epoch)
+                && let Some((log, _)) = open_in(store, epoch)?
+            {
+                return restore_watermark(store, log);
+            }
+            if refusal.is_some() && !is_resumed {
+                return Err(StoreError::Mute { epoch: refusal });
+            }
 
-        store.agreement = None;
-        let Paths { disk, dir, subnet, .. } = &store.paths;
-        let logs = agreement_epochs(&store.paths).map_err(StoreError::io(dir))?;
-        for later in logs.into_iter().filter(|logged| *logged > epoch) {
-            AgreementLog::reset(disk.as_ref(), dir, subnet, later)?.remove(disk.as_ref())?;
-        }
-        store.start_log(epoch)
-    })
+            store.agreement = None;
+            let Paths { disk, dir, subnet, .. } = &store.paths;
+            let logs = agreement_epochs(&store.paths).map_err(StoreError::io(dir))?;
+            for later in logs.into_iter().filter(|logged| *logged > epoch) {
+                AgreementLog::reset(disk.as_ref(), dir, subnet, later)?.remove(disk.as_ref())?;
+            }
+            store.start_log(epoch)
+        })
+    }
 }
 
 fn restore_watermark(store: &mut Store, log: AgreementLog) -> Result<(), StoreError> {

@@ -10,12 +10,14 @@ use crate::{
 /// Maximum number of epochs or rows that one pruning step handles.
 const PAGE: usize = 256;
 
-/// The first epoch whose results retention has not removed; 0 if it has removed none.
-///
-/// # Errors
-/// Returns any database error.
-pub fn pruned_before(reader: &crate::Reader) -> Result<u64, StoreError> {
-    reader.results_from()
+impl crate::Reader {
+    /// The first epoch whose results retention has not removed; 0 if it has removed none.
+    ///
+    /// # Errors
+    /// Returns any database error.
+    pub fn pruned_before(&self) -> Result<u64, StoreError> {
+        self.results_from()
+    }
 }
 
 impl Store {

@@ -1,23 +1,17 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
-pub use crate::backfill::{Backfill, backfill};
-pub use crate::carried::{LOCAL_LOG, begin_signing, surviving_log};
+pub use crate::backfill::Backfill;
+pub use crate::carried::LOCAL_LOG;
 pub use crate::certificate_log::patch::LogRepair;
-pub use crate::certificate_log::prune::{inspect_pruned, is_log_pruned, prune_backfill, prune_log};
+pub use crate::certificate_log::prune::inspect_pruned;
 pub use crate::check::history::{Expected, Missing, check_history, held_epochs};
 pub use crate::check::{CheckedFile, FileDamage, check_file, check_open_file, checked_files};
-pub use crate::deferred::{commit_unflushed, flush_tables, has_log_before};
 pub use crate::epoch_set::EpochSet;
-pub use crate::history::pruned_before;
-pub use crate::jump::{
-    begin_jump, gaps, inspect_gaps, items_before_jump, items_logged_from, run_start, runs,
-    unfinished_jump,
-};
+pub use crate::jump::inspect_gaps;
 pub use crate::layout::{Backup, Check, Move, Part, Relaunch, is_parent_dir, parent_dir};
 pub use crate::local_file::{read_local, write_local};
-pub use crate::record_file::{RecordFile, era_file, milestone_file};
+pub use crate::record_file::RecordFile;
 pub use crate::repair::drop_history;
-pub use crate::results::refill::{missing_results, refill_results};
 pub use crate::salvage::Salvage;
 pub use crate::signer::was_exported;
 pub use crate::signing::moving::{export_log, open_history_on};

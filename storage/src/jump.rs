@@ -22,47 +22,51 @@ use crate::{
     store::{Paths, Store},
 };
 
-/// Durably continues the certificate log with the encoded `CertifiedCut` of a later epoch, whose
-/// snapshot must be stored. [`Store::commit_snapshot`] then replaces the ledger, in this process or
-/// the next.
-///
-/// # Errors
-/// [`StoreError::OutOfOrder`] unless `epoch` is after the log's last, or an I/O error.
-pub fn begin_jump(store: &mut Store, epoch: u64, certified: Vec<u8>) -> Result<(), StoreError> {
-    store.write(|store| store.log.jump(epoch, &Logged::Cut(certified)))
+impl Store {
+    /// Durably continues the certificate log with the encoded `CertifiedCut` of a later epoch, whose
+    /// snapshot must be stored. [`Store::commit_snapshot`] then replaces the ledger, in this process or
+    /// the next.
+    ///
+    /// # Errors
+    /// [`StoreError::OutOfOrder`] unless `epoch` is after the log's last, or an I/O error.
+    pub fn begin_jump(&mut self, epoch: u64, certified: Vec<u8>) -> Result<(), StoreError> {
+        self.write(|store| store.log.jump(epoch, &Logged::Cut(certified)))
+    }
 }
 
-/// The epoch of a snapshot that the log has reached and the tables have not.
-///
-/// # Errors
-/// Returns any database error.
-pub fn unfinished_jump(reader: &Reader) -> Result<Option<u64>, StoreError> {
-    let Some(((_, last), applied)) = reader.certified().zip(reader.applied()?) else {
-        return Ok(None);
-    };
-    Ok((applied < last && reader.complete_from() > Some(last)).then_some(last))
-}
+impl Reader {
+    /// The epoch of a snapshot that the log has reached and the tables have not.
+    ///
+    /// # Errors
+    /// Returns any database error.
+    pub fn unfinished_jump(&self) -> Result<Option<u64>, StoreError> {
+        let Some(((_, last), applied)) = self.certified().zip(self.applied()?) else {
+            return Ok(None);
+        };
+        Ok((applied < last && self.complete_from() > Some(last)).then_some(last))
+    }
 
-/// The runs of consecutive epochs whose cuts are stored, oldest first. A snapshot sync or damage
-/// starts one, until the gap is filled.
-#[must_use]
-pub fn runs(reader: &Reader) -> Vec<RangeInclusive<u64>> {
-    reader.backfill.merge(reader.certificates.runs())
-}
+    /// The runs of consecutive epochs whose cuts are stored, oldest first. A snapshot sync or damage
+    /// starts one, until the gap is filled.
+    #[must_use]
+    pub fn runs(&self) -> Vec<RangeInclusive<u64>> {
+        self.backfill.merge(self.certificates.runs())
+    }
 
-/// The first epoch from which the log would have all items, had no record been damaged.
-#[must_use]
-pub fn items_logged_from(reader: &Reader) -> Option<u64> {
-    reader.certificates.whole_from()
-}
+    /// The first epoch from which the log would have all items, had no record been damaged.
+    #[must_use]
+    pub fn items_logged_from(&self) -> Option<u64> {
+        self.certificates.whole_from()
+    }
 
-/// The epochs from the first that still has items to the last snapshot sync's, if that snapshot
-/// sync is later.
-#[must_use]
-pub fn items_before_jump(reader: &Reader) -> Option<RangeInclusive<u64>> {
-    let first = reader.certificates.uncompacted_from()?;
-    let jumped = reader.certificates.whole_from()?.checked_sub(1)?;
-    (first < jumped).then_some(first..=jumped)
+    /// The epochs from the first that still has items to the last snapshot sync's, if that snapshot
+    /// sync is later.
+    #[must_use]
+    pub fn items_before_jump(&self) -> Option<RangeInclusive<u64>> {
+        let first = self.certificates.uncompacted_from()?;
+        let jumped = self.certificates.whole_from()?.checked_sub(1)?;
+        (first < jumped).then_some(first..=jumped)
+    }
 }
 
 /// The log's format, and the gaps between the [`runs`] of a data directory that a node may be using.
@@ -86,11 +90,13 @@ pub fn inspect_gaps(
     Ok((if has_jumped { FORMAT_WITH_JUMPS } else { FORMAT }, gaps))
 }
 
-/// The epochs that snapshot syncs have skipped, oldest first. A snapshot sync to the very next
-/// epoch leaves an empty range.
-#[must_use]
-pub fn gaps(reader: &Reader) -> Vec<RangeInclusive<u64>> {
-    between(&reader.certificates.runs())
+impl Reader {
+    /// The epochs that snapshot syncs have skipped, oldest first. A snapshot sync to the very next
+    /// epoch leaves an empty range.
+    #[must_use]
+    pub fn gaps(&self) -> Vec<RangeInclusive<u64>> {
+        between(&self.certificates.runs())
+    }
 }
 
 fn between(runs: &[RangeInclusive<u64>]) -> Vec<RangeInclusive<u64>> {
@@ -98,8 +104,10 @@ fn between(runs: &[RangeInclusive<u64>]) -> Vec<RangeInclusive<u64>> {
     pairs.map(|(before, after)| before.end() + 1..=after.start() - 1).collect()
 }
 
-/// The first epoch from which the log has every cut through `epoch`; `None` if it lacks `epoch`.
-#[must_use]
-pub fn run_start(reader: &Reader, epoch: u64) -> Option<u64> {
-    runs(reader).iter().find(|run| run.contains(&epoch)).map(|run| *run.start())
+impl Reader {
+    /// The first epoch from which the log has every cut through `epoch`; `None` if it lacks `epoch`.
+    #[must_use]
+    pub fn run_start(&self, epoch: u64) -> Option<u64> {
+        self.runs().iter().find(|run| run.contains(&epoch)).map(|run| *run.start())
+    }
 }

@@ -329,7 +329,7 @@ pub(crate) fn open_and_recover(
 fn verify_applied(reader: &Reader) -> Result<(), StoreError> {
     reader.tables.verify_state()?;
     let Some(applied) = reader.applied()? else { return Ok(()) };
-    if crate::jump::unfinished_jump(reader)?.is_some() {
+    if reader.unfinished_jump()?.is_some() {
         return Ok(());
     }
     if let Some(from) = reader.complete_from().filter(|from| applied.saturating_add(1) < *from) {

@@ -92,7 +92,7 @@ impl Reader {
 
     /// The maximum number of epochs by which a crash can leave the tables behind the log.
     pub fn unapplied_max(&self) -> Result<u64, StoreError> {
-        if let Some(epoch) = crate::jump::unfinished_jump(self)? {
+        if let Some(epoch) = self.unfinished_jump()? {
             return Ok(epoch);
         }
         let is_grouping = self.tables.contains(&META, &MetaKey::Grouping)?;

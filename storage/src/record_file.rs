@@ -37,16 +37,18 @@ const PAYLOAD_BYTES_MAX: usize = 8 << 20;
 pub(crate) const MILESTONES: &str = "milestones";
 pub(crate) const ERAS: &str = "eras";
 
-/// The milestones, by epoch.
-#[must_use]
-pub fn milestone_file(reader: &Reader) -> &RecordFile {
-    &reader.milestones
-}
+impl Reader {
+    /// The milestones, by epoch.
+    #[must_use]
+    pub fn milestone_file(&self) -> &RecordFile {
+        &self.milestones
+    }
 
-/// The pay of each era, by its first epoch.
-#[must_use]
-pub fn era_file(reader: &Reader) -> &RecordFile {
-    &reader.eras
+    /// The pay of each era, by its first epoch.
+    #[must_use]
+    pub fn era_file(&self) -> &RecordFile {
+        &self.eras
+    }
 }
 
 /// A file of records, usable from any thread. Its methods fail only with I/O errors.

@@ -8,14 +8,11 @@ pub use crate::close::voting::{LAUNCH_MS, RESTART_WAIT_MS};
 pub use crate::context::Routes;
 pub use crate::draft::{Draft, sign_certificate};
 pub use crate::lag::{Cause as LagCause, Lag, Stall, Stalls};
-pub use crate::participant::hosting::{
-    LOCAL_MARKS, awaits_guidance, disable_restart_wait, disable_takeover_wait, guard_history,
-    is_lean, is_mute, lacks_votes, marks_epoch, restore_answers, restore_marks, resume_mark,
-};
+pub use crate::participant::hosting::{LOCAL_MARKS, marks_epoch, resume_mark};
 pub use crate::round::activity::Freshness;
 pub use crate::round::backoff::Backoff;
 pub use crate::round::expiry::evaluations_expire;
 pub use crate::round::miner::stored::LOCAL_ANSWERS;
 pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot, TrackTask};
 pub use crate::round::{scoring, triage};
-pub use crate::runner::timed::{TimedHost, fire_until, handle_arrived};
+pub use crate::runner::timed::TimedHost;

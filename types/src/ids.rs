@@ -256,6 +256,14 @@ fn unhex(text: &str) -> Option<[u8; 32]> {
     Some(bytes)
 }
 
+/// Returns the XOR distance between two keys, which orders all keys differently for each of them.
+#[must_use]
+pub fn distance(one: &Hotkey, other: &Hotkey) -> [u8; 32] {
+    let mut distance = *one.as_bytes();
+    distance.iter_mut().zip(other.as_bytes()).for_each(|(byte, other)| *byte ^= other);
+    distance
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

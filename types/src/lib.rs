@@ -31,6 +31,7 @@ pub mod codec;
 pub mod cut;
 pub mod evidence;
 pub mod extensions;
+pub mod history;
 pub mod ids;
 pub mod injected;
 #[doc(hidden)]
@@ -50,6 +51,7 @@ pub mod parameters;
 pub mod peer;
 mod preimage;
 pub mod proof;
+pub mod refused;
 pub mod registry;
 pub mod seed;
 pub mod sign;

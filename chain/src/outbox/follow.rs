@@ -14,19 +14,23 @@ use crate::{Finality, Found, Medium, Publisher, limits};
 /// The longest interval between searches, in milliseconds.
 const READ_INTERVAL: u64 = 30_000;
 
-/// Makes the outbox of a node without a key only read. Clears what earlier attempts to pay left.
-///
-/// # Errors
-/// An IO error from the medium.
-pub fn set_read_only<M: Medium>(outbox: &mut Outbox<M>) -> Result<(), OutboxError> {
-    outbox.read_only = true;
-    outbox.abandon(|flight| flight.by.is_none())?;
-    outbox.retry(0)
+impl<M: Medium> Outbox<M> {
+    /// Makes the outbox of a node without a key only read. Clears what earlier attempts to pay left.
+    ///
+    /// # Errors
+    /// An IO error from the medium.
+    pub fn set_read_only(&mut self) -> Result<(), OutboxError> {
+        self.read_only = true;
+        self.abandon(|flight| flight.by.is_none())?;
+        self.retry(0)
+    }
 }
 
-/// Makes the outbox rely only on anchors of these accounts. An empty list accepts any account.
-pub fn set_publishers<M>(outbox: &mut Outbox<M>, publishers: &[Publisher]) {
-    outbox.publishers = publishers.to_vec();
+impl<M> Outbox<M> {
+    /// Makes the outbox rely only on anchors of these accounts. An empty list accepts any account.
+    pub fn set_publishers(&mut self, publishers: &[Publisher]) {
+        self.publishers = publishers.to_vec();
+    }
 }
 
 impl<M: Medium> Outbox<M> {

@@ -124,34 +124,32 @@ impl ResetWatch {
     }
 }
 
-/// Returns the blocks of the outbox's final anchors, oldest first.
-pub fn settled_blocks<M: Medium>(outbox: &Outbox<M>) -> Vec<Block> {
-    let blocks = outbox.history().filter_map(|flight| {
-        let TxStatus::Final(point) = flight.standing else { return None };
-        Some(Block { height: point.height, hash: point.block, time: u64::MAX })
-    });
-    blocks.collect()
-}
+impl<M: Medium> Outbox<M> {
+    /// Returns the blocks of the outbox's final anchors, oldest first.
+    pub fn settled_blocks(&self) -> Vec<Block> {
+        let blocks = self.history().filter_map(|flight| {
+            let TxStatus::Final(point) = flight.standing else { return None };
+            Some(Block { height: point.height, hash: point.block, time: u64::MAX })
+        });
+        blocks.collect()
+    }
 
-/// Forgets all anchors but the oldest `kept` final ones. The node has the cuts after `floor`. The
-/// reply to an outstanding request is ignored.
-///
-/// # Errors
-/// An IO error from the medium.
-pub fn rewind<M: Medium>(
-    outbox: &mut Outbox<M>,
-    kept: usize,
-    floor: Epoch,
-) -> Result<(), OutboxError> {
-    // The transactions in flight may wait for nonces that the chain has lost.
-    outbox.abandon(|_| true)?;
-    outbox.history.truncate(kept);
-    outbox.done = outbox.history().map(Flight::last).fold(floor, Epoch::max);
+    /// Forgets all anchors but the oldest `kept` final ones. The node has the cuts after `floor`. The
+    /// reply to an outstanding request is ignored.
+    ///
+    /// # Errors
+    /// An IO error from the medium.
+    pub fn rewind(&mut self, kept: usize, floor: Epoch) -> Result<(), OutboxError> {
+        // The transactions in flight may wait for nonces that the chain has lost.
+        self.abandon(|_| true)?;
+        self.history.truncate(kept);
+        self.done = self.history().map(Flight::last).fold(floor, Epoch::max);
 
-    outbox.pending_request = None;
-    outbox.last_search = None;
-    outbox.turn.restart();
+        self.pending_request = None;
+        self.last_search = None;
+        self.turn.restart();
 
-    outbox.compact_at = 0;
-    outbox.compact_if_large()
+        self.compact_at = 0;
+        self.compact_if_large()
+    }
 }

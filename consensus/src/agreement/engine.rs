@@ -60,9 +60,11 @@ pub struct Engine {
     longest_wait: Duration,
 }
 
-/// Lets the timeouts of proposals and votes grow up to `limit`, from the next epoch on.
-pub const fn set_longest_wait(engine: &mut Engine, limit: Duration) {
-    engine.longest_wait = limit;
+impl Engine {
+    /// Lets the timeouts of proposals and votes grow up to `limit`, from the next epoch on.
+    pub const fn set_longest_wait(&mut self, limit: Duration) {
+        self.longest_wait = limit;
+    }
 }
 
 impl fmt::Debug for Engine {

@@ -61,7 +61,7 @@ impl Eras {
         result: &mut EpochResult,
         payout: &Payout,
     ) -> Digest {
-        if let Some((era, _)) = complete_era(before) {
+        if let Some((era, _)) = before.complete_era() {
             self.push_closed(era);
             self.open = None;
         }
@@ -140,48 +140,50 @@ pub fn epoch_row(epoch: u64, time: u64, prev: &CutId, result_root: &Digest) -> V
     EpochRow { epoch, time, prev, result_root: result_root.as_bytes().to_vec() }.encode_to_vec()
 }
 
-/// The closed eras, oldest first.
-#[must_use]
-pub fn closed_eras(state: &State) -> &[EraRow] {
-    &state.eras.closed
-}
-
-/// The closed eras and then the open one, whose `epochs_root` is over its epochs so far.
-pub fn all_eras(state: &State) -> impl Iterator<Item = EraRow> {
-    let open = state.eras.open.iter().map(|OpenEra { row, epochs, .. }| EraRow {
-        epochs_root: epochs.root().as_bytes().to_vec(),
-        ..row.clone()
-    });
-    state.eras.closed.iter().cloned().chain(open)
-}
-
-/// The first era, closed or not; `None` before the first epoch under `rules = 3`.
-#[must_use]
-pub fn first_era(state: &State) -> Option<&EraRow> {
-    state.eras.closed.first().or(state.eras.open.as_ref().map(|open| &open.row))
-}
-
-/// The era that ends with the state's epoch, as the next epoch will close it, and its encoded pay
-/// rows.
-#[must_use]
-pub fn complete_era(state: &State) -> Option<(EraRow, Vec<Vec<u8>>)> {
-    let OpenEra { row, epochs, pay } = state.eras.open.as_ref()?;
-    let length = state.hyperparameters().extensions.rewards.era_epochs;
-    let is_complete = row.last.is_multiple_of(length.into())
-        || row.last.saturating_sub(row.first).saturating_add(1) >= ERA_EPOCHS
-        || pay.len() >= ERA_COLDKEYS;
-    if !is_complete {
-        return None;
+impl State {
+    /// The closed eras, oldest first.
+    #[must_use]
+    pub fn closed_eras(&self) -> &[EraRow] {
+        &self.eras.closed
     }
 
-    let leaves: Vec<Vec<u8>> = pay.values().map(Message::encode_to_vec).collect();
-    let era = EraRow {
-        last_cut: state.head.as_bytes().to_vec(),
-        epochs_root: epochs.root().as_bytes().to_vec(),
-        pay_root: merkle::root(&leaves).as_bytes().to_vec(),
-        ..row.clone()
-    };
-    Some((era, leaves))
+    /// The closed eras and then the open one, whose `epochs_root` is over its epochs so far.
+    pub fn all_eras(&self) -> impl Iterator<Item = EraRow> {
+        let open = self.eras.open.iter().map(|OpenEra { row, epochs, .. }| EraRow {
+            epochs_root: epochs.root().as_bytes().to_vec(),
+            ..row.clone()
+        });
+        self.eras.closed.iter().cloned().chain(open)
+    }
+
+    /// The first era, closed or not; `None` before the first epoch under `rules = 3`.
+    #[must_use]
+    pub fn first_era(&self) -> Option<&EraRow> {
+        self.eras.closed.first().or(self.eras.open.as_ref().map(|open| &open.row))
+    }
+
+    /// The era that ends with the state's epoch, as the next epoch will close it, and its encoded pay
+    /// rows.
+    #[must_use]
+    pub fn complete_era(&self) -> Option<(EraRow, Vec<Vec<u8>>)> {
+        let OpenEra { row, epochs, pay } = self.eras.open.as_ref()?;
+        let length = self.hyperparameters().extensions.rewards.era_epochs;
+        let is_complete = row.last.is_multiple_of(length.into())
+            || row.last.saturating_sub(row.first).saturating_add(1) >= ERA_EPOCHS
+            || pay.len() >= ERA_COLDKEYS;
+        if !is_complete {
+            return None;
+        }
+
+        let leaves: Vec<Vec<u8>> = pay.values().map(Message::encode_to_vec).collect();
+        let era = EraRow {
+            last_cut: self.head.as_bytes().to_vec(),
+            epochs_root: epochs.root().as_bytes().to_vec(),
+            pay_root: merkle::root(&leaves).as_bytes().to_vec(),
+            ..row.clone()
+        };
+        Some((era, leaves))
+    }
 }
 
 #[cfg(test)]
@@ -229,7 +231,7 @@ mod tests {
             }
             let result = advance(&subnet, &mut state);
             assert_eq!(result.header.extensions.history.is_some(), epoch >= 3);
-            let Some((era, leaves)) = complete_era(&state) else { continue };
+            let Some((era, leaves)) = state.complete_era() else { continue };
             let pay = leaves.iter().map(|leaf| PayRow::decode(leaf.as_slice()).unwrap());
             let paid: u64 =
                 pay.clone().map(|row| row.mining + row.validating).fold(0, u64::saturating_add);
@@ -240,7 +242,7 @@ mod tests {
                     <= 2 * epochs
             );
         }
-        let spans: Vec<_> = closed_eras(&state).iter().map(|era| era.first..=era.last).collect();
+        let spans: Vec<_> = state.closed_eras().iter().map(|era| era.first..=era.last).collect();
         assert_eq!(spans, [3..=4, 5..=8, 9..=10, 11..=15]);
         let mut rows = state.rows();
         rows.remove(&(1, [&[9][..], &5_u64.to_be_bytes()].concat())).unwrap();
@@ -252,7 +254,7 @@ mod tests {
         let (subnet, mut state) = genesis();
         revise(&mut state, 4_096);
         advance(&subnet, &mut state);
-        assert!(complete_era(&state).is_none());
+        assert!(state.complete_era().is_none());
         for number in 0..ERA_COLDKEYS + 4_096 {
             let key = *merkle::leaf(&number.to_be_bytes()).as_bytes();
             let most = u64::MAX;
@@ -263,7 +265,7 @@ mod tests {
         }
         assert!(state.rows()[&(1, vec![8])].len() + 64 < limits::SNAPSHOT_CHUNK_BYTES);
         advance(&subnet, &mut state);
-        assert_eq!(closed_eras(&state).len(), 1);
+        assert_eq!(state.closed_eras().len(), 1);
         assert!(state.eras.open.unwrap().pay.len() <= 4);
     }
 }

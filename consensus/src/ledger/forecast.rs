@@ -7,9 +7,8 @@ use ganglion_types::{Change, Hotkey, Operation, RegistryOp, TaskParams};
 use super::admission::admit_operation;
 use super::contest::TrialConditions;
 use super::execute::states_around;
-use super::revocation::last_upgrade;
 use super::state::State;
-use super::tracks::{TrackState, params_of, proposed_tracks, tracks};
+use super::tracks::{TrackState, params_of};
 
 /// Returns the tracks whose lead `op` would end, as the only item of the next cut.
 ///
@@ -62,14 +61,14 @@ pub fn revision_effects(state: &State, operation: &Operation) -> RevisionEffects
             let Some(revision) = state.revisions().get(number) else {
                 return RevisionEffects::default();
             };
-            let table = proposed_tracks(state, *number);
+            let table = state.proposed_tracks(*number);
             effects_of(state, &revision.changes, revision.task_params.as_ref(), table)
         }
         Operation::Revoke { revision } => {
             // Cancelling a revision that is not in force yet changes nothing.
-            let upgrade = last_upgrade(state).filter(|upgrade| upgrade.revision == *revision);
+            let upgrade = state.last_upgrade().filter(|upgrade| upgrade.revision == *revision);
             let Some(upgrade) = upgrade else { return RevisionEffects::default() };
-            let table = tracks(state).with_params_of(&upgrade.former_tracks);
+            let table = state.tracks().with_params_of(&upgrade.former_tracks);
             let params = state.task_params().map(|_| &upgrade.former);
             effects_of(state, &[], params, Some(&table))
         }
@@ -83,8 +82,8 @@ fn effects_of(
     task_params: Option<&TaskParams>,
     table: Option<&Tracks>,
 ) -> RevisionEffects {
-    let table = table.unwrap_or(tracks(state));
-    if !table.follows(tracks(state)) {
+    let table = table.unwrap_or(state.tracks());
+    if !table.follows(state.tracks()) {
         return RevisionEffects::default();
     }
     let Some(revised) = state.revised(changes) else {

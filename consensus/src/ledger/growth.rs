@@ -74,20 +74,20 @@ fn fee(entries: u64, supply: u128) -> Option<Rao> {
     Some(Rao::new(fee.try_into().ok()?))
 }
 
-/// The number of entries in a ledger, under any version of the rules.
-#[must_use]
-pub fn entries(state: &State) -> u64 {
-    Entries::of(state).count
-}
-
-/// The part of its amount that an operation burns if it opens an account or a position; `None` if
-/// the ledger is full.
-#[must_use]
-pub fn opening_fee(state: &State) -> Option<Rao> {
-    if state.rules() < Rules::V3 { Some(Rao::ZERO) } else { Entries::of(state).fee() }
-}
-
 impl State {
+    /// The number of entries in a ledger, under any version of the rules.
+    #[must_use]
+    pub fn entry_count(&self) -> u64 {
+        Entries::of(self).count
+    }
+
+    /// The part of its amount that an operation burns if it opens an account or a position; `None` if
+    /// the ledger is full.
+    #[must_use]
+    pub fn opening_fee(&self) -> Option<Rao> {
+        if self.rules() < Rules::V3 { Some(Rao::ZERO) } else { Entries::of(self).fee() }
+    }
+
     /// Merges the two newest unbonding rows of each position that gained a row since `before` and
     /// now has too many. They are released at the later epoch, so no stake escapes slashing.
     pub(super) fn merge_unbonding(&mut self, before: &Self) {

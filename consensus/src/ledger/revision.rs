@@ -9,7 +9,7 @@ use ganglion_types::{
 
 use super::stake::sum;
 use super::state::{Participant, State};
-use super::tracks::{proposed_tracks, tracks, violations};
+use super::tracks::violations;
 
 /// The maximum number of pending revisions.
 pub const REVISIONS_MAX: usize = 16;
@@ -74,36 +74,40 @@ pub fn closes_registration(changes: &[Change]) -> bool {
         && changes.iter().all(|change| change.value == 0 && SWITCHES.contains(&change.parameter))
 }
 
-/// The delay, in epochs, of parameters that the owner changes alone, unless it closes registration.
-#[must_use]
-pub fn owner_delay(state: &State) -> u64 {
-    if state.rules() >= Rules::V2 { state.hyperparameters().revision_delay } else { OWNER_DELAY }
+impl State {
+    /// The delay, in epochs, of parameters that the owner changes alone, unless it closes registration.
+    #[must_use]
+    pub fn owner_delay(&self) -> u64 {
+        if self.rules() >= Rules::V2 { self.hyperparameters().revision_delay } else { OWNER_DELAY }
+    }
 }
 
 /// The class that decides a pending revision. Tracks divide pay, so they are the committee's, also
 /// together with task params.
 #[must_use]
 pub fn class_of(state: &State, number: u64, revision: &Revision) -> ParameterClass {
-    if revision.task_params.is_some() && proposed_tracks(state, number).is_some() {
+    if revision.task_params.is_some() && state.proposed_tracks(number).is_some() {
         return ParameterClass::Committee;
     }
     state.deciding_class(revision.class())
 }
 
-/// The epoch at whose end a revision lapses unless it is approved.
-#[must_use]
-pub fn lapses_at(state: &State, revision: &Revision) -> Epoch {
-    let period = state.hyperparameters().extensions.committee.voting_epochs.into();
-    let end = Epoch::new(revision.proposed_at.get().saturating_add(period));
-    // The period may have been shortened since the proposal.
-    if revision.approved_at.is_none() { end.max(state.next_epoch()) } else { end }
-}
+impl State {
+    /// The epoch at whose end a revision lapses unless it is approved.
+    #[must_use]
+    pub fn lapses_at(&self, revision: &Revision) -> Epoch {
+        let period = self.hyperparameters().extensions.committee.voting_epochs.into();
+        let end = Epoch::new(revision.proposed_at.get().saturating_add(period));
+        // The period may have been shortened since the proposal.
+        if revision.approved_at.is_none() { end.max(self.next_epoch()) } else { end }
+    }
 
-/// Whether members' hotkeys may propose and approve revisions. The coldkeys of an external registry
-/// are usually sr25519 keys, which cannot sign operations.
-#[must_use]
-pub fn hotkeys_vote(state: &State) -> bool {
-    state.follows() && state.rules() >= Rules::V2
+    /// Whether members' hotkeys may propose and approve revisions. The coldkeys of an external registry
+    /// are usually sr25519 keys, which cannot sign operations.
+    #[must_use]
+    pub fn hotkeys_vote(&self) -> bool {
+        self.follows() && self.rules() >= Rules::V2
+    }
 }
 
 /// Whether one of a member's keys has approved a revision.
@@ -122,7 +126,7 @@ pub(super) fn voting_keys(
     state: &State,
     member: &Participant,
 ) -> impl Iterator<Item = Coldkey> + use<> {
-    std::iter::once(member.coldkey).chain(hotkeys_vote(state).then_some(as_voter(&member.hotkey)))
+    std::iter::once(member.coldkey).chain(state.hotkeys_vote().then_some(as_voter(&member.hotkey)))
 }
 
 impl State {
@@ -131,7 +135,7 @@ impl State {
     pub fn revision_gone_from(&self, revision: &Revision) -> Epoch {
         match revision.approved_at {
             Some(_) => revision.effective,
-            None => lapses_at(self, revision).next(),
+            None => self.lapses_at(revision).next(),
         }
     }
 
@@ -208,7 +212,7 @@ impl State {
 
     /// Removes the votes of a node key whose link ends, because it may have been stolen.
     pub(super) fn drop_approvals(&mut self, key: &Hotkey) {
-        if hotkeys_vote(self) {
+        if self.hotkeys_vote() {
             for open in
                 self.revisions.values_mut().filter(|revision| revision.approved_at.is_none())
             {
@@ -223,14 +227,14 @@ impl State {
     /// Whether `key` proposed a revision, or replaced the node key that did.
     pub(super) fn may_withdraw(&self, key: &Coldkey, revision: &Revision) -> bool {
         let proposer = Hotkey::new(*revision.proposer.as_bytes());
-        let is_inherited = hotkeys_vote(self) && !self.may_propose(&revision.proposer);
+        let is_inherited = self.hotkeys_vote() && !self.may_propose(&revision.proposer);
         revision.proposer == *key
             || (is_inherited && self.successors(&proposer).any(|next| as_voter(&next) == *key))
     }
 
     /// Whether an unapproved revision lapses early, so that a replaced key leaves no proposal behind.
     pub(super) fn is_abandoned(&self, revision: &Revision) -> bool {
-        hotkeys_vote(self)
+        self.hotkeys_vote()
             && revision.approvals.is_empty()
             && self.manifest.owner != Some(revision.proposer)
     }
@@ -286,7 +290,7 @@ impl State {
         } else if closes_registration(&revision.changes) {
             OWNER_DELAY
         } else {
-            owner_delay(self)
+            self.owner_delay()
         };
         inject!(Bug::PackageEarly, delay = if revision.task_params.is_some() { 0 } else { delay });
         Some(Epoch::new(epoch.get().saturating_add(delay)))
@@ -321,8 +325,10 @@ impl State {
         let has_capacity =
             rules.registry_max_uids.is_some() || rules.max_allowed_uids >= self.uid_count();
         let is_upward = rules.extensions.rules >= version;
-        (set && has_capacity && is_upward && violations(self, &parameters, tracks(self)).is_empty())
-            .then_some(parameters)
+        (set && has_capacity
+            && is_upward
+            && violations(self, &parameters, self.tracks()).is_empty())
+        .then_some(parameters)
     }
 
     /// Puts `parameters` in force, and clamps the difficulty and the burn price to the new bounds.

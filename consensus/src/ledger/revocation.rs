@@ -12,7 +12,6 @@ use super::receipt::Refusal;
 use super::revision::voting_keys;
 use super::stake::sum;
 use super::state::{Participant, State};
-use super::tracks::{proposed_tracks, tracks};
 
 /// The epochs from the cut that decides a rollback to its first epoch, in which nodes load the
 /// former programs.
@@ -44,42 +43,42 @@ pub(super) struct Revocations {
     pub(super) votes: BTreeMap<u64, BTreeSet<Coldkey>>,
 }
 
-/// The upgrade from which the subnet can still return, or is about to.
-#[must_use]
-pub const fn last_upgrade(state: &State) -> Option<&Upgrade> {
-    state.revocations.upgrade.as_ref()
-}
-
-/// Whether the next cut can revoke a revision.
-#[must_use]
-pub fn is_revocable(state: &State, number: u64) -> bool {
-    let epoch = state.next_epoch();
-    let Some(revision) = state.revisions.get(&number) else {
-        return last_upgrade(state).is_some_and(|upgrade| {
-            upgrade.revision == number && upgrade.returns_at.is_none() && epoch <= upgrade.until
-        });
-    };
-
-    // Validators already write weights for the next epoch's parameters, so those must stay.
-    let is_code_only = revision.task_params.is_some() && proposed_tracks(state, number).is_none();
-    let is_relied_on = !is_code_only && revision.effective <= epoch.next();
-    state.rules() >= Rules::V4 && revision.approved_at.is_some() && !is_relied_on
-}
-
-/// The committee's members that vote to revoke a revision.
-pub fn revoking_members(state: &State, number: u64) -> impl Iterator<Item = &Participant> {
-    let votes = state.revocations.votes.get(&number);
-    let members = state.participants().map(|(_, member)| member);
-    members.filter(move |member| {
-        member.is_member()
-            && voting_keys(state, member).any(|key| votes.is_some_and(|all| all.contains(&key)))
-    })
-}
-
 impl State {
+    /// The upgrade from which the subnet can still return, or is about to.
+    #[must_use]
+    pub const fn last_upgrade(&self) -> Option<&Upgrade> {
+        self.revocations.upgrade.as_ref()
+    }
+
+    /// Whether the next cut can revoke a revision.
+    #[must_use]
+    pub fn is_revocable(&self, number: u64) -> bool {
+        let epoch = self.next_epoch();
+        let Some(revision) = self.revisions.get(&number) else {
+            return self.last_upgrade().is_some_and(|upgrade| {
+                upgrade.revision == number && upgrade.returns_at.is_none() && epoch <= upgrade.until
+            });
+        };
+
+        // Validators already write weights for the next epoch's parameters, so those must stay.
+        let is_code_only = revision.task_params.is_some() && self.proposed_tracks(number).is_none();
+        let is_relied_on = !is_code_only && revision.effective <= epoch.next();
+        self.rules() >= Rules::V4 && revision.approved_at.is_some() && !is_relied_on
+    }
+
+    /// The committee's members that vote to revoke a revision.
+    pub fn revoking_members(&self, number: u64) -> impl Iterator<Item = &Participant> {
+        let votes = self.revocations.votes.get(&number);
+        let members = self.participants().map(|(_, member)| member);
+        members.filter(move |member| {
+            member.is_member()
+                && voting_keys(self, member).any(|key| votes.is_some_and(|all| all.contains(&key)))
+        })
+    }
+
     /// Executes `revoke`. A repeated vote changes nothing.
     pub(super) fn revoke(&mut self, by: &Coldkey, number: u64) -> Result<(), Refusal> {
-        if !is_revocable(self, number) {
+        if !self.is_revocable(number) {
             return Err(Refusal::NotRevocable);
         }
         self.revocations.votes.entry(number).or_default().insert(*by);
@@ -90,11 +89,11 @@ impl State {
     pub(super) fn count_revocations(&mut self) {
         let total = u128::from(self.committee_stake().get());
         for number in Vec::from_iter(self.revocations.votes.keys().copied()) {
-            let support = sum(revoking_members(self, number).map(|member| member.stake));
+            let support = sum(self.revoking_members(number).map(|member| member.stake));
             let support = u128::from(support.get());
             let is_revoked = support.saturating_mul(3) > total.saturating_mul(2);
             inject!(Bug::RevokedByThird, is_revoked = support.saturating_mul(3) > total);
-            if !is_revoked || !is_revocable(self, number) {
+            if !is_revoked || !self.is_revocable(number) {
                 continue;
             }
 
@@ -109,7 +108,7 @@ impl State {
 
     /// The epoch from which the former task params apply again, if a rollback is decided.
     pub(super) fn returns_at(&self) -> Option<Epoch> {
-        last_upgrade(self)?.returns_at
+        self.last_upgrade()?.returns_at
     }
 
     /// Returns the upgrade to undo, if a rollback takes effect after the epoch being closed.
@@ -132,7 +131,7 @@ impl State {
         former: Option<TaskParams>,
         mut former_tracks: Tracks,
     ) {
-        let table = tracks(self);
+        let table = self.tracks();
         if self.rules() < Rules::V5 || table.with_params_of(&former_tracks) == *table {
             former_tracks = Tracks::default();
         }

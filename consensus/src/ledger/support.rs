@@ -8,17 +8,19 @@ use super::stake::sum;
 use super::state::State;
 use super::tracks::TrackState;
 
-/// Whether a uid's weights are recent enough to count in the next epoch.
-#[must_use]
-pub fn is_active(state: &State, uid: Uid) -> bool {
-    let oldest = state.next_epoch().get().saturating_sub(state.hyperparameters().activity_cutoff);
-    state.participant(uid).is_some_and(|participant| participant.last_update.get() >= oldest)
-}
+impl State {
+    /// Whether a uid's weights are recent enough to count in the next epoch.
+    #[must_use]
+    pub fn is_active(&self, uid: Uid) -> bool {
+        let oldest = self.next_epoch().get().saturating_sub(self.hyperparameters().activity_cutoff);
+        self.participant(uid).is_some_and(|participant| participant.last_update.get() >= oldest)
+    }
 
-/// Whether a uid's stored vector gives weight to anyone.
-#[must_use]
-pub fn has_weights(state: &State, uid: Uid) -> bool {
-    state.weights(uid).iter().any(|(_, weight)| *weight > 0)
+    /// Whether a uid's stored vector gives weight to anyone.
+    #[must_use]
+    pub fn has_weights(&self, uid: Uid) -> bool {
+        self.weights(uid).iter().any(|(_, weight)| *weight > 0)
+    }
 }
 
 /// Whether Yuma runs without weights, because at most half of the stake has any in force.
@@ -26,7 +28,7 @@ pub fn has_weights(state: &State, uid: Uid) -> bool {
 /// Competitions are exempt. Their rounds can outlast `activity_cutoff`, and their leader changes
 /// only by a majority anyway.
 pub(super) fn lacks_majority(state: &State) -> bool {
-    is_minority(state, |uid| has_weights(state, uid))
+    is_minority(state, |uid| state.has_weights(uid))
 }
 
 fn is_minority(state: &State, weighs: impl Fn(Uid) -> bool) -> bool {
@@ -35,7 +37,7 @@ fn is_minority(state: &State, weighs: impl Fn(Uid) -> bool) -> bool {
     }
     let weighing = state
         .participants()
-        .filter(|(uid, member)| member.is_member() && is_active(state, *uid) && weighs(*uid));
+        .filter(|(uid, member)| member.is_member() && state.is_active(*uid) && weighs(*uid));
     sum(weighing.map(|(_, member)| member.stake)).get() <= state.committee_stake().get() / 2
 }
 
@@ -46,7 +48,7 @@ pub(super) fn abstainers(state: &State) -> impl Iterator<Item = Uid> {
     let members = state.participants().filter(move |(_, member)| {
         applies && member.is_member() && member.last_update > member.registered_at
     });
-    members.map(|(uid, _)| uid).filter(|uid| !has_weights(state, *uid))
+    members.map(|(uid, _)| uid).filter(|uid| !state.has_weights(*uid))
 }
 
 impl TrackState<'_> {

@@ -9,7 +9,6 @@ use ganglion_persist::internal::{Milestone, Pruning, Rows, maintain_log};
 use ganglion_persist::{StoreWriter, restart, stored_answer};
 use ganglion_services::internal::{BackwardProof, Payee, Sources, decode_pay};
 use ganglion_storage::faulty::FaultyDisk;
-use ganglion_storage::internal::milestone_file;
 use ganglion_storage::{Reader, Store};
 use ganglion_subnet::Commit;
 use ganglion_types::internal::Rules;
@@ -170,7 +169,7 @@ pub(super) fn record_file_edited(bytes: &[u8]) {
     disk.plant(&path, &edited(&disk.content(&path).expect("the file exists"), bytes));
     let opened = Store::open_on(Arc::new(disk), dir(), *NODE.state.subnet().as_bytes());
     let (store, _) = opened.expect("opening does not read the file");
-    let [file, original] = [store.reader(), &NODE.reader].map(milestone_file);
+    let [file, original] = [store.reader(), &NODE.reader].map(Reader::milestone_file);
     for key in file.keys().expect("the disk has no faults") {
         let [read, written] = [file, original].map(|file| file.get(key).expect("no faults"));
         assert!(read.is_none() || read == written);

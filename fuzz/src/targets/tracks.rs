@@ -4,7 +4,7 @@
 use std::sync::{Arc, LazyLock};
 
 use arbitrary::{Result, Unstructured};
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Payout, State};
 use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
 use ganglion_types::{Epoch, Item, Operation, PayoutRules, Rao};
@@ -111,7 +111,7 @@ pub(super) fn epochs(u: &mut Unstructured<'_>) -> Result<()> {
         let (next, payout) = close(subnet, &state, items.collect::<Result<_>>()?);
 
         assert_within_shares(&state, &payout);
-        assert!(tracks(&next).follows(tracks(&state)), "a track was renamed or revived");
+        assert!(next.tracks().follows(state.tracks()), "a track was renamed or revived");
         state = next;
     }
     Ok(())

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{TrackState, scored_since};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrialScores};
 use ganglion_types::internal::{Rules, TrackId};
 use ganglion_types::{Digest, Epoch, Uid};
@@ -36,7 +36,7 @@ impl EntryId {
     /// Returns the id of the live miner `uid`.
     #[must_use]
     pub fn live(state: &State, uid: Uid) -> Self {
-        Self::Live(uid, scored_since(state, uid))
+        Self::Live(uid, state.scored_since(uid))
     }
 }
 

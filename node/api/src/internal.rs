@@ -15,7 +15,7 @@ pub use crate::package_readme::{PackageReadme, ReadmeElement};
 pub use crate::parameter_descriptions::ParameterDescription;
 #[cfg(feature = "consensus")]
 pub use crate::payout_text::describe_challenger;
-pub use crate::payout_text::{describe_pay, is_stalled, show_progress};
+pub use crate::payout_text::{describe_pay, show_progress};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{
     Privacy, former_winners, leading_submission, private_epochs, reads_all, reigns,

@@ -4,9 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use ganglion_base::text;
-use ganglion_consensus::internal::{
-    TrackResult, TrackState, longest_trial, track_results, winning_submission,
-};
+use ganglion_consensus::internal::{TrackResult, TrackState};
 use ganglion_consensus::ledger::{self, EpochResult, Reign, ResultExtensions, State};
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_types::internal::Rules;
@@ -67,7 +65,7 @@ pub(crate) fn standings(standings: ledger::Standings) -> Standings {
 /// Returns a track's part of a result, if the track was active in that epoch.
 #[must_use]
 pub fn track_result<'a>(result: &'a EpochResult, track: TrackState<'_>) -> Option<&'a TrackResult> {
-    track_results(&result.header.extensions).find(|own| Some(own.name()) == track.name())
+    result.header.extensions.track_results().find(|own| Some(own.name()) == track.name())
 }
 
 impl Leaderboard {
@@ -143,7 +141,7 @@ pub(crate) fn longest_wait(
     ahead: usize,
 ) -> u64 {
     if ahead >= usize::from(table.trials) {
-        return table.longest_wait(longest_trial(state), ahead as u64, 0);
+        return table.longest_wait(state.longest_trial(), ahead as u64, 0);
     }
     // A trial slot is free, but trials start in order.
     let wait = |uid: &Uid| match state.submissions().get(uid).and_then(|row| row.starts) {
@@ -193,7 +191,7 @@ impl RowBuilder<'_> {
         let end = reign.until.unwrap_or_else(|| self.state.next_epoch());
         let submission = reign.uid.and_then(|uid| self.state.submissions().get(&uid));
         let submission = submission.filter(|row| Some(row.commitment) == reign.submission);
-        let winner = winning_submission(reign).map(|(_, row)| row);
+        let winner = reign.winning_submission().map(|(_, row)| row);
         let submission = winner.as_ref().or(submission);
         let privacy = submission.map(|row| Privacy::of(self.state, row));
         LeaderRow {

@@ -186,14 +186,14 @@ pub fn describe_challenger(standings: &Standings) -> String {
     standings.challenger_with(is_hold_the_goal)
 }
 
-/// Returns whether to tell people that an epoch did not count. Without a leader and a challenger,
-/// validators had nobody to evaluate, so nothing was lost.
-#[must_use]
-pub const fn is_stalled(standings: &Standings) -> bool {
-    !standings.counted && (standings.leader.is_some() || standings.challenger.is_some())
-}
-
 impl Standings {
+    /// Returns whether to tell people that an epoch did not count. Without a leader and a challenger,
+    /// validators had nobody to evaluate, so nothing was lost.
+    #[must_use]
+    pub const fn is_stalled(&self) -> bool {
+        !self.counted && (self.leader.is_some() || self.challenger.is_some())
+    }
+
     /// Describes the leader, such as `uid 4, for 12 epochs, won by +3.10 %`.
     #[must_use]
     pub fn leader_text(&self) -> String {

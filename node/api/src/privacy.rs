@@ -1,6 +1,6 @@
 //! Decides who may read a submission (`docs/spec/submissions.md`, "Private submissions").
 
-use ganglion_consensus::internal::{TrackState, winning_submission};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
 use ganglion_types::{Hotkey, Uid};
 
@@ -13,7 +13,9 @@ pub fn private_epochs(state: &State) -> u32 {
 /// Returns the former leaders' submissions that outlive their rows, each track's newest first. Each
 /// comes with the uid that its miner had.
 pub fn former_winners(state: &State) -> impl Iterator<Item = (Uid, Submission)> {
-    TrackState::all(state).flat_map(TrackState::former_leaders).filter_map(winning_submission)
+    TrackState::all(state)
+        .flat_map(TrackState::former_leaders)
+        .filter_map(Reign::winning_submission)
 }
 
 /// Returns a track's leader and former leaders, newest first.
@@ -63,7 +65,7 @@ impl<'a> Privacy<'a> {
         // Under rules 3, bytes that have led are released whichever row they led with.
         let has_won = |reign: &Reign| {
             reign.submission == Some(row.commitment)
-                && winning_submission(reign).is_some_and(|(_, winner)| winner.author == row.author)
+                && reign.winning_submission().is_some_and(|(_, winner)| winner.author == row.author)
         };
         let leaders = TrackState::all(state).filter_map(TrackState::leader);
         let led = leaders.filter(|reign| reign.uid == author || has_won(reign));

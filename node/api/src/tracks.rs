@@ -1,7 +1,7 @@
 //! Response types of `GET /v1/tracks`, and what tracks add to other responses.
 
 #[cfg(feature = "consensus")]
-use ganglion_consensus::{internal::track_results, ledger::ResultExtensions};
+use ganglion_consensus::ledger::ResultExtensions;
 use ganglion_types::internal::Track;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -84,7 +84,7 @@ impl TrackOutcome {
     /// Lists the tracks of a result's header.
     #[must_use]
     pub fn all(header: &ResultExtensions) -> Vec<Self> {
-        let tracks = track_results(header).map(|track| Self {
+        let tracks = header.track_results().map(|track| Self {
             name: track.name().into(),
             share_ppm: track.share,
             paid_rao: Amount(track.paid.get()),

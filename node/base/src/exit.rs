@@ -83,6 +83,12 @@ impl Failure {
         Self { exit, problems }
     }
 
+    /// Returns the diagnostics of a failure, for a caller that reports it in another form.
+    #[must_use]
+    pub fn diagnostics(&self) -> &[Diagnostic] {
+        &self.problems
+    }
+
     /// Creates a failure caused by invalid input.
     #[must_use]
     pub fn input(code: Code, sentence: impl Into<String>) -> Self {

@@ -110,6 +110,13 @@ pub(crate) fn toml(text: &str) -> u64 {
     total
 }
 
+/// Estimates the extra bytes of memory that a parser's error takes if it quotes all of `text`. It
+/// may write each character beyond printable ASCII as an escape, and the message is then copied.
+#[must_use]
+pub fn quoting_bytes(text: &[u8]) -> u64 {
+    32 * text.iter().filter(|byte| **byte > b'~').count() as u64
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,6 +5,7 @@
 compile_error!("Ganglion needs Linux or macOS. On Windows, use WSL2: see docs/INSTALL.md.");
 
 mod allocator;
+mod blocking;
 pub mod bucket;
 pub mod credentials;
 pub mod diagnostics;

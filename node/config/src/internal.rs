@@ -7,16 +7,7 @@ pub use crate::manifest::tracks::{TRACK, list_shares, read_tracks, render_tracks
 pub use crate::package::project::{PythonVersion, SAMPLE_FILE};
 pub use crate::package::requirements::{NamedIndex, local_paths, named_indexes, names_own_package};
 pub use crate::pasted::{LineForm, address_warning};
-pub use crate::settings::anchor::anchor_publishers;
-pub use crate::settings::bootnodes::bootnode_hotkeys;
 pub use crate::settings::edit::write_settings;
-pub use crate::settings::history::{
-    prune_log, requires_checkpoint, waits_after_restart, waits_if_empty,
-};
 pub use crate::settings::host_args::HostArgs;
-pub use crate::settings::metrics::metrics_address;
-pub use crate::settings::node_flag::node_flag;
-pub use crate::settings::package::{PackageSettings, is_variable_name, package_settings};
-pub use crate::settings::reach::dials_private;
-pub use crate::settings::remote::remote_worker_files;
+pub use crate::settings::package::{PackageSettings, is_variable_name};
 pub use crate::track_changes::{TrackChanges, TrackError};

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
 use ganglion_persist::StoredResult;
 use ganglion_storage::Reader;
-use ganglion_storage::internal::{EpochSet, missing_results, pruned_before, runs};
+use ganglion_storage::internal::EpochSet;
 use ganglion_types::{
     Body, Canonical, Certificate, Coldkey, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
 };
@@ -178,10 +178,10 @@ pub(super) fn result_runs(
     last: Epoch,
 ) -> Result<Vec<RangeInclusive<u64>>, ApiError> {
     let is_stored = |epoch| Ok(StoredResult::read_header(reader, Epoch::new(epoch))?.is_some());
-    let begun = runs(reader).into_iter().filter(|run| *run.start() <= last.get());
+    let begun = reader.runs().into_iter().filter(|run| *run.start() <= last.get());
     let mut found = Vec::new();
     let mut from = 1;
-    let kept_from = pruned_before(reader)?;
+    let kept_from = reader.pruned_before()?;
     for run in begun {
         let end = last.get().min(*run.end());
         let first = first_in_run(from..=end, kept_from.max(*run.start()), is_stored)?;
@@ -220,10 +220,10 @@ pub(super) fn intact_runs(
     window: RangeInclusive<u64>,
 ) -> Result<Vec<RangeInclusive<u64>>, ApiError> {
     let stored: EpochSet = result_runs(reader, last)?.into_iter().collect();
-    let without_cuts = stored.clone().without(&runs(reader));
+    let without_cuts = stored.clone().without(&reader.runs());
 
     // An unreadable file must fail only the requests that need it.
-    let lost = missing_results(reader, window).unwrap_or_default();
+    let lost = reader.missing_results(window).unwrap_or_default();
     Ok(stored.without(without_cuts.ranges()).without(lost.ranges()).ranges().to_vec())
 }
 

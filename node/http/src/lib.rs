@@ -50,7 +50,7 @@ pub use futures::future::BoxFuture;
 use ganglion_api::internal::Reported;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
 use ganglion_config::settings::Explorer;
-use ganglion_services::internal::prizes::{prize_metrics, refereed};
+use ganglion_services::internal::prizes::prize_metrics;
 use ganglion_services::internal::{Fetcher, Sources, leaderboard_metrics};
 pub use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
@@ -323,7 +323,7 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
         let quality = reported.map(|reported| leaderboard_metrics(&view.state(), &reported));
         ganglion_services::metrics::scrape_view(&app.context.metrics, view, ready, &network)
             + &quality.unwrap_or_default()
-            + &refereed(view).as_ref().map(prize_metrics).unwrap_or_default()
+            + &view.refereed().as_ref().map(prize_metrics).unwrap_or_default()
     };
     ([(header::CONTENT_TYPE, kind)], app.metrics_renderer.get(scrape).await)
 }

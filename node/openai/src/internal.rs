@@ -3,5 +3,4 @@
 pub use crate::compact::compact_json;
 pub use crate::request::generation::IMAGES;
 
-/// The advice in the error about a server with several models. Commands substitute their own flag.
-pub const SET_MODEL_ADVICE: &str = "set worker_model";
+pub use crate::server::describe::SET_MODEL_ADVICE;

@@ -7,7 +7,7 @@ use std::{env, fs, io};
 
 use ganglion_base::credentials::{self, Content};
 use ganglion_base::files;
-use ganglion_config::internal::{PackageSettings, package_settings};
+use ganglion_config::internal::PackageSettings;
 use ganglion_config::settings::Config;
 use ganglion_worker::internal::{Confinement, Enforcement, enforcement, sdk_dir};
 
@@ -189,7 +189,7 @@ impl AllowList {
     /// Creates the allow list from a node's settings.
     #[must_use]
     pub fn of(config: &Config) -> Self {
-        let settings = package_settings(config).clone();
+        let settings = config.package_settings().clone();
         let mut named = config.private_paths();
         named.retain(|path| path != config.home() && Some(path) != settings.test_data.as_ref());
 

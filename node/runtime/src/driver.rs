@@ -16,11 +16,8 @@ use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::time::Instant;
 
 use ganglion_p2p as p2p;
-use ganglion_services::internal::lag;
 use ganglion_services::view::View;
-use ganglion_subnet::internal::{
-    TimedHost as _, awaits_guidance, fire_until, handle_arrived, is_lean, lacks_votes,
-};
+use ganglion_subnet::internal::TimedHost as _;
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::{Channel, Input, Now, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
@@ -213,9 +210,9 @@ pub fn run(
 
 /// Has a thread of its own, because the driver and the network also wait for peers' messages.
 fn watch_for_pauses(view: &View, clock: Clock, ended: &Receiver<()>) {
-    let tick = || lag(view).tick(view, clock.now().mono);
+    let tick = || view.lag().tick(view, clock.now().mono);
     while ended.recv_timeout(tick()) == Err(std::sync::mpsc::RecvTimeoutError::Timeout) {}
-    lag(view).stop();
+    view.lag().stop();
 }
 
 fn run_loop(
@@ -225,16 +222,16 @@ fn run_loop(
     is_waiting: &AtomicBool,
 ) -> Result<(), Stopped<ganglion_storage::StoreError>> {
     runner.host().view().turn();
-    handle_arrived(runner, clock.now().mono, Input::Started)?;
+    runner.handle_arrived(clock.now().mono, Input::Started)?;
 
     loop {
         runner.host().view().turn();
         update_routes(runner);
         while let Some(input) = runner.host_mut().take_pending() {
-            handle_arrived(runner, clock.now().mono, input)?;
+            runner.handle_arrived(clock.now().mono, input)?;
             update_routes(runner);
         }
-        is_waiting.store(awaits_guidance(runner.participant()), Ordering::Relaxed);
+        is_waiting.store(runner.participant().awaits_guidance(), Ordering::Relaxed);
 
         let timer = runner.next_timer();
         match inbox.next(timer.map(|due| clock.instant(due)), || runner.host().view().state()) {
@@ -245,13 +242,13 @@ fn run_loop(
                 let arrived = next.at.saturating_duration_since(clock.instant(0)).as_millis();
                 if let Some(input) = runner.host_mut().translate(next.message) {
                     runner.host_mut().monitor_input(clock.now(), &input);
-                    handle_arrived(runner, u64::try_from(arrived).unwrap_or(u64::MAX), input)?;
+                    runner.handle_arrived(u64::try_from(arrived).unwrap_or(u64::MAX), input)?;
                 }
                 if let Some(lane) = lane {
                     inbox.charge(lane, began.elapsed());
                 }
             }
-            Next::Timer => fire_until(runner, timer.unwrap_or(0))?,
+            Next::Timer => runner.fire_until(timer.unwrap_or(0))?,
             Next::Idle => {}
         }
 
@@ -267,9 +264,9 @@ fn run_loop(
 fn update_routes(runner: &mut Runner<NodeHost>) {
     let participant = runner.participant();
     let needs = p2p::internal::Needs {
-        is_lean: is_lean(participant),
-        lacks_votes: lacks_votes(participant),
-        is_searching: awaits_guidance(participant),
+        is_lean: participant.is_lean(),
+        lacks_votes: participant.lacks_votes(),
+        is_searching: participant.awaits_guidance(),
     };
     runner.host_mut().update_routes(needs);
 }

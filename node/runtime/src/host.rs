@@ -12,10 +12,9 @@ use std::time::Instant;
 use ganglion_consensus::agreement::Watermark;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_p2p as p2p;
-use ganglion_persist::internal::{defer_writes, finish_writes};
 use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
 use ganglion_services::condition::Monitor;
-use ganglion_services::internal::{StoreWrite, lag};
+use ganglion_services::internal::StoreWrite;
 use ganglion_services::metrics::{DriverMetrics, Tally};
 use ganglion_services::rounds;
 use ganglion_services::view::View;
@@ -186,7 +185,7 @@ impl NodeHost {
 
     /// Lets other threads see that the driver waits for the store, until the result is dropped.
     fn store_write(&self) -> StoreWrite {
-        lag(&self.view).store_write(Instant::now())
+        self.view.lag().store_write(Instant::now())
     }
 
     /// Queues an input that the driver handles before the next mailbox message.
@@ -406,7 +405,7 @@ impl Host for NodeHost {
     fn forward(&mut self, channel: Channel, bytes: Vec<u8>) {
         // A failure is harmless, because the peer that sent this message has sent it to other nodes
         // too.
-        if let Err(error) = p2p::internal::forward(&self.network, topic_of(channel), bytes) {
+        if let Err(error) = self.network.forward(topic_of(channel), bytes) {
             tracing::debug!(target: LOG, %error, ?channel, "failed to forward a peer's message");
         }
     }
@@ -504,16 +503,16 @@ impl TimedHost for NodeHost {
 
     fn take_stalls(&mut self) -> Vec<Stall> {
         let (syncs, waited) = take_sync_time();
-        lag(&self.view).take(self.clock.now().mono, syncs, waited)
+        self.view.lag().take(self.clock.now().mono, syncs, waited)
     }
 
     fn defer_writes(&mut self, may_wait: bool) {
-        defer_writes(&mut self.writer, may_wait);
+        self.writer.defer_writes(may_wait);
     }
 
     fn finish_writes(&mut self) -> Result<(), StoreError> {
         let _write = self.store_write();
-        finish_writes(&mut self.writer)
+        self.writer.finish_writes()
     }
 }
 

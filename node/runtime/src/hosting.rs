@@ -14,7 +14,6 @@ use ganglion_base::internal::is_json;
 use ganglion_base::units::now_ms;
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
-use ganglion_sandbox::internal::error_code;
 use ganglion_sandbox::{Instance, Limits, Sandbox};
 use ganglion_services::view::View;
 use ganglion_subnet::internal::TrackTask;
@@ -249,7 +248,7 @@ impl Host {
         let answer = answer.map_err(|failure| failed(format!("the leader failed: {failure}")))?;
 
         let note = note(&state);
-        let code = error_code(&answer);
+        let code = answer.error_code();
         let output = answer.output.map_err(|why| no_output(code, &why, note))?;
 
         let digest = Digest::new(*blake3::hash(&output).as_bytes());

@@ -6,7 +6,6 @@
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
-use ganglion_p2p::internal::shared_peers;
 use ganglion_p2p::{Handle as Network, RequestError};
 use ganglion_services::rounds::{
     VALIDATORS_MAX, first_wanted, receive_rows, rows_for, update_notice,
@@ -72,7 +71,7 @@ async fn fetch(view: &View, network: &Network) {
     let wanted = committee.iter().take(VALIDATORS_MAX);
     let wanted =
         wanted.filter_map(|member| Some((member.hotkey, first_wanted(view, &member.hotkey)?)));
-    let peers = shared_peers(network);
+    let peers = network.shared_peers();
     let (connected, mut others): (Vec<_>, Vec<_>) = wanted.partition(|(validator, _)| {
         peers.iter().any(|peer| peer.hotkey == *validator && peer.connected)
     });
@@ -142,7 +141,7 @@ async fn agent(network: &Network, validator: Hotkey) -> Result<String, RequestEr
 }
 
 fn known_agent(network: &Network, validator: Hotkey) -> Option<String> {
-    shared_peers(network).iter().find(|peer| peer.hotkey == validator)?.agent.clone()
+    network.shared_peers().iter().find(|peer| peer.hotkey == validator)?.agent.clone()
 }
 
 #[cfg(test)]

@@ -72,13 +72,13 @@ pub struct Failure {
     pub(crate) exit_code: Option<i32>,
 }
 
-/// Returns whether the sandbox's command exited with 255, as SSH does when it loses its connection.
-/// A submission can exit with that code too.
-pub fn may_be_disconnect(failure: &Failure) -> bool {
-    failure.exit_code == Some(255)
-}
-
 impl Failure {
+    /// Returns whether the sandbox's command exited with 255, as SSH does when it loses its connection.
+    /// A submission can exit with that code too.
+    pub fn may_be_disconnect(&self) -> bool {
+        self.exit_code == Some(255)
+    }
+
     pub(crate) fn new(reason: Reason, message: impl Into<String>) -> Self {
         Self { reason, message: message.into(), exit_code: None }
     }

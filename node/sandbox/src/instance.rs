@@ -28,11 +28,13 @@ pub struct Answer {
     error_code: Option<i64>,
 }
 
-/// Returns the worker protocol's error code, if the runner replied with an error or the input
-/// could not be sent to it.
-#[must_use]
-pub const fn error_code(answer: &Answer) -> Option<i64> {
-    answer.error_code
+impl Answer {
+    /// Returns the worker protocol's error code, if the runner replied with an error or the input
+    /// could not be sent to it.
+    #[must_use]
+    pub const fn error_code(&self) -> Option<i64> {
+        self.error_code
+    }
 }
 
 /// A runner that has loaded its submission. Dropping it kills all its processes, and blocks until

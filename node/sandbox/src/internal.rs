@@ -2,9 +2,6 @@
 
 pub use crate::archive::pack::list_submission;
 pub use crate::episodes::{Episodes, Played, Tasks};
-pub use crate::error::may_be_disconnect;
-pub use crate::instance::error_code;
-pub use crate::sandbox::{Resident, can_pause, check_bubblewrap, is_custom, tcp_warning};
+pub use crate::sandbox::{Resident, check_bubblewrap, tcp_warning};
 
-/// Precedes the digest at the end of a directory's name, if the submission in it never changes.
-pub const DIGEST_MARK: &str = ".content-";
+pub use crate::spec::DIGEST_MARK;

@@ -82,3 +82,6 @@ pub struct Usage {
     /// Peak scratch space.
     pub scratch_bytes: u64,
 }
+
+/// Precedes the digest at the end of a directory's name, if the submission in it never changes.
+pub const DIGEST_MARK: &str = ".content-";

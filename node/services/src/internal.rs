@@ -11,7 +11,7 @@ pub use crate::lag::{LAGGING, LagMeter, ScorerCall, StoreWrite, stall_reason};
 pub use crate::memory::{Memory, largest_child_bytes};
 pub use crate::metrics::leaderboard::leaderboard_metrics;
 pub use crate::outcomes::file::{load_outcomes, store_outcomes};
-pub use crate::outcomes::{own_outcomes, set_unconsented_from};
+pub use crate::outcomes::own_outcomes;
 pub use crate::own_track::{merit, own_track};
 pub use crate::proof::backward::build::{BackwardError, Payee};
 pub use crate::proof::backward::{BackwardProof, Claim};
@@ -27,6 +27,7 @@ pub use crate::telemetry::journal::logs_to_journal;
 /// Prizes in an escrow.
 pub mod prizes {
     pub use crate::metrics::prizes::prize_metrics;
+    pub use crate::prizes::Refereed;
     pub use crate::prizes::key::{keep_referee_key, referee_key_copy};
     pub use crate::prizes::names::{Token, chain_text, round_tokens};
     pub use crate::prizes::notes::Notes;
@@ -39,14 +40,6 @@ pub mod prizes {
     pub use crate::prizes::setup::{
         Accepted, RefereeSettings, SetupError, prize_file, write_prize_file,
     };
-    pub use crate::prizes::{Refereed, kept_notes, refereed};
 }
 
-/// The codes of the causes in round reports.
-pub const CAUSE_CODES: &[&str] = crate::rounds::Cause::NAMES;
-
-/// Returns the meter of this node's lag.
-#[must_use]
-pub const fn lag(view: &crate::view::View) -> &LagMeter {
-    &view.lag
-}
+pub use crate::rounds::CAUSE_CODES;

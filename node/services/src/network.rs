@@ -99,11 +99,11 @@ impl Network for p2p::Handle {
     }
 
     fn confirmed(&self) -> Vec<String> {
-        p2p::internal::confirmed_addresses(self)
+        self.confirmed_addresses()
     }
 
     fn unconnectable(&self) -> Vec<Hotkey> {
-        p2p::internal::unconnectable(self)
+        self.unconnectable()
     }
 
     fn reach(&self) -> &'static str {

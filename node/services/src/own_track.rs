@@ -2,7 +2,7 @@
 
 use ganglion_api::internal::OwnTrack;
 use ganglion_base::units::show_millionths;
-use ganglion_consensus::internal::{TrackState, scored_since, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_types::Uid;
 
@@ -50,7 +50,7 @@ impl Unpaid {
 
         let state = &now.state;
         let uid = now.uid()?;
-        let age = state.epoch().get().saturating_sub(scored_since(state, uid).get());
+        let age = state.epoch().get().saturating_sub(state.scored_since(uid).get());
         if age > 0 && !last_result(now)?.row(uid)?.paid.is_zero() {
             return None;
         }
@@ -110,8 +110,8 @@ fn last_result(now: &Snapshot) -> Option<&EpochResult> {
 #[must_use]
 pub fn merit(state: &State, result: &EpochResult, uid: Uid) -> (u64, u16) {
     match result.row(uid).filter(|row| state.uid_of(&row.hotkey) == Some(uid)) {
-        Some(row) if tracks(state).is_empty() => (0, row.incentive),
-        Some(row) if scored_since(state, uid) < state.epoch() => (row.paid.get(), row.incentive),
+        Some(row) if state.tracks().is_empty() => (0, row.incentive),
+        Some(row) if state.scored_since(uid) < state.epoch() => (row.paid.get(), row.incentive),
         _ => (0, 0),
     }
 }

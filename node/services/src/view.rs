@@ -192,6 +192,12 @@ impl View {
         &self.notices
     }
 
+    /// Returns the meter of this node's lag.
+    #[must_use]
+    pub const fn lag(&self) -> &crate::lag::LagMeter {
+        &self.lag
+    }
+
     /// Returns whether the node is up to date and which validators are online. Both are unknown
     /// while the participant is not running.
     #[must_use]

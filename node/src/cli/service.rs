@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use ganglion_base::internal::pause;
-use ganglion_config::internal::node_flag;
 use ganglion_storage::{DirectoryLock, Holder};
 use serde_json::json;
 
@@ -136,7 +135,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     output::print(&format!(
         "The service {service} {state}. It starts at every boot.\n  \
          status  ganglion status{}\n  log     sudo journalctl -fu {service}\n  stop    sudo systemctl stop {service}\n",
-        node_flag(&config)
+        config.node_flag()
     ))
 }
 
@@ -178,7 +177,7 @@ fn report(service: &Service, installed: bool) -> serde_json::Value {
 fn require_free(service: &Service, config: &Config) -> Result<(), Failure> {
     let (message, hint) = if let Some(own) = of_node(&config.data_dir) {
         let hint =
-            format!("Run `ganglion service uninstall{}` first to replace it.", node_flag(config));
+            format!("Run `ganglion service uninstall{}` first to replace it.", config.node_flag());
         (format!("this node already has the service {own}"), hint)
     } else if service.exists() {
         (format!("the service {service} already exists"), "Choose another name with --name.".into())

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ganglion_persist::internal::can_rebuild;
 use ganglion_persist::restart;
 use ganglion_persist::verify::{damaged_results, lagging, snapshot};
-use ganglion_storage::internal::{check_file, checked_files, unfinished_jump};
+use ganglion_storage::internal::{check_file, checked_files};
 use ganglion_storage::{OpenError, Part, Reader, Recovered, Repair, StoreError, look};
 use ganglion_types::Manifest;
 
@@ -166,7 +166,7 @@ fn check_tables(
     let applied = found.applied.unwrap_or(0);
     let certified = found.certified.unwrap_or(0);
     let is_jumping =
-        unfinished_jump(reader)?.is_some() && snapshot(reader, manifest, certified)?.is_ok();
+        reader.unfinished_jump()?.is_some() && snapshot(reader, manifest, certified)?.is_ok();
     if applied.saturating_add(1) < certified && !is_jumping {
         plan_table_rebuild(diagnosis, &lagging(found.applied, certified));
     }

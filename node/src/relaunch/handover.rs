@@ -14,7 +14,6 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use ganglion_base::internal::lock_settings;
-use ganglion_config::internal::waits_if_empty;
 use ganglion_consensus::ledger::{State, SuccessorError};
 use ganglion_persist::internal::{is_unproven, waits_for_peer};
 use ganglion_storage::internal::{Part, read_local, write_local};
@@ -194,7 +193,7 @@ fn carry_wait(
 ) -> Result<(), StoreError> {
     let parent = *parent.as_bytes();
     if waits_for_peer(archived, parent)?
-        || (waits_if_empty(config) && is_unproven(archived, parent)?)
+        || (config.waits_if_empty() && is_unproven(archived, parent)?)
     {
         let subnet = *successor.subnet_id().as_bytes();
         write_local(&config.data_dir, subnet, LOCAL_RESTORED, &Doubt::Restored.to_bytes())?;

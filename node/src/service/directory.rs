@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::exit::Failure;
-use ganglion_config::internal::remote_worker_files;
 
 use crate::config::{Config, Source, Worker};
 use crate::files::{self, Access};
@@ -18,7 +17,7 @@ fn source(config: &Config) -> Option<&Source> {
 
 /// Returns whether the worker is the operator's own program, on this machine.
 pub(super) fn has_local_command(config: &Config) -> bool {
-    matches!(config.worker, Worker::Command(_)) && remote_worker_files(config).is_none()
+    matches!(config.worker, Worker::Command(_)) && config.remote_worker_files().is_none()
 }
 
 /// Records the current directory if `--worker-command` was given.

@@ -2,7 +2,7 @@
 
 use ganglion_base::exit::Failure;
 use ganglion_base::text::redact_command;
-use ganglion_config::internal::{is_variable_name, package_settings};
+use ganglion_config::internal::is_variable_name;
 use ganglion_project::internal::configures_workers;
 
 use crate::config::{Config, SETTINGS};
@@ -28,7 +28,7 @@ impl Environment {
         all.extend(shell.filter(|(name, _)| is_variable_name(name) && configures_workers(name)));
         if !named.is_empty() {
             // The operator names these for the worker, which may be a confined package.
-            let mut passed = [&package_settings(config).variables[..], named].concat();
+            let mut passed = [&config.package_settings().variables[..], named].concat();
             passed.sort();
             passed.dedup();
             all.insert("GANGLION_PACKAGE_ENV".into(), passed.join(","));

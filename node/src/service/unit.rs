@@ -6,7 +6,6 @@ use std::process::Command;
 
 use ganglion_base::exit::Failure;
 use ganglion_base::text::is_unsafe;
-use ganglion_config::internal::package_settings;
 use ganglion_config::paths::absolute_text;
 use ganglion_types::Manifest;
 
@@ -262,12 +261,12 @@ impl<'a> Unit<'a> {
             .chain([".cache", ".triton"].map(|name| self.account.home.join(name)));
         let runs_package =
             self.config.package_worker().is_some() || self.config.competition().host_leader;
-        let is_needed = runs_package && !package_settings(self.config).confines_all;
+        let is_needed = runs_package && !self.config.package_settings().confines_all;
         all.filter(|path| is_needed && path.is_absolute()).collect()
     }
 
     fn writable(&self) -> Vec<PathBuf> {
-        let named = package_settings(self.config).paths.clone();
+        let named = self.config.package_settings().paths.clone();
         [vec![self.config.data_dir.clone()], named, self.caches()].concat()
     }
 

@@ -48,6 +48,7 @@ pub mod process;
 mod project;
 mod prometheus;
 mod purge;
+mod queries;
 mod rankings;
 pub mod report;
 pub mod screen;

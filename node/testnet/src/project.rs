@@ -18,7 +18,6 @@ use ganglion_worker::{Program, Role as WorkerRole};
 
 use crate::behaviour::Behaviour;
 use crate::events::Event;
-use crate::internal::submission_of;
 use crate::layout::Layout;
 use crate::screen::Screen;
 use crate::spec::competition::RUNNER_SETTING;
@@ -214,7 +213,7 @@ pub fn line_up(lineup: &mut Lineup<'_>, spec: &Spec, dir: &Path, ganglion: &Path
     let state = lineup.state_of(WorkerRole::Miner);
     let miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
     for node in miners.filter(|node| node.behaviour == Behaviour::Honest) {
-        let entry = match (submission_of(spec, &node.name), &node.model, &packaged) {
+        let entry = match (spec.submission_of(&node.name), &node.model, &packaged) {
             (Some(path), ..) => Entry::Submission(path),
             (_, Some(Model::Command(own)), Some(it)) if *own == installed.project.miner => {
                 it.entry.clone()

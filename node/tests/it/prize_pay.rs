@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::routing::get;
 use ganglion_api::internal::{PrizePay, PrizePayReport};
 use ganglion_chain::internal::prize::{Account, Holdings, Note, Payee, Summary, Terms};
-use ganglion_services::internal::prizes::{Refereed, kept_notes, refereed};
+use ganglion_services::internal::prizes::Refereed;
 use ganglion_types::Operation;
 use ganglion_types::internal::Rules;
 use serde_json::Value;
@@ -138,7 +138,7 @@ fn slices_without_an_epoch_add_nothing_to_unsettled_pay() {
         holdings: Holdings { ends_at: SECONDS, is_funded: true, ..Holdings::default() },
         ..Summary::default()
     };
-    *refereed(&world.view) =
+    *world.view.refereed() =
         Some(Refereed { prizes: [(PRIZE, (summary, 0))].into(), ..Refereed::default() });
     assert_unpaid(5 * HOUR);
 }
@@ -155,7 +155,7 @@ fn a_referee_shows_what_is_paid_rounded_and_keeps_json_exact() {
         payees: [(coldkey(2), Payee { paid, owed: 10_u128.pow(18), ..Payee::default() })].into(),
         ..Summary::default()
     };
-    *refereed(&world.view) =
+    *world.view.refereed() =
         Some(Refereed { prizes: [(PRIZE, (summary, 18))].into(), ..Refereed::default() });
 
     let claim = format!("token {TOKEN}, which calls itself \"<b>USDC</b>\" (unverified)");
@@ -168,7 +168,7 @@ fn a_referee_shows_what_is_paid_rounded_and_keeps_json_exact() {
     assert_shows(&wallet(&world, 3), &["paid 0 tokens"]);
 
     let note = Note::sign(&cold(2), 8_453, Account([3; 20]), 1);
-    kept_notes(&world.view).add_earners(&[coldkey(2)], [note].into_iter());
+    world.view.kept_notes().add_earners(&[coldkey(2)], [note].into_iter());
     let address = format!("address {}", note.account);
     assert_shows(
         &wallet(&world, 2),
@@ -185,7 +185,7 @@ fn pay_from_a_prize_without_a_deposit_is_not_called_settled() {
         payees: [(coldkey(2), Payee { owed: 100, has_account: true, ..Payee::default() })].into(),
         ..Summary::default()
     };
-    *refereed(&world.view) =
+    *world.view.refereed() =
         Some(Refereed { prizes: [(PRIZE, (summary, 0))].into(), ..Refereed::default() });
 
     let text = wallet(&world, 2);

@@ -8,7 +8,6 @@ use ganglion_api::history::ParticipantHistory;
 use ganglion_api::internal::TracksReport;
 use ganglion_api::shares::{MinerShare, Shares};
 use ganglion_api::types::Revisions;
-use ganglion_consensus::internal::tracks;
 use ganglion_types::internal::{Rules, Track, TrackId};
 use ganglion_types::{Epoch, Manifest, Operation, ParamValue, PayoutRules};
 
@@ -209,7 +208,7 @@ fn each_track_has_its_leaderboard_and_gauges() {
 fn a_proposal_lists_its_changes_of_tracks() {
     let world = subnet(|_| ());
     let state = world.view.state();
-    let mut tracks = tracks(&state).clone();
+    let mut tracks = state.tracks().clone();
     tracks.0[0].share = 0;
     tracks.0[1] = Track { name: "small".into(), share: 600_000, ..Track::default() };
     tracks.0.push(Track { name: "new".into(), share: 400_000, ..Track::default() });

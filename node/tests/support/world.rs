@@ -148,7 +148,7 @@ impl Chain {
             commit.rows.retain(|(row_table, row_key, _)| (*row_table, row_key) != (table, &key));
             commit.rows.push((table, key, Some(row.unwrap().encode_to_vec())));
         }
-        if let Some((era, pay)) = ganglion_consensus::internal::complete_era(&state) {
+        if let Some((era, pay)) = state.complete_era() {
             ganglion_persist::internal::keep_pay(self.store.reader(), era.first, pay).unwrap();
         }
         self.store.commit_epoch(ganglion_persist::epoch_commit(&commit)).unwrap();

@@ -119,3 +119,9 @@ impl WorkerError {
         }
     }
 }
+
+/// The field `what` of a [`WorkerError`] about a task's input.
+pub const INPUT_LABEL: &str = "the input";
+
+/// Precedes the method's name in the reason for a start that timed out.
+pub const NO_ANSWER: &str = "did not answer";

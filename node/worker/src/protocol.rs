@@ -490,6 +490,9 @@ pub(crate) fn without_non_finite(line: &[u8]) -> Option<Vec<u8>> {
     found.then_some(out)
 }
 
+/// The feature with which a scorer asks for fixed codes in place of a submission's own error text.
+pub const ERROR_CODES: &str = "error_codes";
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,8 +4,9 @@ use tokio::time::Instant;
 
 use crate::error::WorkerError;
 use crate::handle::{MadeTask, WorkerHandle, time_left};
-use crate::internal::{Assessed, INPUT_LABEL};
+use crate::internal::INPUT_LABEL;
 use crate::lines::printable;
+use crate::measures::AnswerMetrics;
 use crate::protocol::{Findings, PROBES, Request, SAMPLING, Score, ScoreReply};
 use crate::queue::Class;
 use crate::values::{ERROR_CHARS_MAX, line_bytes, millionths, payload, read, response};
@@ -148,3 +149,6 @@ impl WorkerHandle {
         Ok((Scored { scores, findings }, reasons, metrics))
     }
 }
+
+/// The scores of some answers, with each answer's reason and metrics.
+pub type Assessed = (Scored, Vec<Option<String>>, Vec<AnswerMetrics>);

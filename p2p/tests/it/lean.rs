@@ -1,6 +1,6 @@
 //! The topics and records that a lean miner gets.
 
-use ganglion_p2p::internal::{Needs, neighbours, set_needs};
+use ganglion_p2p::internal::Needs;
 use ganglion_p2p::{Event, PeerInfo, Topic, Verdict};
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, Digest, Epoch, InclusionList, Item, Round, Vote,
@@ -20,9 +20,9 @@ fn vote(seed: u8, epoch: u64) -> Vec<u8> {
 async fn a_lean_miner_gets_lists_and_tasks_but_votes_only_when_it_asks() {
     let mut member = Node::start(config(1, &[])).await;
     let mut miner = Node::start(config(2, &[member.address()])).await;
-    let is_full = |node: &Node| neighbours(&node.handle).full.contains(&hotkey(2));
+    let is_full = |node: &Node| node.handle.neighbours().full.contains(&hotkey(2));
     member.wait_for_peers("a full miner", |_| is_full(&member)).await;
-    set_needs(&miner.handle, Needs { is_lean: true, lacks_votes: true, is_searching: false });
+    miner.handle.set_needs(Needs { is_lean: true, lacks_votes: true, is_searching: false });
     member.wait_for_peers("a lean miner", |peers| !is_full(&member) && peers[0].subscribed).await;
     let list = InclusionList {
         signer: hotkey(1),
@@ -40,9 +40,9 @@ async fn a_lean_miner_gets_lists_and_tasks_but_votes_only_when_it_asks() {
     assert_eq!(miner.validate_next(Verdict::Accept).await.0, Topic::Tasks);
     miner.handle.publish(Topic::Outputs, b"own answers".to_vec()).unwrap();
     assert_eq!(member.validate_next(Verdict::Accept).await.1, b"own answers");
-    set_needs(&miner.handle, Needs { lacks_votes: true, ..Needs::default() });
+    miner.handle.set_needs(Needs { lacks_votes: true, ..Needs::default() });
     member.wait_for_peers("a full miner again", |_| is_full(&member)).await;
-    assert!(neighbours(&member.handle).witnesses.is_empty(), "it lacks the first vote");
+    assert!(member.handle.neighbours().witnesses.is_empty(), "it lacks the first vote");
     member.handle.publish(Topic::Agreement, vote(1, 2)).unwrap();
     let is_vote = |event| matches!(event, Event::Gossip { bytes, .. } if bytes == vote(1, 2));
     miner.event("the vote", |event| is_vote(event).then_some(())).await;

@@ -159,7 +159,7 @@ async fn an_unreachable_bootnode_is_reported_with_the_cause_until_it_answers() {
     boot.handle.stopped().await;
     let node =
         Node::start(config(2, &[address.replace("/ip4/127.0.0.1", "/dns4/localhost")])).await;
-    let failures = || ganglion_p2p::internal::bootnode_failures(&node.handle);
+    let failures = || node.handle.bootnode_failures();
     node.wait_for_peers("a failed dial", |_| !failures().is_empty()).await;
     assert!(failures()[0].cause.starts_with("Connection refused"), "{:?}", failures());
     let _boot = Node::start(Config { listen, ..config(1, &[]) }).await;

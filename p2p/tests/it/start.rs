@@ -60,6 +60,6 @@ async fn a_rotated_key_is_found_at_the_address_of_its_former_one() {
     let id = |seed| ganglion_p2p::peer_id(&hotkey(seed)).unwrap();
     let outdated = rotated.address().replace(&id(2), &id(1));
     let peer = Node::start(config(3, &[outdated])).await;
-    ganglion_p2p::internal::set_rotations(&peer.handle, [(hotkey(1), hotkey(2))]);
+    peer.handle.set_rotations([(hotkey(1), hotkey(2))]);
     rotated.wait_connected(1).await;
 }

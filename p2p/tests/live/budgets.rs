@@ -52,7 +52,7 @@ async fn assert_busy(peer: &Node, request: proto::Request) {
 async fn miners_that_hold_all_store_reads_leave_one_to_each_miner_and_all_to_members() {
     let mut hub = start(HUB, &[]).await;
     hub.handle.prefer(vec![hotkey(2)]);
-    internal::set_registered(&hub.handle, (2..34).map(hotkey).collect());
+    hub.handle.set_registered((2..34).map(hotkey).collect());
     let honest = connect(&hub, 2..4).await;
     let readers = connect(&hub, 10..34).await;
     // Each peer gets fewer slots once half are in use.
@@ -68,7 +68,7 @@ async fn miners_that_hold_all_store_reads_leave_one_to_each_miner_and_all_to_mem
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn free_keys_that_hold_the_public_slots_leave_the_package_to_participants() {
     let mut hub = start(HUB, &[]).await;
-    internal::set_registered(&hub.handle, vec![hotkey(2)]);
+    hub.handle.set_registered(vec![hotkey(2)]);
     let peers = connect(&hub, 2..6).await;
     let mut body = proto::ExtensionRequest::default();
     body.package = Some(proto::PackageRequest::default());
@@ -81,8 +81,8 @@ async fn free_keys_that_hold_the_public_slots_leave_the_package_to_participants(
 #[tokio::test]
 async fn forwarding_leaves_half_of_the_publish_budget_to_own_messages() {
     let node = start(HUB, &[]).await;
-    let refusal = (0..u16::MAX)
-        .find_map(|n| internal::forward(&node.handle, Topic::Ops, n.to_be_bytes().to_vec()).err());
+    let refusal =
+        (0..u16::MAX).find_map(|n| node.handle.forward(Topic::Ops, n.to_be_bytes().to_vec()).err());
     assert_eq!(refusal, Some(PublishError::RateLimited));
     for number in 0..(limits::PUBLISH_BURST / 2.0) as u8 {
         assert_eq!(node.handle.publish(Topic::Ops, vec![number]), Ok(()));

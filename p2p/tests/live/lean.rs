@@ -1,6 +1,5 @@
 //! Carriers, dials and evictions among dozens of miners.
 
-use ganglion_p2p::internal::{neighbours, set_miners, set_registered};
 use ganglion_p2p::{Config, Event, Fault, PeerInfo, Topic, Verdict};
 use ganglion_types::Hotkey;
 
@@ -10,8 +9,8 @@ use crate::support::{Node, config, hotkey};
 fn assign(node: &Node, members: &[Hotkey], miners: &[Hotkey]) {
     let all = [members, miners].concat();
     node.handle.prefer(members.to_vec());
-    set_registered(&node.handle, all.clone());
-    set_miners(&node.handle, miners.iter().copied());
+    node.handle.set_registered(all.clone());
+    node.handle.set_miners(miners.iter().copied());
     let is_member = members.contains(&node.hotkey());
     node.handle.set_partners(if is_member { all } else { members.to_vec() });
 }
@@ -43,8 +42,8 @@ async fn a_member_that_lacks_the_others_gets_eight_carriers_and_a_stopped_one_no
             node.handle.set_partners(Vec::new());
         }
     }
-    let carriers = || miners.iter().filter(|miner| neighbours(&miner.handle).is_carrier).count();
-    let is_settled = || miners.iter().all(|miner| neighbours(&miner.handle).serving.len() >= 5);
+    let carriers = || miners.iter().filter(|miner| miner.handle.neighbours().is_carrier).count();
+    let is_settled = || miners.iter().all(|miner| miner.handle.neighbours().serving.len() >= 5);
     first.wait_for_peers("eight carriers", |_| is_settled() && carriers() == 8).await;
     isolated.stop().await;
     first.wait_for_peers("no carriers", |_| carriers() == 0).await;
@@ -101,7 +100,7 @@ async fn a_third_of_a_large_committee_may_be_down_without_any_carrier() {
     }
 
     let is_settled = |_: &[PeerInfo]| {
-        let now = neighbours(&miner.handle);
+        let now = miner.handle.neighbours();
         now.full.len() == 21 && !now.is_carrier
     };
     miner.wait_for_peers("all running members, and no need to carry", is_settled).await;

@@ -278,7 +278,7 @@ async fn one_destination_cannot_use_all_circuits() {
     assert!(late.open_circuit(popular).await.is_none());
     assert!(late.open_circuit(other).await.is_some());
 
-    ganglion_p2p::internal::set_registered(&node.handle, vec![hotkey(13)]);
+    node.handle.set_registered(vec![hotkey(13)]);
     let mut miner = RelayClient::connect(13, &SUBNET, &node).await;
     assert!(miner.open_circuit(popular).await.is_some());
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
-use ganglion_storage::internal::backfill;
 use ganglion_storage::{Logged, Reader, StoreError};
 use ganglion_types::internal::history::EpochRow;
 use ganglion_types::{
@@ -87,7 +86,7 @@ pub(super) fn cuts(
     {
         records.pop();
     }
-    backfill(reader).put(&records)?;
+    reader.backfill().put(&records)?;
     Ok(records.last().map(|(epoch, _)| *epoch))
 }
 
@@ -129,6 +128,6 @@ pub(super) fn items(
         }
         records.push((epoch, Logged::Whole(EpochBundle { cut, certificate, items }.to_bytes())));
     }
-    backfill(reader).put(&records)?;
+    reader.backfill().put(&records)?;
     Ok(records.last().map(|(epoch, _)| *epoch))
 }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{EpochSet, backfill, refill_results};
+use ganglion_storage::Reader;
+use ganglion_storage::internal::EpochSet;
 use ganglion_types::internal::history::EraRow;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Hotkey, merkle};
@@ -153,7 +154,7 @@ impl<'a, W: Surroundings, S: StoreAccess> Session<'a, W, S> {
     /// Like the next two, stores the first epochs of a page, and returns the last of them.
     async fn cuts(&mut self, page: RangeInclusive<u64>, gap: &RangeInclusive<u64>) -> Option<u64> {
         let (from, last) = page.into_inner();
-        let has_rows = move |reader: &_| Ok(backfill(reader).rows_around(from).is_some());
+        let has_rows = move |reader: &Reader| Ok(reader.backfill().rows_around(from).is_some());
         if last < *gap.end() && !self.store.with(has_rows).await? {
             return None;
         }
@@ -193,7 +194,7 @@ impl<'a, W: Surroundings, S: StoreAccess> Session<'a, W, S> {
         }
 
         let last = results.last()?.0;
-        self.store.with(move |reader| refill_results(reader, results, is_archive)).await?;
+        self.store.with(move |reader| reader.refill_results(results, is_archive)).await?;
         Some(last)
     }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use ganglion_storage::Store;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
-use ganglion_storage::internal::{Salvage, backfill, milestone_file, runs};
+use ganglion_storage::internal::Salvage;
 use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
 use ganglion_types::proto::{self, request::Request, response::Response};
@@ -143,7 +143,7 @@ impl Node {
 
     fn assert_serves_as(&self, other: &Self) {
         let cuts = || Request::Cuts(proto::CutsRequest { from: 2, max: 256 });
-        assert_eq!(runs(self.reader()), [1..=LAST]);
+        assert_eq!(self.reader().runs(), [1..=LAST]);
         assert!(answer(&self.store, cuts()) == answer(&other.store, cuts()));
         for epoch in 1..=LAST {
             assert_eq!(self.rows(Rows::Result(epoch)), other.rows(Rows::Result(epoch)), "{epoch}");
@@ -193,13 +193,13 @@ fn another_node_fetches_only_milestones_and_the_rows_of_its_eras() {
 
     let node = peer.newcomer();
     assert!(node.fill(false, &peer.serving()).is_complete());
-    assert_eq!(runs(node.reader()), [64..=LAST]);
+    assert_eq!(node.reader().runs(), [64..=LAST]);
     assert!(node.rows(Rows::Epochs { first: 61, end: LAST }).is_some());
     assert!(
         node.rows(Rows::Epochs { first: 31, end: 61 }).is_none()
             && node.rows(Rows::Result(64)).is_none()
     );
-    assert_eq!(milestone_file(node.reader()).keys().unwrap().first(), Some(&0));
+    assert_eq!(node.reader().milestone_file().keys().unwrap().first(), Some(&0));
 }
 
 #[test]
@@ -224,7 +224,7 @@ fn a_damaged_record_is_fetched_again_with_its_items() {
     let full = Node::empty().grown(0);
     for is_archive in [true, false] {
         let node = Node::start(full.without(70));
-        assert_eq!(runs(node.reader()), [1..=69, 71..=LAST]);
+        assert_eq!(node.reader().runs(), [1..=69, 71..=LAST]);
         let earlier = || Request::Epochs(proto::EpochsRequest { from: 60, max: 10 });
         assert!(answer(&node.store, earlier()) == answer(&full.store, earlier()));
         assert!(!can_rebuild(node.reader(), &with_eras()).unwrap());
@@ -250,11 +250,11 @@ fn epochs_after_an_unbridged_loss_wait_in_the_backfill() {
     salvage(&disk).cut_back(last_break(store.reader())).unwrap();
 
     let mut node = Node::start(disk);
-    assert_eq!(runs(node.reader()), [1..=69]);
-    assert_eq!(backfill(node.reader()).lost(), EpochSet::default());
+    assert_eq!(node.reader().runs(), [1..=69]);
+    assert_eq!(node.reader().backfill().lost(), EpochSet::default());
     let last = full.reader().logged(LAST).unwrap().unwrap();
-    ganglion_storage::internal::begin_jump(&mut node.store, LAST, last.bytes().to_vec()).unwrap();
-    assert_eq!(runs(node.reader()), [1..=69, 71..=LAST]);
+    node.store.begin_jump(LAST, last.bytes().to_vec()).unwrap();
+    assert_eq!(node.reader().runs(), [1..=69, 71..=LAST]);
 }
 
 #[test]
@@ -282,9 +282,9 @@ fn another_history_and_false_signatures_are_not_stored() {
         (FAST, response)
     });
     node.fill(true, &forging);
-    assert_eq!(runs(node.reader()), [64..=LAST]);
+    assert_eq!(node.reader().runs(), [64..=LAST]);
     assert!((1..=64).all(|epoch| node.rows(Rows::Result(epoch)).is_none()));
-    assert_eq!(milestone_file(node.reader()).keys().unwrap(), []);
+    assert_eq!(node.reader().milestone_file().keys().unwrap(), []);
 }
 
 #[test]
@@ -333,13 +333,13 @@ fn expired_items_from_before_a_jump_are_pruned_at_once() {
         let Node { disk, mut store, state } = Node::empty();
         extend(&mut store, State::clone(&state), 20, &key(), 0);
         store.reader().snapshots().write(64, &parts).unwrap();
-        ganglion_storage::internal::begin_jump(&mut store, 64, certified.bytes().to_vec()).unwrap();
+        store.begin_jump(64, certified.bytes().to_vec()).unwrap();
         drop(store);
 
         let Node { store, state, .. } = Node::start(disk);
         let writer = StoreWriter::new(store, false).retaining(retained);
         assert_eq!(writer.compaction(&state).unwrap().run().unwrap().epochs, pruned);
         assert!(writer.compaction(&state).is_none());
-        assert_eq!(runs(writer.reader()), [1..=20, 64..=64]);
+        assert_eq!(writer.reader().runs(), [1..=20, 64..=64]);
     }
 }

@@ -2,12 +2,8 @@
 
 use std::sync::Arc;
 
-use ganglion_consensus::internal::all_eras;
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{
-    EpochSet, backfill, gaps, items_logged_from, missing_results, prune_backfill, pruned_before,
-    runs,
-};
+use ganglion_storage::internal::EpochSet;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_types::internal::history::EraRow;
 
@@ -64,7 +60,7 @@ impl Wanted {
         while self.scanned < last {
             let epochs = self.scanned + 1..=last.min(self.scanned + SCAN_EPOCHS);
             let end = *epochs.end();
-            let missing = store.with(|reader| missing_results(reader, epochs)).await?;
+            let missing = store.with(|reader| reader.missing_results(epochs)).await?;
             missing.ranges().iter().for_each(|range| self.results.insert(range.clone()));
             self.scanned = end;
         }
@@ -85,11 +81,11 @@ impl Wanted {
     }
 
     fn compare(&mut self, reader: &Reader, state: &State) -> Result<(), StoreError> {
-        prune_backfill(reader)?;
+        reader.prune_backfill()?;
         let last = state.epoch().get();
         let first = reader.certified().map_or(1, |(first, _)| first);
-        let stored = runs(reader);
-        let jumps = gaps(reader);
+        let stored = reader.runs();
+        let jumps = reader.gaps();
         self.jumped_to = jumps.last().map(|gap| gap.end() + 1);
 
         // The epochs whose results this node does not keep. A snapshot's epoch comes without one.
@@ -97,18 +93,18 @@ impl Wanted {
         let mut cuts = EpochSet::from_iter([1..=last]);
         if !self.is_archive {
             unkept.extend(jumps.iter().map(|gap| *gap.start()..=gap.end() + 1));
-            unkept.push(0..=pruned_before(reader)?.saturating_sub(1));
+            unkept.push(0..=reader.pruned_before()?.saturating_sub(1));
             unkept.extend((first > 1).then_some(1..=first));
-            cuts = backfill(reader).lost().without(&[0..=first.saturating_sub(1)]);
+            cuts = reader.backfill().lost().without(&[0..=first.saturating_sub(1)]);
         }
         self.cuts = cuts.without(&stored);
         self.results = std::mem::take(&mut self.results).without(&unkept);
-        let compacted = 0..=items_logged_from(reader).unwrap_or(1).saturating_sub(1);
-        self.items = backfill(reader).lost_items().without(&[compacted]);
+        let compacted = 0..=reader.items_logged_from().unwrap_or(1).saturating_sub(1);
+        self.items = reader.backfill().lost_items().without(&[compacted]);
 
         self.eras.clear();
-        for era in all_eras(state) {
-            let kept = backfill(reader).rows_around(era.first);
+        for era in state.all_eras() {
+            let kept = reader.backfill().rows_around(era.first);
             let rest = kept.map_or(era.first, |kept| kept.end() + 1)..=era.last;
             let is_open = era.last == last;
             let is_due = rest.start() + if is_open { OPEN_ERA_STEP } else { 0 } <= era.last;

@@ -1,7 +1,6 @@
 //! Answers peers' requests for snapshots and the certified cuts that lead to them.
 
 use ganglion_storage::Reader;
-use ganglion_storage::internal::{items_logged_from, run_start};
 use ganglion_types::proto::{self, response::Response};
 use ganglion_types::{Canonical as _, Snapshot, limits};
 use prost::Message as _;
@@ -30,7 +29,7 @@ pub(crate) fn epochs(reader: &Reader, asked: &proto::EpochsRequest) -> Response 
     let oldest = oldest(reader);
     let last = reader.certified().map_or(0, |(_, last)| last);
     // The epochs before a damaged record still have their items.
-    if asked.from < items_logged_from(reader).unwrap_or(1) && asked.from <= last {
+    if asked.from < reader.items_logged_from().unwrap_or(1) && asked.from <= last {
         let reason = format!(
             "epochs before {oldest} are not kept here with their items; archive nodes have them"
         );
@@ -101,7 +100,7 @@ fn certified(reader: &Reader, epoch: u64, last: &[u8]) -> Option<(proto::Certifi
     // Stop at an unknown committee, since the peer could not verify this cut or later ones. The
     // first epoch of a run is exempt: a peer that asks for it trusts it as a checkpoint, or has the
     // manifest.
-    if committee.is_none() && run_start(reader, epoch).is_some_and(|first| epoch > first) {
+    if committee.is_none() && reader.run_start(epoch).is_some_and(|first| epoch > first) {
         return None;
     }
 

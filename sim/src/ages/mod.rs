@@ -9,7 +9,6 @@ mod peers;
 
 use ganglion_persist::internal::JumpError;
 use ganglion_persist::snapshots::Checkpoint;
-use ganglion_storage::internal::milestone_file;
 use ganglion_types::Epoch;
 use ganglion_types::internal::Rules;
 
@@ -55,7 +54,7 @@ fn run(seed: u64, events: &mut Contests) -> Result<(), Failure> {
 
     let first = Peer::pruning(&real, random)?;
     let second = Peer::pruning(&real, random)?;
-    let [one, other] = [&first, &second].map(|peer| milestone_file(peer.reader()).keys());
+    let [one, other] = [&first, &second].map(|peer| peer.reader().milestone_file().keys());
     events.count("peers with different milestones", usize::from(one? != other?));
     let away = Peer::keeping_all(&left, random)?;
     for peers in [&[&first][..], &[&second, &first]] {

@@ -4,7 +4,6 @@
 
 mod rules_5;
 
-use ganglion_consensus::internal::longest_trial;
 use ganglion_consensus::ledger::SubmissionStatus::{self, Leading, Lost};
 use ganglion_types::internal::{Rules, Track};
 use ganglion_types::{Competition, Extensions, PayoutRules, Uid};
@@ -179,7 +178,7 @@ impl Contest {
             self.subnet.evaluate(&[])?;
         }
 
-        for round in 0..entries.len() * usize::from(longest_trial(&self.subnet.state) + 1) {
+        for round in 0..entries.len() * usize::from(self.subnet.state.longest_trial() + 1) {
             self.epoch(scores(round))?;
             if self.subnet.state.queue().is_empty() {
                 return Ok(());

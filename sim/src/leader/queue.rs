@@ -1,7 +1,6 @@
 //! Measures how long each submission in a long queue waits for its trial, against the specified
 //! bound.
 
-use ganglion_consensus::internal::longest_trial;
 use ganglion_consensus::ledger::SubmissionStatus;
 use ganglion_types::Competition;
 
@@ -29,7 +28,7 @@ pub(super) fn measure(
     options: &Options,
 ) -> Result<Figures, String> {
     let mut arena = Arena::new(models.len(), models, setting, options)?;
-    let longest_trial = longest_trial(&arena.subnet.state);
+    let longest_trial = arena.subnet.state.longest_trial();
     for place in 1..models.len() {
         arena.subnet.submit(miner(place), place as u8);
     }

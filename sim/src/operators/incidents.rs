@@ -9,7 +9,7 @@ use ganglion_storage::faulty::{Crash, FaultyDisk};
 use ganglion_storage::internal::{LOCAL_LOG, open_history_on};
 use ganglion_storage::{AdoptError, SigningHistory};
 use ganglion_subnet::Input;
-use ganglion_subnet::internal::{is_mute, resume_mark};
+use ganglion_subnet::internal::resume_mark;
 use ganglion_types::proto::{request::Request, response::Response};
 use ganglion_types::{Epoch, Hotkey};
 
@@ -268,8 +268,8 @@ impl Simulation {
         let is_open =
             |sim: &Self| sim.checkers.last() < epoch && sim.nodes[at].epoch() == Some(epoch - 1);
         let is_stuck = |sim: &Self| {
-            is_open(sim)
-                && sim.nodes[at].runner.as_ref().is_some_and(|runner| is_mute(runner.participant()))
+            let runner = sim.nodes[at].runner.as_ref();
+            is_open(sim) && runner.is_some_and(|runner| runner.participant().is_mute())
         };
         // Only the operator can know that a claim is false (`docs/spec/epoch.md`, "Vouching").
         let waits = matches!(incident, Incident::Restore | Incident::EmptyStart);

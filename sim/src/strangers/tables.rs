@@ -1,6 +1,6 @@
 //! An attacker fills the ledger's tables and the pool.
 
-use ganglion_consensus::internal::{ENTRIES_MAX, entries, opening_fee};
+use ganglion_consensus::internal::ENTRIES_MAX;
 use ganglion_consensus::ledger::{Outcome, select};
 use ganglion_subnet::pool::Pool;
 use ganglion_types::{Coldkey, Item, Operation, Rao, Signature, limits};
@@ -27,8 +27,8 @@ pub(super) fn accounts(scale: &Scale) -> Finding {
     subnet.fund(&senders, STAKE / 100 / 16)?;
     let mut next = SYBILS + given;
     for _ in 0..if scale.is_short { 2 } else { u64::MAX } {
-        let before = entries(&subnet.state);
-        let fee = opening_fee(&subnet.state).map_or(0, Rao::get);
+        let before = subnet.state.entry_count();
+        let fee = subnet.state.opening_fee().map_or(0, Rao::get);
         // The fee rises within the epoch.
         let amount = Rao::new(least.get() + fee + fee / 4 + 1_000);
         for sender in senders.iter().flat_map(|sender| [sender; 16]) {
@@ -36,11 +36,11 @@ pub(super) fn accounts(scale: &Scale) -> Finding {
             next += 1;
         }
         subnet.close()?;
-        if entries(&subnet.state) == before {
+        if subnet.state.entry_count() == before {
             break;
         }
     }
-    let count = entries(&subnet.state);
+    let count = subnet.state.entry_count();
     let burned = subnet.state.chain().burned.get();
     let due: f64 =
         (4_096..count).map(|at| STAKE as f64 / 16_384.0 * (at as f64 / 131_072.0).powi(4)).sum();
@@ -51,7 +51,7 @@ pub(super) fn accounts(scale: &Scale) -> Finding {
         "{count} entries in {} MB after burning {} units; the next one costs {}",
         subnet.snapshot_bytes() / 1_000_000,
         units(burned),
-        units(opening_fee(&subnet.state).map_or(0, Rao::get))
+        units(subnet.state.opening_fee().map_or(0, Rao::get))
     );
     rotate_between_delegations(&mut subnet)?;
     Ok(text)

@@ -24,7 +24,7 @@ use ganglion::testnet::process;
 use ganglion::testnet::spec::Role;
 use ganglion_persist::verify::verify;
 use ganglion_storage::SigningStatus;
-use ganglion_storage::internal::{EpochSet, backfill, runs};
+use ganglion_storage::internal::EpochSet;
 
 use self::damage::{Damage, Kind};
 use self::live::LiveNode;
@@ -289,7 +289,7 @@ impl Trial {
         }
         let reader = again.store.reader();
         // A damaged cut must come from a peer, and the proof of the next epoch starts from it.
-        let lost = backfill(reader).lost().without(&runs(reader));
+        let lost = reader.backfill().lost().without(&reader.runs());
         let unprovable: Vec<_> =
             lost.ranges().iter().map(|lost| *lost.start()..=lost.end() + 1).collect();
         for epochs in EpochSet::from_iter([1..=again.epoch]).without(&unprovable).ranges() {

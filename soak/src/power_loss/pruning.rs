@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 use ganglion::node::Resumed;
 use ganglion::testnet::spec::Role;
-use ganglion_storage::internal::milestone_file;
 
 use super::catch_up::clear;
 use super::{Outcomes, Trial, watch};
@@ -77,7 +76,7 @@ fn restart(complete: &Specimen, dir: &Path) -> Result<(Resumed, u64), String> {
     let Some((first @ (1 | KEPT), LAST)) = reader.certified() else {
         return Err(format!("its log has the epochs {:?}", reader.certified()));
     };
-    let is_stored = |epoch| milestone_file(reader).get(epoch).is_ok_and(|found| found.is_some());
+    let is_stored = |epoch| reader.milestone_file().get(epoch).is_ok_and(|found| found.is_some());
     if first == KEPT && !(0..KEPT + HISTORY).step_by(HISTORY as usize).all(is_stored) {
         return Err("the log was pruned before its milestones were durable".into());
     }

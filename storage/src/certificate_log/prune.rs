@@ -46,10 +46,12 @@ impl Start {
     }
 }
 
-/// Whether the log's oldest segments were deleted.
-#[must_use]
-pub fn is_log_pruned(reader: &Reader) -> bool {
-    reader.certificates.is_pruned()
+impl Reader {
+    /// Whether the log's oldest segments were deleted.
+    #[must_use]
+    pub fn is_log_pruned(&self) -> bool {
+        self.certificates.is_pruned()
+    }
 }
 
 /// Like [`is_log_pruned`], without opening the store.
@@ -58,38 +60,40 @@ pub fn inspect_pruned(dir: &Path, subnet: &[u8; 32]) -> bool {
     Start::read(&crate::disk::ReadOnlyDisk, dir, subnet).is_ok_and(|start| start.ordinal > 0)
 }
 
-/// Deletes the segments that end before epoch `before` and have no items. The last epoch without
-/// items stays, because a rebuild may start there. Returns the number of segments.
-///
-/// # Errors
-/// Returns any I/O error, which does not harm the log.
-pub fn prune_log(reader: &Reader, before: u64) -> Result<usize, StoreError> {
-    let shared = reader.certificates.0.as_ref();
-    let Shared { disk, dir, subnet, .. } = shared;
-    let Ok(_guard) = shared.compacting.try_lock() else { return Ok(0) };
-    let before = before.min(shared.complete_from().unwrap_or(0).saturating_sub(1));
-    let is_due = |segment: &&Segment| {
-        segment.range.is_some_and(|(_, last)| last < before && segment.last_cut == Some(last))
-    };
-    let segments = shared.segments();
-    let count = segments.iter().take_while(is_due).count();
-    let Some(kept) = segments.get(count) else { return Ok(0) };
-    if count == 0 {
-        return Ok(0);
+impl Reader {
+    /// Deletes the segments that end before epoch `before` and have no items. The last epoch without
+    /// items stays, because a rebuild may start there. Returns the number of segments.
+    ///
+    /// # Errors
+    /// Returns any I/O error, which does not harm the log.
+    pub fn prune_log(&self, before: u64) -> Result<usize, StoreError> {
+        let shared = self.certificates.0.as_ref();
+        let Shared { disk, dir, subnet, .. } = shared;
+        let Ok(_guard) = shared.compacting.try_lock() else { return Ok(0) };
+        let before = before.min(shared.complete_from().unwrap_or(0).saturating_sub(1));
+        let is_due = |segment: &&Segment| {
+            segment.range.is_some_and(|(_, last)| last < before && segment.last_cut == Some(last))
+        };
+        let segments = shared.segments();
+        let count = segments.iter().take_while(is_due).count();
+        let Some(kept) = segments.get(count) else { return Ok(0) };
+        if count == 0 {
+            return Ok(0);
+        }
+
+        let (marker, _) = shared.open(kept.ordinal)?.header.encode_as(FORMAT_PRUNED, subnet);
+        let path = path_of(dir, 0);
+        // Readers must stop using segment 0 before it is replaced.
+        shared.change(|segments| drop(segments.drain(..count)));
+
+        // The marker must be durable first, or the missing segments would look like damage.
+        write_marker(disk.as_ref(), &path, &marker).map_err(StoreError::io(&path))?;
+        disk.sync_dir(dir).map_err(StoreError::io(&path))?;
+        delete_segments(disk.as_ref(), dir, kept.ordinal).map_err(StoreError::io(&path))?;
+
+        self.backfill.remove_before(kept.range.map_or(0, |(first, _)| first))?;
+        Ok(count)
     }
-
-    let (marker, _) = shared.open(kept.ordinal)?.header.encode_as(FORMAT_PRUNED, subnet);
-    let path = path_of(dir, 0);
-    // Readers must stop using segment 0 before it is replaced.
-    shared.change(|segments| drop(segments.drain(..count)));
-
-    // The marker must be durable first, or the missing segments would look like damage.
-    write_marker(disk.as_ref(), &path, &marker).map_err(StoreError::io(&path))?;
-    disk.sync_dir(dir).map_err(StoreError::io(&path))?;
-    delete_segments(disk.as_ref(), dir, kept.ordinal).map_err(StoreError::io(&path))?;
-
-    reader.backfill.remove_before(kept.range.map_or(0, |(first, _)| first))?;
-    Ok(count)
 }
 
 fn write_marker(disk: &dyn Disk, path: &Path, marker: &[u8]) -> io::Result<()> {
@@ -108,10 +112,12 @@ fn delete_segments(disk: &dyn Disk, dir: &Path, kept: u64) -> io::Result<()> {
     disk.sync_dir(dir)
 }
 
-/// Deletes the files in `backfill/` whose epochs the log has gained since a repair moved them there.
-///
-/// # Errors
-/// Returns any I/O error.
-pub fn prune_backfill(reader: &Reader) -> Result<(), StoreError> {
-    reader.backfill.remove_logged(reader.certificates.runs())
+impl Reader {
+    /// Deletes the files in `backfill/` whose epochs the log has gained since a repair moved them there.
+    ///
+    /// # Errors
+    /// Returns any I/O error.
+    pub fn prune_backfill(&self) -> Result<(), StoreError> {
+        self.backfill.remove_logged(self.certificates.runs())
+    }
 }

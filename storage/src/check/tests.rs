@@ -2,11 +2,8 @@ use std::{collections::BTreeMap, fs, path::PathBuf};
 
 use super::history::{Expected, Missing, check_history};
 use super::*;
-use crate::{
-    certificate_log::prune::prune_log,
-    results::Record,
-    store::{EpochCommit, Store},
-};
+use crate::results::Record;
+use crate::store::{EpochCommit, Store};
 
 const SUBNET: [u8; 32] = [7; 32];
 const SNAPSHOT: &str = "snapshots/00000000000000000192.snapshot";
@@ -39,7 +36,7 @@ fn pruned_store() -> (tempfile::TempDir, Store) {
     // These payloads leave no padding, which has no checksum.
     reader.milestones.put([1, 2].map(|key| (key, vec![1; 212]))).unwrap();
     while store.log.compactor(None).compact(192, |_, _| Some(b"cut".to_vec())).unwrap().is_some() {}
-    assert_eq!(prune_log(reader, 65).unwrap(), 1);
+    assert_eq!(reader.prune_log(65).unwrap(), 1);
     (dir, store)
 }
 

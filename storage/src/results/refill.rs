@@ -37,62 +37,61 @@ impl ResultFiles {
     }
 }
 
-/// Those of `epochs` for which the store serves no result rows. Only the records' heads are read.
-///
-/// # Errors
-/// Returns any I/O or database error.
-pub fn missing_results(
-    reader: &Reader,
-    epochs: RangeInclusive<u64>,
-) -> Result<EpochSet, StoreError> {
-    let kept_from = reader.results_from()?;
-    let mut missing = EpochSet::default();
-    let mut record = None;
-    for epoch in epochs {
-        record = reader.results.next_record(record, epoch)?;
-        if epoch < kept_from || record.as_ref().is_none_or(|record| record.row_count() == 0) {
-            missing.insert(epoch..=epoch);
+impl Reader {
+    /// Those of `epochs` for which the store serves no result rows. Only the records' heads are read.
+    ///
+    /// # Errors
+    /// Returns any I/O or database error.
+    pub fn missing_results(&self, epochs: RangeInclusive<u64>) -> Result<EpochSet, StoreError> {
+        let kept_from = self.results_from()?;
+        let mut missing = EpochSet::default();
+        let mut record = None;
+        for epoch in epochs {
+            record = self.results.next_record(record, epoch)?;
+            if epoch < kept_from || record.as_ref().is_none_or(|record| record.row_count() == 0) {
+                missing.insert(epoch..=epoch);
+            }
         }
-    }
-    Ok(missing)
-}
-
-/// Durably stores the verified results of applied epochs, from any thread. Only an archive takes
-/// back epochs that retention had removed.
-///
-/// # Errors
-/// Returns any I/O or database error.
-pub fn refill_results(
-    reader: &Reader,
-    results: Vec<(u64, Vec<ResultRow>)>,
-    is_archive: bool,
-) -> Result<(), StoreError> {
-    // Appends hold the lock of the file's index, so this writer can work beside the store's.
-    let mut writer = ResultWriter::new(reader.results.clone(), reader.segment_epochs()).refilling();
-    let kept_from = reader.results_from()?;
-    let mut first = kept_from;
-    for (epoch, rows) in results {
-        if is_archive || epoch >= kept_from {
-            let prefix = reader.results.record(epoch)?.and_then(|record| record.prefix());
-            let committee = reader.committee_of_epoch(epoch + 1)?.unwrap_or_default();
-            writer.put(&Record::new(epoch, prefix, committee, rows)?)?;
-            first = first.min(epoch);
-        }
+        Ok(missing)
     }
 
-    // From `first` on, an epoch of the log without a record would count as damage.
-    for epoch in first.max(reader.certified().map_or(0, |(first, _)| first))..kept_from {
-        if reader.results.record(epoch)?.is_none() {
-            writer.put(&Record::new(epoch, None, Vec::new(), Vec::new())?)?;
+    /// Durably stores the verified results of applied epochs, from any thread. Only an archive takes
+    /// back epochs that retention had removed.
+    ///
+    /// # Errors
+    /// Returns any I/O or database error.
+    pub fn refill_results(
+        &self,
+        results: Vec<(u64, Vec<ResultRow>)>,
+        is_archive: bool,
+    ) -> Result<(), StoreError> {
+        // Appends hold the lock of the file's index, so this writer can work beside the store's.
+        let mut writer = ResultWriter::new(self.results.clone(), self.segment_epochs()).refilling();
+        let kept_from = self.results_from()?;
+        let mut first = kept_from;
+        for (epoch, rows) in results {
+            if is_archive || epoch >= kept_from {
+                let prefix = self.results.record(epoch)?.and_then(|record| record.prefix());
+                let committee = self.committee_of_epoch(epoch + 1)?.unwrap_or_default();
+                writer.put(&Record::new(epoch, prefix, committee, rows)?)?;
+                first = first.min(epoch);
+            }
         }
-    }
-    writer.sync()?;
 
-    if first < kept_from {
-        let mut step = Step::default();
-        step.put(&META, &MetaKey::ResultsFrom, first.to_be_bytes().to_vec());
-        reader.tables.commit(step)?;
-        reader.tables.flush()?;
+        // From `first` on, an epoch of the log without a record would count as damage.
+        for epoch in first.max(self.certified().map_or(0, |(first, _)| first))..kept_from {
+            if self.results.record(epoch)?.is_none() {
+                writer.put(&Record::new(epoch, None, Vec::new(), Vec::new())?)?;
+            }
+        }
+        writer.sync()?;
+
+        if first < kept_from {
+            let mut step = Step::default();
+            step.put(&META, &MetaKey::ResultsFrom, first.to_be_bytes().to_vec());
+            self.tables.commit(step)?;
+            self.tables.flush()?;
+        }
+        Ok(())
     }
-    Ok(())
 }

@@ -7,7 +7,6 @@ use ganglion_consensus::agreement::{
     Decision, Engine, EngineConfig, EngineError, EpochStart, Output, Received, Timeouts,
     Timer as EngineTimer, TimerKind,
 };
-use ganglion_consensus::internal::set_longest_wait;
 use ganglion_types::internal::inject;
 use ganglion_types::{AgreementMessage, Digest, Hotkey};
 
@@ -160,7 +159,7 @@ impl Close {
         };
         let mut engine = Engine::new(config);
         let longest = schedule.epoch.saturating_mul(LONGEST_WAIT_EPOCHS).max(LONGEST_WAIT_MS);
-        set_longest_wait(&mut engine, Duration::from_millis(longest));
+        engine.set_longest_wait(Duration::from_millis(longest));
 
         let start = EpochStart {
             epoch: self.epoch,

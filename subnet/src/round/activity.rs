@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{EXPIRED_WEIGHTS, has_weights};
+use ganglion_consensus::internal::EXPIRED_WEIGHTS;
 use ganglion_consensus::ledger::State;
 use ganglion_types::weights::score_root;
 use ganglion_types::{Body, Epoch, Hotkey, Item, Sheet, Uid, WeightReveal};
@@ -136,7 +136,7 @@ impl Activity {
         let has_stopped = is_lapsing(state, uid) && age(state, state.last_statement(uid)) >= lag;
         // In a competition, a round in which all score 0 also leaves no weights.
         let has_withdrawn =
-            !has_weights(state, uid) && state.hyperparameters().extensions.competition.is_none();
+            !state.has_weights(uid) && state.hyperparameters().extensions.competition.is_none();
         has_scored && !has_withdrawn && !has_stopped && !self.is_expired(uid)
     }
 }

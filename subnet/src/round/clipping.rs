@@ -3,7 +3,6 @@
 //! Yuma cuts each weight down to the *consensus*: the highest share that `kappa` of the stake gives
 //! that miner. A validator whose weight is above it can lower that weight without affecting any pay.
 
-use ganglion_consensus::internal::{has_weights, is_active};
 use ganglion_consensus::ledger::State;
 
 /// Scores are noisy, so a share counts as far below another only if it is this many times smaller.
@@ -45,7 +44,7 @@ pub(super) struct Consensus<'a> {
 impl<'a> Consensus<'a> {
     pub(super) fn of(state: &'a State) -> Self {
         let members = state.participants().filter(|(uid, member)| {
-            member.is_member() && is_active(state, *uid) && has_weights(state, *uid)
+            member.is_member() && state.is_active(*uid) && state.has_weights(*uid)
         });
         let members = members.map(|(uid, it)| (it.stake.get(), Shares::of(state.weights(uid))));
         Self {

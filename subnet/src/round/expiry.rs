@@ -13,7 +13,6 @@
 //! The flag is in the sequence number, because the frozen encoding of weights has no field for it. The cost is
 //! that stale validators earn for as long as they keep a minority from deciding.
 
-use ganglion_consensus::internal::{has_weights, is_active};
 use ganglion_consensus::ledger::{RowRules, State};
 use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::{Epoch, Sheet, Uid, average};
@@ -105,7 +104,7 @@ impl Validator {
 
         let is_agreed = self.activity.is_expired(uid) && self.can_outvote(state, uid);
         // After a restart, a validator that has withdrawn does not know the others' flags yet.
-        let has_withdrawn = !self.activity.is_expired(uid) && !has_weights(state, uid);
+        let has_withdrawn = !self.activity.is_expired(uid) && !state.has_weights(uid);
         let content = match withdrawal {
             Some(content) if is_agreed || has_withdrawn => content,
             _ if counts_every_vector(state) && !is_lapsing(state, uid) => return None,
@@ -141,7 +140,7 @@ impl Validator {
     /// Whether another member still renews weights that it has not flagged as expired.
     fn has_other_signer(&self, state: &State, uid: Uid) -> bool {
         renewers(state, uid)
-            .any(|other| has_weights(state, other) && !self.activity.is_expired(other))
+            .any(|other| state.has_weights(other) && !self.activity.is_expired(other))
     }
 
     /// Whether over half of the stake is known to follow this module's rules.
@@ -187,7 +186,7 @@ impl Validator {
     /// Whether no miner is paid once all members with expired scores have withdrawn.
     fn can_outvote(&self, state: &State, own: Uid) -> bool {
         let rest = stake_of(state, |uid| {
-            is_active(state, uid) && has_weights(state, uid) && !self.activity.is_expired(uid)
+            state.is_active(uid) && state.has_weights(uid) && !self.activity.is_expired(uid)
         });
         let rules = state.hyperparameters();
         if rules.extensions.rules >= Rules::V4 {
@@ -196,7 +195,7 @@ impl Validator {
 
         // Older rules count a withdrawal in the median. A member that flagged but did not withdraw
         // could then tip it, so allow for false flags of a third of the stake.
-        let active = stake_of(state, |uid| is_active(state, uid) || self.activity.is_expired(uid));
+        let active = stake_of(state, |uid| state.is_active(uid) || self.activity.is_expired(uid));
         let others = active.saturating_sub(stake_of(state, |uid| uid == own));
         let opposed = rest.saturating_add(active / 3).min(others);
         opposed.saturating_mul(u16::MAX.into()) < active.saturating_mul(rules.kappa.into())
@@ -209,7 +208,7 @@ impl Validator {
         }
         let state = ctx.state();
         let rules = RowRules::to_write(state, uid);
-        let row = if has_weights(state, uid) {
+        let row = if state.has_weights(uid) {
             let stored = state.weights(uid).iter().map(|(uid, value)| (*uid, u64::from(*value)));
             average::weights(stored, 1, rules.limit)
         } else if let Some(vector) = &self.supplied {

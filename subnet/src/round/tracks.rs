@@ -4,7 +4,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_types::internal::{TrackFlags, TrackId, inject};
 use ganglion_types::{Hotkey, Payload, Uid};
 
@@ -77,11 +77,11 @@ impl Validator {
     /// The bits by which the next weights say which tracks have no new scores, or no valid ones.
     pub(super) fn track_bits(&self, ctx: &Context) -> u64 {
         let state = ctx.state();
-        let ids = tracks(state).active().map(|(id, _)| id);
+        let ids = state.tracks().active().map(|(id, _)| id);
         let flags = TrackFlags {
             unscored: ids.clone().filter(|id| !self.new_tracks.contains(id)).collect(),
             expired: ids.filter(|id| self.scores.is_track_expired(state, *id)).collect(),
         };
-        flags.to_bits(tracks(state))
+        flags.to_bits(state.tracks())
     }
 }

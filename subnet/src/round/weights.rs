@@ -1,6 +1,5 @@
 //! Turns a validator's scores into its weight vector and publishes it.
 
-use ganglion_consensus::internal::{has_weights, tracks};
 use ganglion_consensus::ledger::{Inadmissible, RowRules};
 use ganglion_types::internal::inject;
 use ganglion_types::{Body, Canonical as _, Digest, Sheet, Uid, Weights};
@@ -97,8 +96,8 @@ impl Validator {
         let state = ctx.state();
         let freshness = self.freshness(ctx);
         // If all miners are below `least_score`, only an empty vector ends their pay.
-        let may_be_empty = !tracks(state).is_empty()
-            && (freshness == Freshness::Scored || has_weights(state, uid));
+        let may_be_empty = !state.tracks().is_empty()
+            && (freshness == Freshness::Scored || state.has_weights(uid));
 
         let rules = RowRules::to_write(state, uid);
         let row = self.admissible_row(ctx, &rules);

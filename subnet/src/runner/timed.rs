@@ -28,26 +28,24 @@ pub trait TimedHost: Host {
 
 type Outcome<H> = Result<(), Stopped<<H as Host>::Error>>;
 
-/// Handles an input that reached the node at `arrived`, on the monotonic clock.
-///
-/// # Errors
-/// As [`Runner::handle`].
-pub fn handle_arrived<H: TimedHost>(
-    runner: &mut Runner<H>,
-    arrived: u64,
-    input: Input,
-) -> Outcome<H> {
-    step(runner, Some(arrived), input)?;
-    finish_writes(runner)
-}
+impl<H: TimedHost> Runner<H> {
+    /// Handles an input that reached the node at `arrived`, on the monotonic clock.
+    ///
+    /// # Errors
+    /// As [`Runner::handle`].
+    pub fn handle_arrived(&mut self, arrived: u64, input: Input) -> Outcome<H> {
+        step(self, Some(arrived), input)?;
+        finish_writes(self)
+    }
 
-/// Fires the timers that were due at `time`. Later ones wait for the inputs that arrived before them.
-///
-/// # Errors
-/// As [`Runner::handle`].
-pub fn fire_until<H: TimedHost>(runner: &mut Runner<H>, time: u64) -> Outcome<H> {
-    runner.fire_with(time, |runner, timer| step(runner, None, Input::Timer(timer)))?;
-    finish_writes(runner)
+    /// Fires the timers that were due at `time`. Later ones wait for the inputs that arrived before them.
+    ///
+    /// # Errors
+    /// As [`Runner::handle`].
+    pub fn fire_until(&mut self, time: u64) -> Outcome<H> {
+        self.fire_with(time, |runner, timer| step(runner, None, Input::Timer(timer)))?;
+        finish_writes(self)
+    }
 }
 
 fn step<H: TimedHost>(runner: &mut Runner<H>, arrived: Option<u64>, input: Input) -> Outcome<H> {

@@ -235,7 +235,7 @@ fn a_peer_that_feeds_epochs_one_by_one_cannot_prolong_the_listening_period() {
     let chain = Chain::new(4, 1, 8);
     let mut node = chain.validator(0);
     // The prepared epochs are all signed with its key, which is a separate reason to wait.
-    ganglion_subnet::internal::disable_takeover_wait(&mut node);
+    node.disable_takeover_wait();
     let peer = Hotkey::new([7; 32]);
     let mut now = Now { mono: 0, wall: chain.manifest.genesis_time + 10_000_000 };
     let claim = proto::Status { epoch: 1_000_000, oldest: 1, ..proto::Status::default() };

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use ganglion_subnet::internal::lacks_votes;
 use ganglion_subnet::{Input, Phase, RoundEvent};
 use ganglion_types::{Canonical as _, Operation, Rao, proto};
 
@@ -199,9 +198,9 @@ fn a_miner_that_reaches_one_member_is_a_witness_from_the_next_epoch() {
         cluster.partition(4, member, true);
         cluster.give(4, Input::Disconnected(cluster.nodes[member].hotkey));
     }
-    assert!(lacks_votes(cluster.participant(4)));
+    assert!(cluster.participant(4).lacks_votes());
     assert!(cluster.run_to_epoch(&ALL, 2, 3 * EPOCH_MS));
-    assert!(!lacks_votes(cluster.participant(4)));
+    assert!(!cluster.participant(4).lacks_votes());
 }
 
 #[test]

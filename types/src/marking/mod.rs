@@ -12,3 +12,6 @@ pub use parameters::Marking;
 pub use sample::{AUTHORS, Sample, Selection};
 pub use sheet::{Lines, Marks, NO_SCORE, SHEET_BYTES, Sheet, TOP_SCORE, Tag, quantize, tag};
 pub use task_seed::TaskSeed;
+
+/// Under `rules = 5`, the byte in a sheet for an answer that the validator did not get to score.
+pub const UNMEASURED: u8 = 254;

@@ -5,7 +5,6 @@ use std::ops::Range;
 
 use ganglion_types::Epoch;
 
-use super::super::follow::set_read_only;
 use super::super::record::tests::payload;
 use super::super::{Input, Judged, Next, Outbox, Pace, Reply, Request, Truth};
 use super::simulation::MemoryFile;
@@ -197,7 +196,7 @@ impl Node {
         let entropy = scenario.seed << 8 | u64::from(rank);
         let mut outbox = Outbox::open(file.clone(), name, Epoch::GENESIS, pace, entropy).unwrap();
         if READERS.contains(&rank) {
-            set_read_only(&mut outbox).unwrap();
+            outbox.set_read_only().unwrap();
         }
         Self { rank, outbox, tip: 0, reply: None, wake_at: u64::MAX }
     }

@@ -4,10 +4,8 @@ use std::assert_matches;
 
 use ganglion_types::Epoch;
 
-use super::super::follow::{set_publishers, set_read_only};
 use super::super::record::parked_reason;
 use super::super::record::tests::payload;
-use super::super::reset::rewind;
 use super::super::{Input, Judged, Next, Outbox, Reply, Request, Truth};
 use super::rules::{certified, found, open, step_outbox, submit_anchor};
 use super::simulation::MemoryFile;
@@ -39,7 +37,7 @@ fn a_node_without_a_key_clears_its_parked_state_and_never_parks_or_pays() {
     assert!(parked_reason(&file.read(0, usize::MAX).unwrap()).is_some());
 
     let mut outbox = open(&file, "c").unwrap();
-    set_read_only(&mut outbox).unwrap();
+    outbox.set_read_only().unwrap();
     assert_eq!(search(&mut outbox, 0, certified(9, 0), Ok(Vec::new())), None);
     assert_eq!(search(&mut outbox, 60_000, Input::Wake, refused()), None);
     assert_eq!(parked_reason(&file.read(0, usize::MAX).unwrap()), None);
@@ -64,7 +62,7 @@ fn a_payer_fills_a_gap_unless_the_search_omitted_the_oldest_anchors() {
 fn only_listed_publishers_spare_a_payment() {
     for (listed, pays) in [(9, false), (8, true)] {
         let mut outbox = open(&MemoryFile::default(), "c").unwrap();
-        set_publishers(&mut outbox, &[Publisher::new(&[listed; 20]).unwrap()]);
+        outbox.set_publishers(&[Publisher::new(&[listed; 20]).unwrap()]);
         let next = search(&mut outbox, 0, certified(3, 0), Ok(vec![anchor(1, 3)]));
         assert_eq!(matches!(next, Some(Request::Prepare { .. })), pays);
     }
@@ -113,7 +111,7 @@ fn a_rewind_is_durable_and_stops_at_the_oldest_cut() {
         let file = MemoryFile::default();
         let mut outbox = open(&file, "c").unwrap();
         search(&mut outbox, 0, certified(6, 0), Ok(vec![anchor(4, 6), anchor(1, 3)]));
-        rewind(&mut outbox, kept, Epoch::new(floor)).unwrap();
+        outbox.rewind(kept, Epoch::new(floor)).unwrap();
 
         let outbox = open(&file, "c").unwrap();
         assert_eq!((outbox.done().get(), outbox.history().count()), (done, kept));

@@ -2,7 +2,7 @@
 
 use std::assert_matches;
 
-use ganglion_chain::internal::{Continuity, ResetWatch, rewind, settled_blocks};
+use ganglion_chain::internal::{Continuity, ResetWatch};
 use ganglion_types::Epoch;
 use serde_json::json;
 
@@ -22,7 +22,7 @@ async fn a_shorter_chain_only_lags_until_it_has_a_later_block() {
     }
     node.certify(5).await;
 
-    let settled = settled_blocks(node.outbox());
+    let settled = node.outbox().settled_blocks();
     let mut watch = ResetWatch::default();
     assert_eq!(watch.check(&node.evm, &settled).await, Ok(Continuity::Unbroken));
 
@@ -40,7 +40,7 @@ async fn a_shorter_chain_only_lags_until_it_has_a_later_block() {
     fixture.chain.mine(40);
     assert_eq!(restarted.check(&node.evm, &settled).await, Ok(Continuity::Reset(1)));
 
-    rewind(node.outbox(), 1, Epoch::GENESIS).unwrap();
+    node.outbox().rewind(1, Epoch::GENESIS).unwrap();
     node.settle(&fixture.chain).await;
     fixture.assert_anchored_once(5).await;
 }

@@ -8,7 +8,7 @@ use ganglion_types::{
 };
 
 use super::super::receipt::Refusal;
-use super::super::revision::{as_voter, hotkeys_vote};
+use super::super::revision::as_voter;
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
 use super::extensions::{
     admit_heartbeat, admit_link, admit_revoke, admit_submission, admit_task, admit_tracks, require,
@@ -206,7 +206,7 @@ fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<
     if !state.follows() {
         return Err(Inadmissible::Extension(Refusal::ColdkeyOnly));
     }
-    if !hotkeys_vote(state) {
+    if !state.hotkeys_vote() {
         return Err(Inadmissible::Extension(Refusal::NoHotkeyVotes));
     }
 

@@ -6,7 +6,7 @@ use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::{PayoutRules, Uid};
 
 use super::super::state::State;
-use super::super::tracks::{TrackState, tracks};
+use super::super::tracks::TrackState;
 use super::{FORMER_LEADERS_MAX, Lead, Reign, Streak, SubmissionStatus, WinningEntry};
 
 /// Converts a margin in weight to one in score.
@@ -117,7 +117,7 @@ impl State {
     /// The lead of the first active track. Its callers are `const`, which rules out iterators.
     pub(super) const fn default_lead(&self) -> &Lead {
         let mut lead = &self.lead;
-        let mut rest = (tracks(self).0.as_slice(), self.tracks.later_leads.as_slice());
+        let mut rest = (self.tracks().0.as_slice(), self.tracks.later_leads.as_slice());
         while let ([track, tracks @ ..], [next, leads @ ..]) = rest
             && track.share == 0
         {

@@ -40,15 +40,12 @@ pub use prize::{Entrant, PrizeError, Recipient, Settlement, waiting};
 pub use queue::{Submission, SubmissionStatus, Tally, fetch_epochs};
 pub(super) use recent::RecentScore;
 pub use round_scores::RoundScores;
-pub use standings::{
-    Contender, ResultExtensions, Standings, has_payout, history_roots, track_results,
-};
+pub use standings::{Contender, ResultExtensions, Standings};
 pub use streaks::Streak;
 pub use terms::longest as longest_sequential_trial;
 pub(super) use trials::TrialConditions;
-pub use trials::{TrialScores, longest_trial};
+pub use trials::TrialScores;
 pub(super) use winners::WinningEntry;
-pub use winners::winning_submission;
 
 use self::stakes::Stakes as _;
 use super::state::State;

@@ -12,7 +12,7 @@ use super::super::result::EpochResult;
 use super::super::split::split;
 use super::super::state::State;
 use super::super::tracks::TrackState;
-use super::{Standings, recent, track_results};
+use super::{Standings, recent};
 
 /// What a track's standings add under `rules = 5`, so that results suffice to divide a prize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -198,7 +198,7 @@ where
     /// Each track that was active in a result, with its share and standings.
     fn tracks_of(&self, result: &EpochResult) -> Vec<(TrackId, u32, Option<Standings>)> {
         let extensions = &result.header.extensions;
-        let named = track_results(extensions).filter_map(|track| {
+        let named = extensions.track_results().filter_map(|track| {
             Some((TrackState::named(self.state, track.name())?.id, track.share, track.standings))
         });
         let named: Vec<_> = named.collect();

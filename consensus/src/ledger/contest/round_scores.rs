@@ -13,7 +13,7 @@ use ganglion_types::{DecodeError, Digest, Epoch, Uid, average};
 
 use super::super::marking::relative::relative_weights;
 use super::super::state::State;
-use super::super::tracks::{scored_since, track_weights};
+use super::super::tracks::track_weights;
 
 const ROW_BYTES: usize = 6;
 
@@ -99,7 +99,7 @@ impl RoundScores {
         epoch: Epoch,
     ) -> Option<Vec<(u16, u16)>> {
         if state.has_tracks() {
-            let means = self.means.iter().filter(|(uid, _)| scored_since(state, **uid) < epoch);
+            let means = self.means.iter().filter(|(uid, _)| state.scored_since(**uid) < epoch);
             let means =
                 means.map(|(uid, score)| (uid.get(), u64::from(*score).saturating_mul(1_000)));
             return Some(track_weights(state, means));

@@ -19,21 +19,23 @@ pub struct ResultExtensions {
     pub(in crate::ledger) tracks: TrackResults,
 }
 
-/// The result of each active track; empty in a subnet without tracks.
-pub fn track_results(extensions: &ResultExtensions) -> impl Iterator<Item = &TrackResult> {
-    extensions.tracks.iter().flatten()
-}
+impl ResultExtensions {
+    /// The result of each active track; empty in a subnet without tracks.
+    pub fn track_results(&self) -> impl Iterator<Item = &TrackResult> {
+        self.tracks.iter().flatten()
+    }
 
-/// The roots over all earlier epochs; `None` before `rules = 3`.
-#[must_use]
-pub const fn history_roots(extensions: &ResultExtensions) -> Option<HistoryRoots> {
-    extensions.history
-}
+    /// The roots over all earlier epochs; `None` before `rules = 3`.
+    #[must_use]
+    pub const fn history_roots(&self) -> Option<HistoryRoots> {
+        self.history
+    }
 
-/// Whether `[payout]` burned pay or chose a leader.
-#[must_use]
-pub fn has_payout(extensions: &ResultExtensions) -> bool {
-    !extensions.burned_pay.is_zero() || extensions.standings.is_some()
+    /// Whether `[payout]` burned pay or chose a leader.
+    #[must_use]
+    pub fn has_payout(&self) -> bool {
+        !self.burned_pay.is_zero() || self.standings.is_some()
+    }
 }
 
 /// The state of the contest when an epoch was paid.
@@ -103,7 +105,7 @@ fn read_contender(proto: proto::Contender) -> Option<Contender> {
 
 impl ResultExtensions {
     pub(in crate::ledger) fn to_proto(self) -> Option<proto::ResultExtensions> {
-        let mut tracks = track_results(&self).map(|track| track.to_proto());
+        let mut tracks = self.track_results().map(|track| track.to_proto());
         (self != Self::default()).then(|| {
             message!(ResultExtensions {
                 burned_pay: self.burned_pay.get(),

@@ -24,18 +24,20 @@ pub struct TrialScores {
     pub lead: Option<i32>,
 }
 
-/// The most counted epochs that a trial can take once it is first in the queue.
-#[must_use]
-pub fn longest_trial(state: &State) -> u16 {
-    let hold = state.hyperparameters().extensions.leader_rule().map_or(0, |rules| rules.hold);
-    if state.rules() >= Rules::V4 {
-        terms::longest(hold)
-    } else if state.rules() >= Rules::V3 {
-        hold.saturating_mul(2)
-    } else if state.rules() >= Rules::V2 {
-        hold.saturating_add(EXCUSED_FAILURES.into())
-    } else {
-        hold
+impl State {
+    /// The most counted epochs that a trial can take once it is first in the queue.
+    #[must_use]
+    pub fn longest_trial(&self) -> u16 {
+        let hold = self.hyperparameters().extensions.leader_rule().map_or(0, |rules| rules.hold);
+        if self.rules() >= Rules::V4 {
+            terms::longest(hold)
+        } else if self.rules() >= Rules::V3 {
+            hold.saturating_mul(2)
+        } else if self.rules() >= Rules::V2 {
+            hold.saturating_add(EXCUSED_FAILURES.into())
+        } else {
+            hold
+        }
     }
 }
 

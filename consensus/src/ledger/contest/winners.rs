@@ -22,17 +22,19 @@ impl WinningEntry {
     }
 }
 
-/// The submission with which `reign` was won, and the uid that its miner had then. `None` unless it
-/// was submitted under `rules = 3`.
-#[must_use]
-pub fn winning_submission(reign: &Reign) -> Option<(Uid, Submission)> {
-    let WinningEntry { uid, author, size, submitted_at } = reign.entry?;
-    let row = Submission {
-        status: reign.until.map_or(SubmissionStatus::Leading, |_| SubmissionStatus::Replaced),
-        lead: reign.lead,
-        decided_at: Some(reign.since),
-        scores: reign.scores,
-        ..Submission::queued(author, reign.submission?, size, submitted_at)
-    };
-    Some((uid, row))
+impl Reign {
+    /// The submission with which the reign was won, and the uid that its miner had then. `None`
+    /// unless it was submitted under `rules = 3`.
+    #[must_use]
+    pub fn winning_submission(&self) -> Option<(Uid, Submission)> {
+        let WinningEntry { uid, author, size, submitted_at } = self.entry?;
+        let row = Submission {
+            status: self.until.map_or(SubmissionStatus::Leading, |_| SubmissionStatus::Replaced),
+            lead: self.lead,
+            decided_at: Some(self.since),
+            scores: self.scores,
+            ..Submission::queued(author, self.submission?, size, submitted_at)
+        };
+        Some((uid, row))
+    }
 }

@@ -9,7 +9,6 @@ use super::super::commits::CommitKey;
 use super::super::contest::{Evaluation, RoundScores};
 use super::super::marking::Revealed;
 use super::super::receipt::Outcome;
-use super::super::tracks::track_flags;
 use super::{Execution, Statements};
 
 impl Execution {
@@ -50,7 +49,7 @@ impl Execution {
         }
 
         // The commit's flags count, because the reveal's were chosen with knowledge of the others.
-        let flags = track_flags(&self.state, key.epoch, commit.seq);
+        let flags = self.state.track_flags(key.epoch, commit.seq);
         let mut derived = None;
         if !RoundScores::are_revealed(&self.state) {
             let is_new = reveal.score_root != weights::score_root(Vec::new());

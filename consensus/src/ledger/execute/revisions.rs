@@ -8,9 +8,9 @@ use ganglion_types::package::PackageId;
 use ganglion_types::{Change, Coldkey, Epoch, Rao, TaskParams};
 
 use super::super::receipt::{Failure, Refusal};
-use super::super::revision::{REVISIONS_MAX, Revision, lapses_at};
+use super::super::revision::{REVISIONS_MAX, Revision};
 use super::super::revocation::Upgrade;
-use super::super::tracks::{tracks, violations};
+use super::super::tracks::violations;
 use super::Execution;
 
 impl Execution {
@@ -133,7 +133,7 @@ impl Execution {
     /// Puts back the params that an upgrade replaced.
     fn return_from(&mut self, upgrade: Upgrade) {
         let state = &mut self.state;
-        let revoked = tracks(state).clone();
+        let revoked = state.tracks().clone();
         let restored = revoked.with_params_of(&upgrade.former_tracks);
         let has_other_params = state.task_params.as_ref().is_some_and(|now| *now != upgrade.former);
 
@@ -164,7 +164,7 @@ impl Execution {
         // A voting period that is set below applies only from the next epoch.
         let pending = self.state.revisions.iter();
         let pending: Vec<_> =
-            pending.map(|(id, revision)| (*id, lapses_at(&self.state, revision))).collect();
+            pending.map(|(id, revision)| (*id, self.state.lapses_at(revision))).collect();
 
         let mut due_tracks: Vec<(u64, Tracks)> = Vec::new();
         let former = self.state.task_params.clone();
@@ -208,9 +208,9 @@ impl Execution {
         }
 
         // Tracks come last, so that they cannot invalidate parameters that are due with them.
-        let former_tracks = (!due_tracks.is_empty()).then(|| tracks(&self.state).clone());
+        let former_tracks = (!due_tracks.is_empty()).then(|| self.state.tracks().clone());
         for (number, table) in due_tracks {
-            let changes_params = table.with_params_of(tracks(&self.state)) != table;
+            let changes_params = table.with_params_of(self.state.tracks()) != table;
             if changes_params && self.state.rules() >= Rules::V5 && self.state.allows_tracks(&table)
             {
                 upgrade = upgrade.max(Some(number));
@@ -230,7 +230,7 @@ impl Execution {
         };
         let last =
             due.iter().fold(
-                tracks(&self.state),
+                self.state.tracks(),
                 |last, (_, next)| {
                     if may_replace(last, next) { next } else { last }
                 },

@@ -6,7 +6,6 @@ use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights};
 use super::super::commits::{Commit, CommitKey};
 use super::super::contest::Evaluation;
 use super::super::receipt::Outcome;
-use super::super::tracks::{scored_since, track_flags};
 use super::{ByUid, Execution, Statements};
 
 impl Execution {
@@ -28,7 +27,7 @@ impl Execution {
                 |_| true,
             );
             self.evaluations
-                .insert(*uid, Evaluation::new(epoch, &track_flags(&self.state, epoch, row.seq)));
+                .insert(*uid, Evaluation::new(epoch, &self.state.track_flags(epoch, row.seq)));
             self.receipts.insert(id, Outcome::Applied);
         }
     }
@@ -129,7 +128,7 @@ impl Execution {
             return slots.map(|slot| slot.map(|miner| miner.registered_at)).collect()
         );
         let slots = (0..=u16::MAX).map(Uid::new).zip(slots);
-        slots.map(|(uid, slot)| slot.is_some().then(|| scored_since(&self.state, uid))).collect()
+        slots.map(|(uid, slot)| slot.is_some().then(|| self.state.scored_since(uid))).collect()
     }
 
     /// Stores a uid's weight vector of `epoch`, and advances its seed to `preimage` if that is

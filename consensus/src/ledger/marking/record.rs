@@ -8,7 +8,7 @@ use ganglion_types::marking::TOP_SCORE;
 use ganglion_types::{Epoch, Sheet, TaskSpec, Uid, average};
 
 use super::super::state::State;
-use super::super::tracks::{TrackState, scored_since, track_weights};
+use super::super::tracks::{TrackState, track_weights};
 use super::owed::{Owed, Prefix};
 use super::relative::relative_weights;
 use super::{ONE, fraction};
@@ -96,7 +96,7 @@ impl State {
         let has_service = self.hyperparameters().marking.is_some_and(|rules| rules.service_factors);
         let service = if has_service { sheet.service.as_slice() } else { &[] };
         // A miner that has switched or left since may have been scored on another track.
-        let is_settled = |uid| self.participant(uid).is_some() && scored_since(self, uid) < epoch;
+        let is_settled = |uid| self.participant(uid).is_some() && self.scored_since(uid) < epoch;
         let track = |uid: &Uid| is_settled(*uid).then(|| self.track_of(*uid));
         let tracks: Vec<_> = sheet.miners.iter().map(track).collect();
         let scores = mean_scores(sheet, &tracks, service, batch_size);
@@ -108,7 +108,7 @@ impl State {
         let miners: Vec<(Uid, u64)> = TrackState::active(self)
             .filter(|track| !expired.contains(&track.id))
             .flat_map(TrackState::miners)
-            .filter(|uid| scored_since(self, *uid) < epoch)
+            .filter(|uid| self.scored_since(*uid) < epoch)
             .map(|uid| (uid, old(uid).into()))
             .collect();
 
@@ -155,7 +155,7 @@ impl State {
         for (column, uid) in sheet.miners.iter().enumerate() {
             let is_scored = own.iter().any(|line| line.get(column) <= Some(&TOP_SCORE));
             // A miner that has switched since was scored on another track.
-            if is_scored && scored_since(self, *uid) < epoch {
+            if is_scored && self.scored_since(*uid) < epoch {
                 void.retain(|track| !self.track(*track).contains(*uid));
             }
         }

@@ -6,7 +6,7 @@ use ganglion_types::{Epoch, proto};
 use super::super::contest::Lead;
 use super::super::message;
 use super::super::state::State;
-use super::super::tracks::{Placement, TrackTable, tracks};
+use super::super::tracks::{Placement, TrackTable};
 use super::extensions::ExtensionKey;
 use super::values::Value;
 use super::{Cell, StateError};
@@ -30,7 +30,7 @@ impl State {
     }
 
     pub(super) fn check_tracks(&self) -> Result<(), StateError> {
-        if !tracks(self).follows(&self.manifest.extensions.tracks.tracks) {
+        if !self.tracks().follows(&self.manifest.extensions.tracks.tracks) {
             return Err(ExtensionKey::Tracks.error("does not continue the manifest's tracks"));
         }
         if let Some(number) =
@@ -39,7 +39,7 @@ impl State {
             return Err(ExtensionKey::ProposedTracks(*number).error("belongs to no revision"));
         }
         for (uid, placement) in &self.tracks.placements {
-            if self.participant(*uid).is_none() || tracks(self).get(placement.track).is_none() {
+            if self.participant(*uid).is_none() || self.tracks().get(placement.track).is_none() {
                 return Err(ExtensionKey::Placement(*uid).error("names a vacant uid or no track"));
             }
         }

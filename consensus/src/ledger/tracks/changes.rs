@@ -7,7 +7,7 @@ use ganglion_types::{Manifest, Parameters, Uid};
 use super::super::contest::SubmissionStatus;
 use super::super::receipt::Refusal;
 use super::super::state::State;
-use super::{Placement, TrackState, TrackTable, tracks};
+use super::{Placement, TrackState, TrackTable};
 
 /// The manifest's rules that `parameters` and `tracks` would break together.
 #[must_use]
@@ -47,7 +47,7 @@ impl State {
 
     /// Puts a uid that has just been registered on `track`, or else on the default one.
     pub(in crate::ledger) fn place_newcomer(&mut self, uid: Uid, track: Option<TrackId>) {
-        let track = track.unwrap_or_else(|| tracks(self).default_id());
+        let track = track.unwrap_or_else(|| self.tracks().default_id());
         if track != TrackId::FIRST {
             self.tracks.placements.insert(uid, Placement { track, since: self.next_epoch() });
         }
@@ -57,7 +57,7 @@ impl State {
     pub(in crate::ledger) fn allows_tracks(&self, table: &Tracks) -> bool {
         inject!(Bug::TrackRevived, return violations(self, &self.parameters, table).is_empty());
         !table.is_empty()
-            && table.follows(tracks(self))
+            && table.follows(self.tracks())
             && violations(self, &self.parameters, table).is_empty()
     }
 

@@ -67,31 +67,33 @@ impl TrackRows {
     }
 }
 
-/// The tracks in force in the next epoch.
-#[must_use]
-pub const fn tracks(state: &State) -> &Tracks {
-    &state.tracks.table.tracks
-}
+impl State {
+    /// The tracks in force in the next epoch.
+    #[must_use]
+    pub const fn tracks(&self) -> &Tracks {
+        &self.tracks.table.tracks
+    }
 
-/// The table of a pending revision, if it is one of tracks.
-#[must_use]
-pub fn proposed_tracks(state: &State, revision: u64) -> Option<&Tracks> {
-    state.tracks.proposed.get(&revision)
-}
+    /// The table of a pending revision, if it is one of tracks.
+    #[must_use]
+    pub fn proposed_tracks(&self, revision: u64) -> Option<&Tracks> {
+        self.tracks.proposed.get(&revision)
+    }
 
-/// The epoch in which a uid registered or last switched tracks. Only later rounds count for it.
-#[must_use]
-pub fn scored_since(state: &State, uid: Uid) -> Epoch {
-    let placed = state.tracks.placements.get(&uid).map(|placement| placement.since);
-    placed.max(state.participant(uid).map(|miner| miner.registered_at)).unwrap_or(Epoch::GENESIS)
-}
+    /// The epoch in which a uid registered or last switched tracks. Only later rounds count for it.
+    #[must_use]
+    pub fn scored_since(&self, uid: Uid) -> Epoch {
+        let placed = self.tracks.placements.get(&uid).map(|placement| placement.since);
+        placed.max(self.participant(uid).map(|miner| miner.registered_at)).unwrap_or(Epoch::GENESIS)
+    }
 
-/// The flags of weights that were signed in `epoch`. There are none if their bits stood for other
-/// tracks then.
-#[must_use]
-pub fn track_flags(state: &State, epoch: Epoch, seq: u64) -> TrackFlags {
-    let is_current = epoch > state.tracks.table.changed_at;
-    TrackFlags::of(if is_current { seq } else { 0 }, tracks(state))
+    /// The flags of weights that were signed in `epoch`. There are none if their bits stood for other
+    /// tracks then.
+    #[must_use]
+    pub fn track_flags(&self, epoch: Epoch, seq: u64) -> TrackFlags {
+        let is_current = epoch > self.tracks.table.changed_at;
+        TrackFlags::of(if is_current { seq } else { 0 }, self.tracks())
+    }
 }
 
 /// The subnet's task params, `shared`, with a track's own.
@@ -102,7 +104,7 @@ pub(super) fn params_of(track: Option<&Track>, shared: Option<&TaskParams>) -> O
 
 impl State {
     pub(super) const fn has_tracks(&self) -> bool {
-        !tracks(self).is_empty()
+        !self.tracks().is_empty()
     }
 
     pub(super) const fn track(&self, id: TrackId) -> TrackState<'_> {
@@ -142,18 +144,18 @@ impl<'a> TrackState<'a> {
     /// The track with this name, retired or not.
     #[must_use]
     pub fn named(state: &'a State, name: &str) -> Option<Self> {
-        Some(Self::of(state, tracks(state).id_of(name)?))
+        Some(Self::of(state, state.tracks().id_of(name)?))
     }
 
     /// The first track that is not retired.
     #[must_use]
     pub fn default_of(state: &'a State) -> Self {
-        Self::of(state, tracks(state).default_id())
+        Self::of(state, state.tracks().default_id())
     }
 
     /// All tracks, retired or not. There is at least one.
     pub fn all(state: &'a State) -> impl Iterator<Item = Self> + Clone {
-        let ids = (0..=u8::MAX).take(tracks(state).0.len().max(1));
+        let ids = (0..=u8::MAX).take(state.tracks().0.len().max(1));
         ids.map(move |id| Self::of(state, TrackId(id)))
     }
 
@@ -165,7 +167,7 @@ impl<'a> TrackState<'a> {
     /// The definition; `None` in a subnet without tracks.
     #[must_use]
     pub fn track(self) -> Option<&'a Track> {
-        tracks(self.state).get(self.id)
+        self.state.tracks().get(self.id)
     }
 
     /// The name; `None` in a subnet without tracks.

@@ -9,7 +9,7 @@ use super::super::message;
 use super::super::result::ResultRow;
 use super::super::stake::sum;
 use super::super::state::State;
-use super::{TrackState, tracks};
+use super::TrackState;
 
 /// The results of the active tracks, in order. Headers are `Copy`, which rules out a `Vec`.
 pub(in crate::ledger) type TrackResults = [Option<TrackResult>; TRACKS_MAX];
@@ -42,7 +42,7 @@ impl TrackResult {
         rows: &[ResultRow],
         standings: Vec<Option<Standings>>,
     ) -> TrackResults {
-        let mut results = tracks(state).active().zip(standings).map(|((id, track), standings)| {
+        let mut results = state.tracks().active().zip(standings).map(|((id, track), standings)| {
             let own = rows.iter().filter(|row| TrackState::of(state, id).contains(row.uid));
             let mut name = track.name.bytes();
             Self {

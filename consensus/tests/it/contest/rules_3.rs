@@ -1,6 +1,7 @@
 //! Trials, pay and releases under `rules = 3`. Scores are thousandths.
 
-use ganglion_consensus::internal::{fetch_epochs, winning_submission};
+use ganglion_consensus::internal::fetch_epochs;
+use ganglion_consensus::ledger::Reign;
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, Lost, OnTrial, Replaced};
 use ganglion_types::internal::Rules;
 use ganglion_types::{Competition, Operation, Uid};
@@ -108,7 +109,7 @@ fn a_winner_stays_listed_however_its_lead_ends_unless_it_has_the_older_terms() {
         };
         contest.run_with(&[], &[end]);
         let listed: Vec<_> =
-            contest.state.former_leaders().iter().map(winning_submission).collect();
+            contest.state.former_leaders().iter().map(Reign::winning_submission).collect();
         let [Some((uid, row)), None] = &listed[..] else { panic!("{listed:?}") };
         assert_eq!((uid.get(), row.status), (C, Replaced));
         assert_eq!((row.author, row.commitment, row.size), (won.author, won.commitment, won.size));

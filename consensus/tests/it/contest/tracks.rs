@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use ganglion_consensus::internal::{
-    TrackState, proposed_tracks, track_results, track_weights, tracks,
-};
+use ganglion_consensus::internal::{TrackState, track_weights};
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, OnTrial, Replaced};
 use ganglion_consensus::ledger::{Failure, Outcome, Refusal, ResultHeader, State, admissible};
 use ganglion_types::internal::{Rules, Track, TrackFlags, TrackId, Tracks};
@@ -74,7 +72,9 @@ impl Contest {
         let header = self.last.as_ref().unwrap().result.header;
         assert_eq!(ResultHeader::from_bytes(&header.to_bytes()), Some(header));
         let whole = header.emitted.get();
-        track_results(&header.extensions)
+        header
+            .extensions
+            .track_results()
             .map(|track| (track.paid.get() * 1_000_000 + whole / 2) / whole)
             .collect()
     }
@@ -99,7 +99,7 @@ impl Contest {
         let revision = self.state.chain().next_revision;
         self.run_with(scores, &[self.propose_tracks(0, table.clone())]);
         self.approve_all(scores, revision);
-        assert_eq!(tracks(&self.state), table);
+        assert_eq!(self.state.tracks(), table);
     }
 
     fn trial_epochs(&self, uid: u16) -> u16 {
@@ -199,7 +199,7 @@ fn repeated_weights_for_a_track_lengthen_no_streak() {
         manifest.hyperparameters.commit_reveal_weights_enabled = false;
     });
     let flags = TrackFlags { unscored: [SECOND].into(), ..TrackFlags::default() };
-    let bits = flags.to_bits(tracks(&contest.state));
+    let bits = flags.to_bits(contest.state.tracks());
     for epoch in 1..=6 {
         let row = [(A, u16::MAX), (B, u16::MAX)];
         contest
@@ -286,7 +286,7 @@ fn a_retired_track_stays_retired_across_a_relaunch() {
     let manifest = contest.state.successor(&BTreeSet::new(), 1).unwrap();
     assert_eq!(Manifest::from_bytes(&manifest.to_bytes(), 1 << 20).as_ref(), Ok(&manifest));
     let successor = State::genesis(Arc::new(manifest)).unwrap();
-    assert_eq!(tracks(&successor), tracks(&contest.state));
+    assert_eq!(successor.tracks(), contest.state.tracks());
     let track = |miner| TrackState::of_miner(&successor, successor.uid_of(&hotkey(miner)).unwrap());
     assert_eq!([A, C, 20].map(|miner| track(miner).name().unwrap()), ["a", "b", "b"]);
     assert_eq!(track(C).leader_uid(), Some(Uid::new(C)));
@@ -297,12 +297,12 @@ fn tracks_need_the_committee_and_a_stale_proposal_retires_nothing() {
     let mut contest = without_leaders(4, C, |manifest| manifest.owner = Some(coldkey(0)));
     contest.run_with(&ALL, &[contest.propose_tracks(0, table(&[50, 50]))]);
     contest.run(5, &ALL);
-    assert_eq!(*tracks(&contest.state), table(&[70, 30]));
+    assert_eq!(*contest.state.tracks(), table(&[70, 30]));
 
     contest.adopt_tracks(&ALL, &table(&[40, 30, 30]));
     contest.approve_all(&ALL, 1);
-    assert_eq!(*tracks(&contest.state), table(&[40, 30, 30]));
-    assert_eq!(proposed_tracks(&contest.state, 1), None);
+    assert_eq!(*contest.state.tracks(), table(&[40, 30, 30]));
+    assert_eq!(contest.state.proposed_tracks(1), None);
 }
 
 #[test]

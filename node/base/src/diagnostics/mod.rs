@@ -93,3 +93,7 @@ pub trait Diagnose: std::error::Error {
         vec![self.diagnostic()]
     }
 }
+
+/// The documented prefix of each warning that `ganglion subtensor` prints. The testnet uses it to
+/// find warnings in an endpoint's log.
+pub const SUBTENSOR_WARNING_PREFIX: &str = "subtensor: warning: ";

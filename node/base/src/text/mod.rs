@@ -80,6 +80,12 @@ fn replace(
     Cow::Owned(out)
 }
 
+/// Returns `count` followed by `noun`, with an "s" appended unless the count is 1.
+pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

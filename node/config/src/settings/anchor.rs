@@ -374,10 +374,12 @@ impl Resolver<'_> {
     }
 }
 
-/// Returns the addresses in the setting `anchor_publishers`.
-#[must_use]
-pub fn anchor_publishers(config: &super::Config) -> &[Vec<u8>] {
-    &config.anchor_publishers
+impl super::Config {
+    /// Returns the addresses in the setting `anchor_publishers`.
+    #[must_use]
+    pub fn anchor_publishers(&self) -> &[Vec<u8>] {
+        &self.anchor_publishers
+    }
 }
 
 fn substrate_account(text: &str) -> Result<Vec<u8>, String> {

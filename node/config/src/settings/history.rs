@@ -88,28 +88,30 @@ pub(super) struct Gaps {
     testnet: bool,
 }
 
-/// Returns whether a node may skip epochs only from a checkpoint.
-#[must_use]
-pub fn requires_checkpoint(config: &Config) -> bool {
-    config.gaps.require_checkpoint || config.archive || config.serving.history == History::All
-}
+impl Config {
+    /// Returns whether a node may skip epochs only from a checkpoint.
+    #[must_use]
+    pub fn requires_checkpoint(&self) -> bool {
+        self.gaps.require_checkpoint || self.archive || self.serving.history == History::All
+    }
 
-/// Returns the setting `prune_log`; `None` for auto.
-#[must_use]
-pub const fn prune_log(config: &Config) -> Option<bool> {
-    config.gaps.prune_log
-}
+    /// Returns the setting `prune_log`; `None` for auto.
+    #[must_use]
+    pub const fn prune_log(&self) -> Option<bool> {
+        self.gaps.prune_log
+    }
 
-/// Returns the setting `wait_if_empty`.
-#[must_use]
-pub const fn waits_if_empty(config: &Config) -> bool {
-    config.gaps.wait_if_empty
-}
+    /// Returns the setting `wait_if_empty`.
+    #[must_use]
+    pub const fn waits_if_empty(&self) -> bool {
+        self.gaps.wait_if_empty
+    }
 
-/// Returns whether a validator that is a quorum by itself waits for its peers after a restart.
-#[must_use]
-pub const fn waits_after_restart(config: &Config) -> bool {
-    config.gaps.wait_if_empty || !config.gaps.testnet
+    /// Returns whether a validator that is a quorum by itself waits for its peers after a restart.
+    #[must_use]
+    pub const fn waits_after_restart(&self) -> bool {
+        self.gaps.wait_if_empty || !self.gaps.testnet
+    }
 }
 
 impl Resolver<'_> {

@@ -16,8 +16,10 @@ pub(super) const METRICS: Setting = setting!(
      name. Open this port to Prometheus instead of the API's; the files in deploy/ use 9780."
 );
 
-/// Returns the setting `metrics`.
-#[must_use]
-pub const fn metrics_address(config: &Config) -> Option<SocketAddr> {
-    config.metrics
+impl Config {
+    /// Returns the setting `metrics`.
+    #[must_use]
+    pub const fn metrics_address(&self) -> Option<SocketAddr> {
+        self.metrics
+    }
 }

@@ -6,13 +6,15 @@ use ganglion_base::files::shell_word;
 
 use super::Config;
 
-/// Returns the flag that selects this node, with a leading space; empty for the default node.
-#[must_use]
-pub fn node_flag(config: &Config) -> String {
-    let name = config.data_dir.strip_prefix(config.home.join("nodes")).ok().and_then(Path::to_str);
-    match name.filter(|name| !name.is_empty() && !name.contains('/')) {
-        Some("default") => String::new(),
-        Some(name) => format!(" --node {}", shell_word(name)),
-        None => format!(" --data-dir {}", shell_word(&config.data_dir.to_string_lossy())),
+impl Config {
+    /// Returns the flag that selects this node, with a leading space; empty for the default node.
+    #[must_use]
+    pub fn node_flag(&self) -> String {
+        let name = self.data_dir.strip_prefix(self.home.join("nodes")).ok().and_then(Path::to_str);
+        match name.filter(|name| !name.is_empty() && !name.contains('/')) {
+            Some("default") => String::new(),
+            Some(name) => format!(" --node {}", shell_word(name)),
+            None => format!(" --data-dir {}", shell_word(&self.data_dir.to_string_lossy())),
+        }
     }
 }

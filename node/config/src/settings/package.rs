@@ -92,10 +92,12 @@ pub struct PackageSettings {
     pub test_data: Option<PathBuf>,
 }
 
-/// Returns the settings for confining packages.
-#[must_use]
-pub const fn package_settings(config: &Config) -> &PackageSettings {
-    &config.packages
+impl Config {
+    /// Returns the settings for confining packages.
+    #[must_use]
+    pub const fn package_settings(&self) -> &PackageSettings {
+        &self.packages
+    }
 }
 
 /// Returns whether `text` can name an environment variable in a shell and in a unit file.

@@ -16,10 +16,12 @@ pub(super) const DIAL_PRIVATE: Setting = setting!(
      treat such dials as scans."
 );
 
-/// Returns the setting `dial_private`.
-#[must_use]
-pub const fn dials_private(config: &Config) -> bool {
-    config.dial_private
+impl Config {
+    /// Returns the setting `dial_private`.
+    #[must_use]
+    pub const fn dials_private(&self) -> bool {
+        self.dial_private
+    }
 }
 
 impl Resolver<'_> {

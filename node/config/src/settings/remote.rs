@@ -25,12 +25,14 @@ pub(super) const WORKER_HOST: Setting = setting!(
      ssh/known_hosts in the data directory (docs/guides/remote-workers.md)."
 );
 
-/// Returns the directory of the SSH files if `worker_host` is set. [`Config::worker`] is then the
-/// local command that connects to that host.
-#[must_use]
-pub fn remote_worker_files(config: &Config) -> Option<PathBuf> {
-    let shown = config.shown.iter().find(|shown| shown.key == WORKER_HOST.field.key)?;
-    (!shown.values.is_empty()).then(|| config.data_dir.join(SSH_DIR))
+impl Config {
+    /// Returns the directory of the SSH files if `worker_host` is set. [`Config::worker`] is then the
+    /// local command that connects to that host.
+    #[must_use]
+    pub fn remote_worker_files(&self) -> Option<PathBuf> {
+        let shown = self.shown.iter().find(|shown| shown.key == WORKER_HOST.field.key)?;
+        (!shown.values.is_empty()).then(|| self.data_dir.join(SSH_DIR))
+    }
 }
 
 impl Resolver<'_> {

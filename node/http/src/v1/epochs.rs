@@ -13,7 +13,6 @@ use ganglion_api::types::{
 use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow, State as Ledger};
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
-use ganglion_storage::internal::{backfill, gaps, is_log_pruned};
 use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -176,13 +175,13 @@ impl CompleteEpoch {
 pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<Decided, ApiError> {
     load(reader, state, epoch)?.ok_or_else(|| {
         let last = state.epoch();
-        if backfill(reader).lost().range_of(epoch.get()).is_some() {
+        if reader.backfill().lost().range_of(epoch.get()).is_some() {
             return ApiError::gone(format!(
                 "epoch {epoch} is not available on this node; its record was damaged, and no peer \
                  has supplied it"
             ));
         }
-        if let Some(gap) = gaps(reader).iter().find(|gap| gap.contains(&epoch.get())) {
+        if let Some(gap) = reader.gaps().iter().find(|gap| gap.contains(&epoch.get())) {
             return ApiError::gone(format!(
                 "epoch {epoch} is not available on this node; it was away for epochs {} to {}, \
                  and continued from a snapshot",
@@ -190,7 +189,7 @@ pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<D
                 gap.end()
             ));
         }
-        if epoch < last && is_log_pruned(reader) {
+        if epoch < last && reader.is_log_pruned() {
             return ApiError::gone(format!(
                 "epoch {epoch} is not available on this node; it has pruned its log"
             ));

@@ -9,7 +9,7 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use ganglion_api::history::{HistoryPoint, ParticipantHistory, RecentHistory, RecentRow};
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::{TrackState, scored_since};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Participant, ResultRow, State as Ledger};
 use ganglion_persist::StoredResult;
 use ganglion_storage::Reader;
@@ -132,7 +132,7 @@ impl Series<'_> {
             let epoch = Epoch::new(number);
             let Some(row) = result_row(self.reader, epoch, self.uid)? else { continue };
             let has_rank = self.holder.role == Role::Miner
-                && (track.name().is_none() || scored_since(self.state, self.uid) < epoch)
+                && (track.name().is_none() || self.state.scored_since(self.uid) < epoch)
                 && (number.is_multiple_of(rank_step) || epochs.last() == Some(&number));
             points.push(HistoryPoint {
                 epoch: number,
@@ -164,7 +164,7 @@ impl Series<'_> {
                 return !is_validator(*uid) && row.incentive > own.incentive.into();
             }
             track.contains(Uid::new(*uid))
-                && scored_since(self.state, Uid::new(*uid)) < epoch
+                && self.state.scored_since(Uid::new(*uid)) < epoch
                 && (row.paid, row.incentive) > (own.paid.get(), own.incentive.into())
         };
         let better = StoredResult::read(self.reader, epoch)?.rows.iter().filter(is_better).count();

@@ -1,7 +1,7 @@
 //! The parts of `POST /v1/ops/check` and `GET /v1/revisions` that say which leads are at risk.
 
 use ganglion_api::internal::{LeadAtRisk, RevisionRisks, RiskyRevision};
-use ganglion_consensus::internal::{RevisionEffects, TrackState, last_upgrade, revision_effects};
+use ganglion_consensus::internal::{RevisionEffects, TrackState, revision_effects};
 use ganglion_consensus::ledger::State;
 use ganglion_services::internal::prizes::fit;
 use ganglion_types::internal::TrackId;
@@ -36,7 +36,7 @@ pub(super) fn revision_risks(state: &State, operation: &Operation) -> Option<Rev
 /// Lists the last upgrade if its rollback would affect a contest, and the pending revisions that
 /// would.
 pub(super) fn risky_revisions(state: &State) -> Vec<RiskyRevision> {
-    let upgrade = last_upgrade(state).map(|upgrade| {
+    let upgrade = state.last_upgrade().map(|upgrade| {
         let revision = upgrade.revision;
         (revision, Operation::Revoke { revision })
     });

@@ -6,7 +6,6 @@ use axum::Json;
 use axum::extract::State;
 use ganglion_api::Ledger as Shown;
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::{entries, opening_fee};
 use ganglion_consensus::ledger::{State as Ledger, Table};
 
 use crate::{ApiError, Shared};
@@ -36,8 +35,8 @@ fn show(state: &Ledger) -> Shown {
     let parts = state.supply_parts();
     let chain = state.chain();
     Shown {
-        entries: entries(state),
-        opening_fee_rao: opening_fee(state).map(|fee| Amount(fee.get())),
+        entries: state.entry_count(),
+        opening_fee_rao: state.opening_fee().map(|fee| Amount(fee.get())),
         epoch: state.epoch().get(),
         cut: state.head().to_hex(),
         state_root: state.root().to_hex(),

@@ -8,7 +8,7 @@ use axum::response::IntoResponse;
 use ganglion_api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpCheck, SubmitOp, SubmittedOp};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::address;
-use ganglion_consensus::internal::{ended_leads, tracks, violations};
+use ganglion_consensus::internal::{ended_leads, violations};
 use ganglion_consensus::ledger::{
     self, Failure, Inadmissible, Outcome, Preflight, State as Ledger,
 };
@@ -229,13 +229,13 @@ fn unspendable(operation: &Operation) -> Option<String> {
 /// Lists the manifest rules that a revision would violate in the current state.
 fn broken_rules(state: &Ledger, operation: &Operation) -> String {
     let (changes, table) = match operation.inner() {
-        Operation::Revise { changes, .. } => (&changes[..], tracks(state)),
+        Operation::Revise { changes, .. } => (&changes[..], state.tracks()),
         Operation::ReviseTracks { tracks, .. } | Operation::ReviseTask { tracks, .. } => {
             (&[][..], tracks)
         }
         _ => return String::new(),
     };
-    if !table.follows(tracks(state)) {
+    if !table.follows(state.tracks()) {
         return "tracks must list all earlier ones in order, and keep retired ones retired".into();
     }
 

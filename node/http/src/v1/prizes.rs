@@ -8,7 +8,7 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use ganglion_api::internal::{PayeesReport, PrizePayReport, PrizesReport};
 use ganglion_base::units::now_ms;
-use ganglion_services::internal::prizes::{Miner, kept_notes, pay_report, prizes_report, refereed};
+use ganglion_services::internal::prizes::{Miner, pay_report, prizes_report};
 use ganglion_types::{Coldkey, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -25,7 +25,7 @@ const PAGE_COLDKEYS: usize = 512;
 pub(crate) async fn get(State(app): Shared) -> Result<Json<PrizesReport>, ApiError> {
     app.read(|app| {
         let view = &app.context.view;
-        let own = refereed(view).clone();
+        let own = view.refereed().clone();
         Ok(Json(prizes_report(&view.state(), own.as_ref(), now_ms() / 1_000)))
     })
     .await
@@ -102,7 +102,7 @@ pub(crate) async fn payees(
         let view = &app.context.view;
         let state = view.state();
         let all = {
-            let mut notes = kept_notes(view);
+            let mut notes = view.kept_notes();
             notes.follow(&state);
             notes.all()
         };

@@ -9,10 +9,7 @@ use ganglion_api::internal::{HotkeyVoter, LastUpgrade, ProposedTracks, Revocable
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_config::parameters;
-use ganglion_consensus::internal::{
-    approves, class_of, hotkeys_vote, is_revocable, lapses_at, last_upgrade, owner_delay,
-    proposed_tracks, revoking_members, tracks,
-};
+use ganglion_consensus::internal::{approves, class_of};
 use ganglion_consensus::ledger::{Participant, Revision, State as Ledger};
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::{Change, Coldkey, Parameter};
@@ -29,13 +26,13 @@ pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
     let committee = state.committee_stake().get();
     let rows = state.revisions().iter().map(|(id, revision)| row(&state, *id, revision));
 
-    let hotkey_voters = if hotkeys_vote(&state) { hotkey_voters(&state) } else { Vec::new() };
+    let hotkey_voters = if state.hotkeys_vote() { hotkey_voters(&state) } else { Vec::new() };
     let proposed_tracks = state.revisions().keys().filter_map(|id| proposed(&state, *id)).collect();
     Json(Revisions {
         epoch: state.next_epoch().get(),
         owner: state.manifest().owner.map(|owner| owner.to_string()),
         revision_delay: state.hyperparameters().revision_delay,
-        owner_delay: owner_delay(&state),
+        owner_delay: state.owner_delay(),
         committee_rao: Amount(committee),
         needed_rao: Amount(stake_to_certify(committee)),
         approvers: approvers(&state, |_| true),
@@ -45,7 +42,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
         proposed_tracks,
         revocable: revocable(&state),
         lead_risks: super::lead_risks::risky_revisions(&state),
-        last_upgrade: last_upgrade(&state).map(|upgrade| LastUpgrade {
+        last_upgrade: state.last_upgrade().map(|upgrade| LastUpgrade {
             id: upgrade.revision,
             since: upgrade.since.get(),
             until: upgrade.until.get(),
@@ -57,12 +54,12 @@ pub(crate) async fn get(State(app): Shared) -> Json<Revisions> {
 }
 
 fn revocable(state: &Ledger) -> Vec<Revocable> {
-    let upgrade = last_upgrade(state).map(|upgrade| upgrade.revision);
+    let upgrade = state.last_upgrade().map(|upgrade| upgrade.revision);
     let numbers = upgrade.into_iter().chain(state.revisions().keys().copied());
     let mut all = Vec::new();
-    for id in numbers.filter(|id| is_revocable(state, *id)) {
+    for id in numbers.filter(|id| state.is_revocable(*id)) {
         let mut row = Revocable { id, voters: Vec::new(), support_rao: Amount(0) };
-        for member in revoking_members(state, id) {
+        for member in state.revoking_members(id) {
             row.voters.extend([member.hotkey.to_string(), member.coldkey.to_string()]);
             row.support_rao.0 += member.stake.get();
         }
@@ -72,8 +69,8 @@ fn revocable(state: &Ledger) -> Vec<Revocable> {
 }
 
 fn proposed(state: &Ledger, id: u64) -> Option<ProposedTracks> {
-    let table = proposed_tracks(state, id)?;
-    let changes = track_changes(tracks(state), table);
+    let table = state.proposed_tracks(id)?;
+    let changes = track_changes(state.tracks(), table);
     Some(ProposedTracks { id, tracks: table.0.iter().map(Into::into).collect(), changes })
 }
 
@@ -122,7 +119,7 @@ fn row(state: &Ledger, id: u64, revision: &Revision) -> RevisionRow {
         effective: revision.effective.get(),
         class: class_of(state, id, revision).name().into(),
         decided_at: revision.approved_at.map(|epoch| epoch.get()),
-        lapses_at: lapses_at(state, revision).get(),
+        lapses_at: state.lapses_at(revision).get(),
         changes: revision.changes.iter().map(|change| changed(state, change)).collect(),
         approvals: approvers(state, |member| approves(state, member, revision)),
         support_rao: Amount(state.support(revision).get()),

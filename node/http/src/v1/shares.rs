@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use ganglion_api::internal::track_result;
 use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
-use ganglion_consensus::internal::{TrackState, scored_since, track_results};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, split};
 use ganglion_services::view::Snapshot;
 use ganglion_types::extensions::MILLION;
@@ -59,7 +59,7 @@ fn shares(state: &Ledger, result: &EpochResult) -> Shares {
     (all.shares, all.burned_ppb) = divide(state, &result.rows, paid, burned);
 
     let header = &result.header.extensions;
-    (all.incentives, all.incentives_burned_ppb) = match track_results(header).next() {
+    (all.incentives, all.incentives_burned_ppb) = match header.track_results().next() {
         None => by_incentive(state, &result.rows),
         Some(_) if result.rows.iter().all(|row| row.incentive == 0) => (Vec::new(), 0),
         Some(_) if header.standings.is_none() => (all.shares.clone(), all.burned_ppb),
@@ -94,7 +94,7 @@ fn by_track(state: &Ledger, result: &EpochResult) -> (Vec<MinerShare>, u64) {
         total += share * u64::from(MILLION);
 
         let incentives = result.rows.iter().map(|row| {
-            let is_own = track.contains(row.uid) && scored_since(state, row.uid) < state.epoch();
+            let is_own = track.contains(row.uid) && state.scored_since(row.uid) < state.epoch();
             if is_own { row.incentive.into() } else { 0 }
         });
         let parts =

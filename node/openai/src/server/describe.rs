@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 use serde_json::Value;
 
 use super::{Server, ServerError, ServerErrorKind};
-use crate::internal::SET_MODEL_ADVICE;
 
 /// Limits on the number and length of the model names listed in an error.
 const NAMES_SHOWN: usize = 8;
@@ -140,6 +139,9 @@ fn query_value(text: &str) -> String {
     }
     encoded
 }
+
+/// The advice in the error about a server with several models. Commands substitute their own flag.
+pub const SET_MODEL_ADVICE: &str = "set worker_model";
 
 #[cfg(test)]
 mod tests {

@@ -1,7 +1,7 @@
 //! An HTTP client for OpenAI-compatible servers.
 
 mod body;
-mod describe;
+pub(crate) mod describe;
 mod embed;
 mod error;
 mod prefill;

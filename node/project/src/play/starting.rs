@@ -6,7 +6,6 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
-use ganglion_base::internal::diagnostics_of;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::paths::command::expand_home;
 use ganglion_worker::internal::{NO_ANSWER, TrackSetup};
@@ -246,7 +245,7 @@ pub fn start_hint(reason: &str) -> &'static str {
 #[must_use]
 pub fn with_package_hint(failure: Failure) -> Failure {
     let is_in_code = failure.has_code(Code::WORKER_SILENT) || failure.has_code(Code::WORKER_FAILED);
-    let reason = diagnostics_of(&failure).first().map_or("", |first| &first.sentence);
+    let reason = failure.diagnostics().first().map_or("", |first| &first.sentence);
     let hint = match StartFailure::of(reason) {
         _ if !is_in_code => return failure,
         StartFailure::OldPython | StartFailure::CudaAsRoot | StartFailure::MissingVariable => {

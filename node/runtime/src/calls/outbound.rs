@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use ganglion_consensus::internal::scored_since;
 use ganglion_gateway::budget::{Budget, FREE_BYTES, Held};
 use ganglion_gateway::internal::Track;
 use ganglion_gateway::wire::{Failure, SILENCE};
@@ -65,7 +64,7 @@ impl CallState {
                 // instead, since it is proportional to its incentive.
                 let incentive = match &now.result {
                     // The result still describes the uid's previous holder or track.
-                    Some(result) if scored_since(state, uid) >= result.header.epoch => 0,
+                    Some(result) if state.scored_since(uid) >= result.header.epoch => 0,
                     Some(result) if ranks_by_pay => {
                         result.row(uid).map_or(0, |row| row.paid.get().min(u64::MAX / 100))
                     }

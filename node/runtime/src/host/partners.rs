@@ -17,11 +17,11 @@ use super::NodeHost;
 pub(super) fn prefer_committee(network: &p2p::Handle, state: &State) {
     network.prefer(state.committee().into_iter().map(|member| member.hotkey).collect());
     let registered = state.participants().map(|(_, participant)| participant.hotkey);
-    p2p::internal::set_registered(network, registered.collect());
+    network.set_registered(registered.collect());
     let miners = state.participants().filter(|(_, participant)| participant.role == Role::Miner);
-    p2p::internal::set_miners(network, miners.map(|(_, miner)| miner.hotkey));
+    network.set_miners(miners.map(|(_, miner)| miner.hotkey));
     let rotations = state.former().iter().filter_map(|(old, it)| Some((*old, it.successor?)));
-    p2p::internal::set_rotations(network, rotations);
+    network.set_rotations(rotations);
     network.set_partners(partners(state, &network.local_hotkey()));
 }
 
@@ -39,8 +39,8 @@ impl NodeHost {
     /// Passes the participant's needs to the network, and queues an input if the peers have changed.
     pub(crate) fn update_routes(&mut self, mut needs: Needs) {
         needs.is_searching |= self.view.read(|view| view.stranded.is_some());
-        p2p::internal::set_needs(&self.network, needs);
-        let neighbours = p2p::internal::neighbours(&self.network);
+        self.network.set_needs(needs);
+        let neighbours = self.network.neighbours();
         if self.neighbours.as_ref().is_some_and(|known| Arc::ptr_eq(known, &neighbours)) {
             return;
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{State, SubmissionStatus};
-use ganglion_sandbox::internal::{Resident, can_pause, tcp_warning};
+use ganglion_sandbox::internal::{Resident, tcp_warning};
 use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::internal::Memory;
 use ganglion_services::notices::Level;
@@ -38,7 +38,7 @@ pub fn decide_loading(
     sizes: &[u64],
     held: u64,
 ) -> Result<String, String> {
-    if !can_pause(sandbox) {
+    if !sandbox.can_pause() {
         return Err("submissions load in every round: sandbox_command cannot pause them".into());
     }
 
@@ -193,7 +193,7 @@ impl JobContext {
 
         let advice = "Rounds may take several epochs. Free memory, or raise the service's or container's limit.";
         let notice = match decision {
-            Err(why) if can_pause(sandbox) => {
+            Err(why) if sandbox.can_pause() => {
                 Some((Level::Warning, format!("All {why}. {advice}")))
             }
             _ => None,

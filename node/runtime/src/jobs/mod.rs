@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
 pub use ganglion_project::internal::feature_conflict;
@@ -200,7 +200,7 @@ impl JobContext {
     }
 
     fn has_tracks(&self) -> bool {
-        !tracks(&self.state).is_empty()
+        !self.state.tracks().is_empty()
     }
 
     /// Returns the number of active tracks, which is 1 without tracks.

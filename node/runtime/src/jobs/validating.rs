@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use ganglion_base::units::show_seconds;
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_services::internal::assign_worker;
 use ganglion_services::rounds::{Cause, worker_problem};
 use ganglion_subnet::{Input, JobId};
@@ -153,7 +153,7 @@ impl JobContext {
 
     /// Names the tracks for which `job` made no tasks, if there are any.
     pub(super) fn skipped_tracks(&self, job: JobId) -> Option<Input> {
-        let active = tracks(&self.state).active().map(|(track, _)| track);
+        let active = self.state.tracks().active().map(|(track, _)| track);
         let tracks: Vec<_> = active.filter(|track| self.tasks_of(job, *track).is_none()).collect();
         (!tracks.is_empty()).then_some(Input::TracksSkipped(tracks))
     }

@@ -156,7 +156,7 @@ fn explain(
     bootnodes: &[String],
     failed: &BTreeMap<&str, PeerError>,
 ) -> FetchError {
-    let dials = p2p::internal::bootnode_failures(network);
+    let dials = network.bootnode_failures();
     let mismatches = network.mismatches();
 
     let mut reasons = Vec::new();

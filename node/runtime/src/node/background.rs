@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::future::{OptionFuture, join, select};
-use ganglion_config::internal::anchor_publishers;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_http as http;
@@ -96,7 +95,7 @@ impl BackgroundTasks {
             data_dir: config.data_dir.clone(),
             reader: context.library.clone(),
             driver: driver.clone(),
-            bootnodes: ganglion_config::internal::bootnode_hotkeys(config),
+            bootnodes: config.bootnode_hotkeys(),
             view: context.view.clone(),
             network: network.clone(),
         }
@@ -147,7 +146,7 @@ fn spawn_on_own_thread(task: impl Future + Send + 'static) -> [JoinHandle<()>; 2
 /// bootnodes in `chosen` are reported.
 async fn watch_bootnodes(view: View, network: p2p::Handle, chosen: BTreeSet<Hotkey>) {
     while network.peers_changed().await {
-        let mut failures = p2p::internal::bootnode_failures(&network);
+        let mut failures = network.bootnode_failures();
         let has_peers = !failures.is_empty() && network.peers().iter().any(|peer| peer.subscribed);
         failures.retain(|failure| !has_peers || chosen.contains(&failure.hotkey));
         ganglion_services::internal::report_bootnodes(view.notices(), &failures, has_peers);
@@ -170,7 +169,7 @@ fn open_anchors(
         None
     })?;
 
-    limit_publishers(&mut task, anchor_publishers(config));
+    limit_publishers(&mut task, config.anchor_publishers());
     Some((anchors, task))
 }
 

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use ganglion_base::units::now_ms;
-use ganglion_config::internal::waits_if_empty;
 use ganglion_config::settings::{Config, Relaunched};
 use ganglion_persist::internal::{is_late_and_empty, is_unproven, mark_empty, set_unproven};
 use ganglion_project::internal::blocking;
@@ -23,7 +22,7 @@ pub(super) fn guard(
     // `subnet switch` leaves an empty store, and a successor's genesis may be long past.
     let has_switched = Relaunched::read(&config.data_dir).is_some();
     if !has_switched && is_late_and_empty(store.reader(), found, manifest, now_ms())? {
-        mark_empty(store, waits_if_empty(config))?;
+        mark_empty(store, config.waits_if_empty())?;
     }
 
     // A peer may soon end the doubt, which a relaunch must still know of.

@@ -133,7 +133,7 @@ async fn watch_mismatches(view: View, network: &p2p::Handle) {
     while network.peers_changed().await {
         let in_contact = network.peers().iter().any(|peer| peer.subscribed);
         ganglion_services::condition::report_mismatches(&view, &network.mismatches(), in_contact);
-        let failures = p2p::internal::bootnode_failures(network);
+        let failures = network.bootnode_failures();
         ganglion_services::internal::report_bootnodes(view.notices(), &failures, in_contact);
     }
 }

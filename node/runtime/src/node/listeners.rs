@@ -5,7 +5,6 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use ganglion_api::reachable;
-use ganglion_config::internal::metrics_address;
 use ganglion_config::settings::{Config, Explorer};
 use ganglion_gateway::Gateway;
 use ganglion_http as http;
@@ -72,7 +71,7 @@ impl Listeners {
         let gateway = bind_optional("gateway", serving.gateway, "serving the OpenAI routes")?;
         let explorer =
             bind_optional("explorer", serving.explorer.listen, "publishing the explorer")?;
-        let metrics = bind_optional("metrics", metrics_address(config), "serving metrics")?;
+        let metrics = bind_optional("metrics", config.metrics_address(), "serving metrics")?;
         announce(&config.data_dir, api_address);
 
         Ok(Self {

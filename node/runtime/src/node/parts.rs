@@ -5,7 +5,6 @@ use std::sync::Arc;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{Config, Worker};
 use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::internal::tracks;
 use ganglion_consensus::ledger::State;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
@@ -104,7 +103,7 @@ pub(super) fn network_config(
         archive: config.archive,
         nat: config.nat,
         relay: config.relay,
-        dials_private: ganglion_config::internal::dials_private(config),
+        dials_private: config.dials_private(),
         ..p2p::Config::new(hotkey.signing_key().clone(), subnet)
     })
 }
@@ -151,7 +150,7 @@ pub(super) fn workers(
     let packages = Packages::open(config, view, network);
     let hotkey = Some(now.hotkey);
     let role = role.or(config.package_worker());
-    let tracks = tracks(&now.state);
+    let tracks = now.state.tracks();
     let track = now.uid().map(|uid| TrackState::of_miner(&now.state, uid).id);
     let track = track
         .or_else(|| tracks.id_of(&ganglion_config::internal::intended_track(&config.data_dir)?));
@@ -225,7 +224,7 @@ pub(super) fn identity(hotkey: &KeyPair, behaviour: Behaviour) -> Who {
 
 /// Like [`identity`], without the wait after a restart if the node is a testnet's.
 pub(super) fn configured_identity(config: &Config, hotkey: &KeyPair, behaviour: Behaviour) -> Who {
-    let waits_after_restart = ganglion_config::internal::waits_after_restart(config);
+    let waits_after_restart = config.waits_after_restart();
     Who { waits_after_restart, ..identity(hotkey, behaviour) }
 }
 

@@ -11,12 +11,10 @@ use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
-use ganglion_consensus::internal::tracks;
 use ganglion_project::internal::{
     NODE_LINKS, Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache,
     unpack, with_links,
 };
-use ganglion_services::internal::set_unconsented_from;
 use ganglion_services::notices::Level;
 use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
@@ -306,7 +304,7 @@ impl Packages {
         // Check only the current package: an upgrade's runner may depend on params that are not in
         // force yet.
         if let Some(sandbox) = installed.sandbox.clone()
-            && let Some((limits, subnet)) = conditions(&state, tracks(&state).default_id())
+            && let Some((limits, subnet)) = conditions(&state, state.tracks().default_id())
             && runs_submissions
             && super::of(&state) == Some(id)
         {
@@ -349,7 +347,7 @@ impl Packages {
         let unconsented_from = policy.unconsented_from().map(Epoch::new);
         let is_current = !self.is_syncing();
         drop(local);
-        set_unconsented_from(&self.0.view, if is_current { unconsented_from } else { None });
+        self.0.view.set_unconsented_from(if is_current { unconsented_from } else { None });
         for (code, notice) in all {
             self.0.view.notices().update(code, if is_current { notice } else { None });
         }

@@ -132,7 +132,7 @@ impl Packages {
             can_confine: !matches!(host.allowed.enforcement(true), Enforcement::None(_)),
             data_dir,
             home: config.home().into(),
-            node_flag: ganglion_config::internal::node_flag(config),
+            node_flag: config.node_flag(),
             view: view.clone(),
             network: network.clone(),
             package_worker: config.package_worker(),

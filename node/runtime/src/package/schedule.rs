@@ -1,6 +1,5 @@
 //! Reads from the ledger which package is in force, and which ones are to follow.
 
-use ganglion_consensus::internal::{last_upgrade, proposed_tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_types::package::PackageId;
 
@@ -48,13 +47,13 @@ impl Schedule {
             approved.filter_map(|entry| Some((entry.revision, entry.package?))).collect();
         for (number, revision) in state.revisions() {
             let keeps_code = revision.approved_at.is_some() && revision.task_params.is_none();
-            if keeps_code && proposed_tracks(state, *number).is_some() {
+            if keeps_code && state.proposed_tracks(*number).is_some() {
                 approved.extend(current.map(|package| (*number, package)));
             }
         }
 
         // A decided rollback is an upgrade to the former package.
-        let last = last_upgrade(state);
+        let last = state.last_upgrade();
         pending.extend(last.and_then(|last| {
             Some(Pending {
                 is_proposal: false,

@@ -5,10 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use ganglion_base::exit::Failure;
-use ganglion_base::internal::diagnostics_of;
 use ganglion_base::text;
 use ganglion_base::units::show_bytes;
-use ganglion_consensus::internal::{proposed_tracks, tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_project::internal::{Installed, Plan, check_track, remove_dir};
 use ganglion_services::internal::{Memory, largest_child_bytes};
@@ -67,7 +65,7 @@ impl Packages {
         let _ = blocking(move || remove_dir(&scratch)).await;
 
         outcome.map_err(|failure| {
-            let why = diagnostics_of(&failure).first().map_or("", |first| &first.sentence);
+            let why = failure.diagnostics().first().map_or("", |first| &first.sentence);
             let why: String = text::line(why).chars().take(REASON_CHARS).collect();
             let advice = installed.variables_advice().map(|advice| format!(" ({advice})"));
             format!("failed a test round on this validator: {why}{}", advice.unwrap_or_default())
@@ -118,7 +116,7 @@ fn manifest_of(state: &State, revision: u64) -> Option<Manifest> {
     let mut manifest = Manifest::clone(state.manifest());
     manifest.hyperparameters = *state.hyperparameters();
     manifest.extensions.tracks.tracks =
-        proposed_tracks(state, revision).unwrap_or(tracks(state)).clone();
+        state.proposed_tracks(revision).unwrap_or(state.tracks()).clone();
     manifest.task.params = params.cloned();
     manifest.task.batch_size = manifest.task.batch_size.min(TASKS_MAX);
     Some(manifest)

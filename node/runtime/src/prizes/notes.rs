@@ -5,7 +5,7 @@
 
 use futures::future::join_all;
 use ganglion_chain::internal::prize::Note;
-use ganglion_services::internal::prizes::{Notes, kept_notes, write_prize_file};
+use ganglion_services::internal::prizes::{Notes, write_prize_file};
 use ganglion_services::rounds::VALIDATORS_MAX;
 use ganglion_services::view::View;
 use ganglion_types::{Coldkey, Hotkey, proto};
@@ -20,13 +20,13 @@ const COLDKEYS_MAX: usize = 256;
 /// Blocks on disk I/O.
 pub(super) fn load(node: &Prizes) {
     let stored = Notes::load(&node.data_dir);
-    *kept_notes(&node.view) = stored;
+    *node.view.kept_notes() = stored;
 }
 
 /// Takes the notes of the newest state, and stores what has changed. Blocks on disk I/O.
 pub(super) fn follow(node: &Prizes) {
     let state = node.view.state();
-    let mut all = kept_notes(&node.view);
+    let mut all = node.view.kept_notes();
     all.follow(&state);
 
     let changes = all.take_changes();
@@ -43,7 +43,7 @@ pub(crate) fn answer(view: &View, asked: &proto::NotesRequest) -> proto::NotesRe
     let coldkeys = asked.coldkeys.iter().take(COLDKEYS_MAX);
     let coldkeys = coldkeys.filter_map(|bytes| Some(Coldkey::new(bytes[..].try_into().ok()?)));
     let found: Vec<_> = {
-        let all = kept_notes(view);
+        let all = view.kept_notes();
         coldkeys.filter_map(|coldkey| all.newest(&coldkey, asked.chain_id)).collect()
     };
 
@@ -78,6 +78,6 @@ pub(super) async fn fetch(node: &Prizes, chain_id: u64, coldkeys: &[Coldkey]) {
         texts.dedup();
 
         let offered: Vec<Note> = texts.iter().filter_map(|text| text.parse().ok()).collect();
-        kept_notes(&node.view).add_earners(part, offered.into_iter());
+        node.view.kept_notes().add_earners(part, offered.into_iter());
     }
 }

@@ -8,8 +8,7 @@ use ganglion_chain::internal::prize::{
     Account, Book, Host, Outcome, Reading, Referee, Sponsoring, Wanted,
 };
 use ganglion_services::internal::prizes::{
-    Offer, REFEREE_RECORD, RefereeRecord, RefereeSettings, Refereed, kept_notes, prize_file,
-    refereed, write_prize_file,
+    Offer, REFEREE_RECORD, RefereeRecord, RefereeSettings, Refereed, prize_file, write_prize_file,
 };
 use ganglion_services::notices::Level;
 use ganglion_types::{Body, Canonical as _, Coldkey, Epoch, Item, Operation, RegistryOp};
@@ -42,7 +41,7 @@ impl Host for Node<'_> {
     }
 
     fn note(&mut self, chain_id: u64, of: Coldkey) -> Option<(Account, u64)> {
-        kept_notes(&self.node.view).newest(&of, chain_id).map(|note| (note.account, note.serial))
+        self.node.view.kept_notes().newest(&of, chain_id).map(|note| (note.account, note.serial))
     }
 
     fn save(&mut self, book: &Book) -> Result<(), String> {
@@ -68,7 +67,7 @@ pub(super) fn start(node: Prizes) -> Option<mpsc::SyncSender<()>> {
         loop {
             let pause = task.tick().map(|()| TICK).unwrap_or_else(|reason| {
                 task.next_step = Some(Instant::now());
-                *refereed(&task.node.view) = None;
+                *task.node.view.refereed() = None;
                 let text = format!("The referee cannot run: {reason}.");
                 task.node.view.notices().set(alerts::STALLED, Level::Warning, text);
                 RETRY
@@ -114,7 +113,7 @@ impl Task {
         let settings = settings.map_err(|error| error.to_string())?;
         let Some(settings) = settings else {
             self.next_step = Some(Instant::now());
-            *refereed(&self.node.view) = None;
+            *self.node.view.refereed() = None;
             alerts::publish(
                 self.node.view.notices(),
                 &[],
@@ -172,7 +171,7 @@ impl Task {
             time: head.time,
             coins: is_reading.then_some(head.coins),
         });
-        refereed(&self.node.view).clone_from(&own);
+        self.node.view.refereed().clone_from(&own);
 
         // An outage of the chain's node must not withdraw a prize from the record.
         let own = own.or_else(|| settings.accepted.is_empty().then(Refereed::default));

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_api::params_json;
-use ganglion_consensus::internal::{TrackState, scored_since};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_services::internal::{Measured, take_measured};
 use ganglion_services::rounds::RoundLog;
@@ -134,14 +134,14 @@ impl LiveReports {
 
             own.miners.retain(|uid, averages| {
                 let uid = Uid::new(*uid);
-                track.contains(uid) && scored_since(state, uid).get() == averages.since
+                track.contains(uid) && state.scored_since(uid).get() == averages.since
             });
             self.tracks.insert(track.id.0, own);
         }
     }
 
     fn add(&mut self, state: &State, uid: Uid, epoch: u64, round: &Measured) {
-        let since = scored_since(state, uid).get();
+        let since = state.scored_since(uid).get();
         let Some(track) = self.tracks.get_mut(&TrackState::of_miner(state, uid).id.0) else {
             return;
         };

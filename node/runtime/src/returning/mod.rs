@@ -12,7 +12,6 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ganglion_config::internal::{bootnode_hotkeys, requires_checkpoint};
 use ganglion_config::settings::Config;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
@@ -24,7 +23,6 @@ use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::notices::Level;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
-use ganglion_storage::internal::gaps;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::internal::Guidance;
 use ganglion_subnet::{Input, Participant};
@@ -94,9 +92,9 @@ impl Returning {
         Self {
             trust: Trust {
                 me: view.read(|now| now.hotkey),
-                bootnodes: bootnode_hotkeys(config),
+                bootnodes: config.bootnode_hotkeys(),
                 checkpoint: config.checkpoint,
-                requires_checkpoint: requires_checkpoint(config),
+                requires_checkpoint: config.requires_checkpoint(),
             },
             peers: Peers::new(network.clone(), view.clone()),
             anchors: ConfiguredAnchors(context.anchors.clone()),
@@ -228,7 +226,7 @@ impl Host {
     /// gap.
     fn last_adopted(&self) -> Option<Cut> {
         let reader = self.reader.reader()?;
-        let bytes = reader.cut(gaps(&reader).pop()?.end() + 1).ok()??;
+        let bytes = reader.cut(reader.gaps().pop()?.end() + 1).ok()??;
         Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok()
     }
 

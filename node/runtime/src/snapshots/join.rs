@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 use ganglion_p2p as p2p;
-use ganglion_persist::internal::join_nearby;
 use ganglion_persist::snapshots::join::{self, Fetched, JoinError};
 use ganglion_services::view::View;
 use ganglion_storage::SnapshotFiles;
@@ -53,7 +52,7 @@ impl Joiner<'_> {
         events: &mut mpsc::Receiver<p2p::Event>,
         records: &mpsc::Sender<Item>,
     ) -> Result<Option<(Option<Fetched>, BTreeSet<Hotkey>)>, JoinError> {
-        self.run(events, records, |joiner| Box::pin(join_nearby(joiner))).await
+        self.run(events, records, |joiner| Box::pin(joiner.join_nearby())).await
     }
 
     async fn run<T>(

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ganglion_api::internal::{Privacy, former_winners, reads_all};
 use ganglion_base::units::{now_ms, show_bytes};
-use ganglion_consensus::internal::{TrackState, winning_submission};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
 use ganglion_project::internal::RESERVE_BYTES;
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
@@ -296,7 +296,7 @@ impl Submissions {
         demands: &BTreeMap<String, Instant>,
     ) {
         for (age, reign) in former_reigns(state) {
-            let Some((_, row)) = winning_submission(reign) else { continue };
+            let Some((_, row)) = reign.winning_submission() else { continue };
             let is_urgent = demands.contains_key(&entries::key(&row));
             let is_kept = age < FORMER_LEADERS_KEPT && self.0.store.of(&row).is_some();
             if (is_urgent || is_kept) && !has_job(jobs, &row) {

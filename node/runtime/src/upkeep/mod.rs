@@ -10,9 +10,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ganglion_config::internal::{node_flag, prune_log};
 use ganglion_config::settings::{AnchorBackend, Config, History};
-use ganglion_consensus::internal::closed_eras;
 use ganglion_consensus::ledger::State;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
@@ -25,7 +23,6 @@ use ganglion_services::internal::Fetcher;
 use ganglion_services::notices::Level;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
-use ganglion_storage::internal::{era_file, runs};
 use ganglion_storage::{Reader, Recovered, Store, StoreError};
 use ganglion_types::merkle;
 
@@ -58,7 +55,7 @@ impl Retention {
         found: &Recovered,
     ) -> Result<Self, StoreError> {
         let created = creation_time(store, found, ganglion_base::units::now_ms())?;
-        let mut prunes = prune_log(config);
+        let mut prunes = config.prune_log();
         if config.archive || config.serving.history == History::All || config.snapshot_every == 0 {
             if prunes == Some(true) {
                 tracing::warn!(target: LOG, "prune_log has no effect with archive, with history_epochs = all, or without snapshots");
@@ -107,7 +104,7 @@ impl Upkeep {
     ) -> Self {
         Self {
             dir: config.data_dir.clone(),
-            node_flag: node_flag(config),
+            node_flag: config.node_flag(),
             is_archive: config.archive,
             retention,
             has_backend: config.anchor.backend != AnchorBackend::None,
@@ -175,9 +172,9 @@ impl Upkeep {
     /// Fetches missing eras until one fails. The order is random, so that an era that no peer has
     /// does not block the others.
     async fn fetch_eras(&self, state: &State) {
-        let Some(stored) = self.with(|reader| era_file(reader).keys()).await else { return };
+        let Some(stored) = self.with(|reader| reader.era_file().keys()).await else { return };
         let unpaid = merkle::root::<&[u8]>([]);
-        let mut missing: Vec<_> = closed_eras(state).iter().collect();
+        let mut missing: Vec<_> = state.closed_eras().iter().collect();
         missing.retain(|era| {
             stored.binary_search(&era.first).is_err() && era.pay_root != unpaid.as_bytes()
         });
@@ -208,7 +205,7 @@ impl StoreAccess for Upkeep {
 /// Estimates the size of the log before an epoch from its last record there.
 fn bytes_before(reader: &Reader, before: u64) -> Result<u64, StoreError> {
     let mut bytes = 0;
-    for run in runs(reader) {
+    for run in reader.runs() {
         let last = before.min(*run.end());
         let size = reader.logged(last)?.map_or(0, |record| record.bytes().len() as u64);
         bytes += size * last.saturating_sub(*run.start());

@@ -11,7 +11,7 @@ use ganglion_p2p::internal::idle_pause;
 use ganglion_persist::internal::StoreAccess as _;
 use ganglion_services::notices::Level;
 use ganglion_storage::certificate_log::SEGMENT_EPOCHS;
-use ganglion_storage::internal::{check_file, checked_files, runs};
+use ganglion_storage::internal::{check_file, checked_files};
 use ganglion_storage::{Reader, StoreError};
 
 use super::Upkeep;
@@ -108,7 +108,7 @@ fn list_parts(dir: PathBuf, reader: &Reader) -> Result<Vec<Part>, StoreError> {
     let mut parts: Vec<Part> = files.into_iter().map(Part::File).collect();
     // A node that restarts often must not always read the same files.
     fastrand::shuffle(&mut parts);
-    for run in runs(reader) {
+    for run in reader.runs() {
         let ends = run.start().next_multiple_of(SEGMENT_EPOCHS)..=*run.end();
         parts.extend(ends.step_by(SEGMENT_EPOCHS as usize).map(Part::Epoch));
     }

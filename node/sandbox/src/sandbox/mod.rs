@@ -153,16 +153,16 @@ impl Sandbox {
         };
         Ok(Instance::new(process, limits, subnet))
     }
-}
 
-/// Returns whether submissions can be paused, which only the built-in sandbox supports.
-pub fn can_pause(sandbox: &Sandbox) -> bool {
-    !is_custom(sandbox)
-}
+    /// Returns whether submissions can be paused, which only the built-in sandbox supports.
+    pub fn can_pause(&self) -> bool {
+        !self.is_custom()
+    }
 
-/// Returns whether submissions run through `sandbox_command`, possibly on another machine.
-pub fn is_custom(sandbox: &Sandbox) -> bool {
-    !sandbox.settings.sandbox_command.is_empty()
+    /// Returns whether submissions run through `sandbox_command`, possibly on another machine.
+    pub fn is_custom(&self) -> bool {
+        !self.settings.sandbox_command.is_empty()
+    }
 }
 
 /// Whether the last sandbox had to start without TCP, which depends only on the machine.

@@ -104,7 +104,7 @@ async fn only_exit_code_255_may_be_a_disconnect() {
     ] {
         let evaluation = evaluate(RUNNER, submission, &mut Tasks(&[command], Vec::new())).await;
         let failure = evaluation.expect("runs").failure.expect("fails");
-        assert_eq!(crate::internal::may_be_disconnect(&failure), expected, "{failure:?}");
+        assert_eq!(failure.may_be_disconnect(), expected, "{failure:?}");
     }
 }
 

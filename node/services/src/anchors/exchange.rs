@@ -198,7 +198,7 @@ impl Exchange {
     /// Unregistered peers are skipped, because anyone can create any number of them.
     fn next(&self, before: Hotkey) -> Option<Hotkey> {
         let state = self.view.state();
-        let known = ganglion_p2p::internal::shared_peers(&self.network);
+        let known = self.network.shared_peers();
         let peers = known.iter().filter(|peer| peer.connected);
         let mut peers: Vec<Hotkey> =
             peers.map(|peer| peer.hotkey).filter(|hotkey| state.uid_of(hotkey).is_some()).collect();

@@ -6,16 +6,13 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use ganglion_base::units::now_ms;
-use ganglion_chain::internal::{
-    Continuity, ResetWatch, parked_reason, rewind, set_publishers, set_read_only, settled_blocks,
-};
+use ganglion_chain::internal::{Continuity, ResetWatch, parked_reason};
 use ganglion_chain::outbox::{
     Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, carry_out,
 };
 use ganglion_chain::{Anchor, AnchorError, Effort, Medium as _, Publisher, Reason, Survey};
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};
 use ganglion_storage::Reader;
-use ganglion_storage::internal::runs;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 use tokio::sync::{mpsc, watch};
 
@@ -77,9 +74,9 @@ impl OutboxConfig {
         let seed = u64::from_le_bytes(seed);
         let mut outbox = Outbox::open(file, chain, self.done, self.pace, seed)?;
 
-        set_publishers(&mut outbox, &self.publishers);
+        outbox.set_publishers(&self.publishers);
         if self.read_only {
-            set_read_only(&mut outbox)?;
+            outbox.set_read_only()?;
         }
 
         if let Some((first, last)) = outbox.leave_out(self.done)? {
@@ -95,7 +92,7 @@ impl OutboxConfig {
 /// Returns the first epoch of the latest contiguous run of stored cuts. The tables may reach
 /// further back than the certificate log, which a repair can truncate.
 fn first_stored(reader: &Reader) -> u64 {
-    let mut first = runs(reader).last().map_or(1, |run| *run.start());
+    let mut first = reader.runs().last().map_or(1, |run| *run.start());
     while first > 1 && matches!(reader.cut(first - 1), Ok(Some(_))) {
         first -= 1;
     }
@@ -136,7 +133,7 @@ pub fn limit_publishers(task: &mut Task, addresses: &[Vec<u8>]) {
 
     let listed = addresses.iter().filter_map(|address| Publisher::new(address));
     task.outbox_config.publishers = listed.chain(task.anchor.publisher().cloned()).collect();
-    set_publishers(&mut task.outbox, &task.outbox_config.publishers);
+    task.outbox.set_publishers(&task.outbox_config.publishers);
 }
 
 /// Returns why a stopped node's outbox is parked, if it is. Changes no file.
@@ -182,7 +179,7 @@ impl Task {
         let certified = view.certified();
         let began = Instant::now();
         Self {
-            reset_watch: ResetWatch::new(&settled_blocks(&outbox), outbox_config.written),
+            reset_watch: ResetWatch::new(&outbox.settled_blocks(), outbox_config.written),
             reset_check_at: began + STARTUP,
             outbox_config,
             outbox,
@@ -306,7 +303,7 @@ impl Task {
     /// Skips the epochs that a snapshot sync passed over, since the node has no cuts for them.
     fn skip_jumped_epochs(&mut self) -> Result<(), OutboxError> {
         let Some(reader) = self.cuts.0.reader() else { return Ok(()) };
-        let run = runs(&reader).last().map(|run| *run.start());
+        let run = reader.runs().last().map(|run| *run.start());
         if std::mem::replace(&mut self.run_start, run) == run {
             return Ok(());
         }
@@ -350,12 +347,12 @@ impl Task {
             return Ok(None);
         }
 
-        let settled = settled_blocks(&self.outbox);
+        let settled = self.outbox.settled_blocks();
         match self.reset_watch.check(self.anchor.as_ref(), &settled).await {
             Ok(Continuity::Lagging(lag)) => return Ok(Some(lag)),
             Ok(Continuity::Reset(kept)) => {
                 let floor = self.outbox_config.done;
-                tokio::task::block_in_place(|| rewind(&mut self.outbox, kept, floor))?;
+                tokio::task::block_in_place(|| self.outbox.rewind(kept, floor))?;
                 tracing::warn!(
                     target: LOG, from = %self.outbox.done().next(),
                     "the anchor chain was reset; the epochs whose anchors it lost are queued again"

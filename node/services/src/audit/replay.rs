@@ -12,7 +12,6 @@ use ganglion_consensus::ledger::{
 };
 use ganglion_persist::snapshots::{cut_of, load};
 use ganglion_persist::{StoredResult, committee_of};
-use ganglion_storage::internal::{backfill, items_logged_from};
 use ganglion_storage::{Reader, StoreError};
 use ganglion_types::{
     Canonical as _, Cut, CutId, DecodeError, Epoch, EpochBundle, Manifest, limits,
@@ -161,9 +160,9 @@ impl<'a> Replay<'a> {
         epoch: Epoch,
     ) -> Result<Self, AuditError> {
         // Items that were lost after `epoch` do not matter.
-        let lost = backfill(reader).lost_items();
+        let lost = reader.backfill().lost_items();
         let loss = lost.ranges().iter().rfind(|lost| *lost.start() <= epoch.get());
-        let from = items_logged_from(reader).max(loss.map(|lost| lost.end() + 1)).unwrap_or(1);
+        let from = reader.items_logged_from().max(loss.map(|lost| lost.end() + 1)).unwrap_or(1);
         let is_usable = |snapshot: &u64| snapshot.saturating_add(1) >= from;
         let snapshots: Vec<u64> =
             reader.snapshots().epochs()?.into_iter().filter(is_usable).collect();

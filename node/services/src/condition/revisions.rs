@@ -6,7 +6,6 @@ use ganglion_api::internal::track_changes;
 use ganglion_api::params_json;
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_config::parameters;
-use ganglion_consensus::internal::{last_upgrade, proposed_tracks, tracks};
 use ganglion_consensus::ledger::{Revision, State};
 use ganglion_types::{Change, Epoch, Parameter, TaskParams};
 
@@ -29,8 +28,8 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     let mut ids = Vec::new();
     let mut parts = Vec::new();
     let mut params = state.task_params();
-    let mut table = tracks(state);
-    if let Some(upgrade) = last_upgrade(state)
+    let mut table = state.tracks();
+    if let Some(upgrade) = state.last_upgrade()
         && let Some(epoch) = upgrade.returns_at
     {
         let id = upgrade.revision;
@@ -46,7 +45,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
         if let Some(new) = &revision.task_params {
             changes.extend(task_changes(params.replace(new), new));
         }
-        if let Some(new) = proposed_tracks(state, *id) {
+        if let Some(new) = state.proposed_tracks(*id) {
             changes.extend(track_changes(table, new));
             table = new;
         }
@@ -69,7 +68,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
 
 /// Says how to undo a recent upgrade, for a subnet that has stopped scoring.
 pub(super) fn way_back(state: &State) -> Option<String> {
-    let upgrade = last_upgrade(state).filter(|upgrade| upgrade.returns_at.is_none())?;
+    let upgrade = state.last_upgrade().filter(|upgrade| upgrade.returns_at.is_none())?;
     Some(format!(
         "Revision {id} changed the code or params in epoch {}. Until epoch {}, validators with over \
          2/3 of the stake can undo it with `ganglion review --undo {id}`.",
@@ -97,8 +96,8 @@ pub(super) fn summary(state: &State, id: u64, revision: &Revision) -> String {
         }
         changes.extend(task_changes(old, new));
     }
-    if let Some(new) = proposed_tracks(state, id) {
-        changes.extend(track_changes(tracks(state), new));
+    if let Some(new) = state.proposed_tracks(id) {
+        changes.extend(track_changes(state.tracks(), new));
     }
     if changes.is_empty() {
         "no change".into()

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_api::condition::{Presence, Scoring};
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::{TrackState, has_weights, scored_since, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::internal::{Freshness, evaluations_expire};
 use ganglion_types::{Body, Epoch, Hotkey, Item, Uid};
@@ -101,7 +101,7 @@ pub(super) fn work_since(state: &State) -> Option<Epoch> {
         return entries.map(|entry| entry.starts.unwrap_or(entry.submitted_at)).min();
     }
     let miners = TrackState::active(state).flat_map(TrackState::miners);
-    miners.map(|uid| scored_since(state, uid)).min()
+    miners.map(|uid| state.scored_since(uid)).min()
 }
 
 pub(super) fn idle_epochs(state: &State) -> u64 {
@@ -123,7 +123,7 @@ pub(super) fn scorer(item: &Item, state: &State) -> Option<Uid> {
     let uid = state.uid_behind(&signer)?;
     let counts = match item.body() {
         // A withdrawal need not be flagged. With tracks, low scores leave no weights.
-        Body::Weights(_) => has_weights(state, uid) || !tracks(state).is_empty(),
+        Body::Weights(_) => state.has_weights(uid) || !state.tracks().is_empty(),
         Body::WeightReveal(_) => true,
         _ => false,
     };

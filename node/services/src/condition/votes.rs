@@ -1,8 +1,6 @@
 //! The notices about decisions that await this validator's vote.
 
-use ganglion_consensus::internal::{
-    approves, hotkeys_vote, is_revocable, last_upgrade, revoking_members,
-};
+use ganglion_consensus::internal::approves;
 use ganglion_consensus::ledger::{Participant, Revision, State};
 use ganglion_types::{Coldkey, Hotkey, Rao, Role, Uid};
 
@@ -56,7 +54,7 @@ fn percent(state: &State, support: Rao) -> u128 {
 /// text.
 pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u64>, String)> {
     let voter = voter(state, me)?;
-    let key = if hotkeys_vote(state) {
+    let key = if state.hotkeys_vote() {
         format!("--hotkey {me}")
     } else {
         format!("--coldkey {}", voter.coldkey)
@@ -91,12 +89,12 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
 
 /// Returns the revision that most stake votes to undo without this validator, and that stake.
 fn open_revocation(state: &State, me: &Hotkey) -> Option<(u64, Rao)> {
-    let upgrade = last_upgrade(state).map(|upgrade| upgrade.revision);
+    let upgrade = state.last_upgrade().map(|upgrade| upgrade.revision);
     let numbers = upgrade.into_iter().chain(state.revisions().keys().copied());
     let open = numbers.filter(|id| {
-        is_revocable(state, *id) && revoking_members(state, *id).all(|member| member.hotkey != *me)
+        state.is_revocable(*id) && state.revoking_members(*id).all(|member| member.hotkey != *me)
     });
-    let support = |id| revoking_members(state, id).map(|member| member.stake.get()).sum::<u64>();
+    let support = |id| state.revoking_members(id).map(|member| member.stake.get()).sum::<u64>();
     let (support, id) = open.map(|id| (support(id), id)).max()?;
     (support > 0).then_some((id, Rao::new(support)))
 }

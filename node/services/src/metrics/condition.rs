@@ -4,7 +4,6 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_consensus::internal::tracks;
 use ganglion_worker::WorkerState;
 
 use super::float64;
@@ -35,7 +34,7 @@ pub(super) fn write(text: &mut Text, view: &View) {
         text.sample("ganglion_stake_not_scoring_ratio", "", share);
     }
     for (id, scoring) in &condition.track_scoring {
-        let Some(track) = tracks(&state).get(*id) else { continue };
+        let Some(track) = state.tracks().get(*id) else { continue };
         let share = 1.0 - float64(scoring.stopped_rao.0) / float64(scoring.total_rao.0.max(1));
         let labels = format!("track=\"{}\"", track.name);
         text.sample("ganglion_track_scoring_stake_ratio", &labels, share);

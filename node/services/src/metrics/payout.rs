@@ -4,7 +4,7 @@
 //! which cannot remove a series.
 
 use ganglion_api::internal::track_result;
-use ganglion_consensus::internal::{TrackState, track_results};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{EpochResult, State, SubmissionStatus};
 use ganglion_types::Hotkey;
 use metrics::counter;
@@ -21,7 +21,7 @@ pub(super) fn count(result: &EpochResult, state: &State) {
         counter!("ganglion_payout_burned_rao_total").increment(outcome.burned_pay.get());
     }
     if let Some(standings) = outcome.standings {
-        let mut tracks = track_results(&outcome).filter_map(|track| track.standings);
+        let mut tracks = outcome.track_results().filter_map(|track| track.standings);
         let counted = standings.counted || tracks.any(|track| track.counted);
         counter!("ganglion_payout_uncounted_epochs_total").increment((!counted).into());
     }
@@ -100,7 +100,7 @@ pub(super) fn write_tracks(text: &mut Text, state: &State, result: Option<&Epoch
 
 fn paid_ratio(result: &EpochResult, track: TrackState<'_>) -> Option<f64> {
     let header = &result.header.extensions;
-    let paid = track_results(header).map(|track| track.paid.get());
+    let paid = header.track_results().map(|track| track.paid.get());
     let total = paid.fold(header.burned_pay.get(), u64::saturating_add);
     Some(float64(track_result(result, track)?.paid.get()) / float64(total.max(1)))
 }

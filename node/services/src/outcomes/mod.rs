@@ -87,9 +87,11 @@ pub(crate) fn record(view: &View, work: Work, state: &State, me: &Hotkey) {
     });
 }
 
-/// Publishes the first epoch of a decided package that lacks this node's consent, if there is one.
-pub fn set_unconsented_from(view: &View, epoch: Option<Epoch>) {
-    *lock(&view.outcomes.unconsented_from) = epoch;
+impl View {
+    /// Publishes the first epoch of a decided package that lacks this node's consent, if there is one.
+    pub fn set_unconsented_from(&self, epoch: Option<Epoch>) {
+        *lock(&self.outcomes.unconsented_from) = epoch;
+    }
 }
 
 /// Returns the node's outcomes, for both `/v1/status` and the metrics. A node that is still joining

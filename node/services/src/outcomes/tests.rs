@@ -453,9 +453,9 @@ fn missing_consent_has_the_time_at_which_the_package_applies() {
     assert_eq!(node.value(APPLIES), None);
 
     let before = now_ms() as f64 / 1e3;
-    set_unconsented_from(&node.view, Some(Epoch::new(1_003)));
+    node.view.set_unconsented_from(Some(Epoch::new(1_003)));
     assert!(node.value(APPLIES).unwrap() >= before + 12_000.0);
 
-    set_unconsented_from(&node.view, Some(node.view.state().next_epoch()));
+    node.view.set_unconsented_from(Some(node.view.state().next_epoch()));
     assert_eq!(node.age(APPLIES), 0.0);
 }

@@ -37,13 +37,15 @@ pub(crate) struct Prizes {
     refereed: Arc<Mutex<Option<Refereed>>>,
 }
 
-/// Locks the node's payout notes.
-pub fn kept_notes(view: &View) -> MutexGuard<'_, Notes> {
-    lock(&view.prizes.notes)
-}
+impl View {
+    /// Locks the node's payout notes.
+    pub fn kept_notes(&self) -> MutexGuard<'_, Notes> {
+        lock(&self.prizes.notes)
+    }
 
-/// Locks the referee's last reading, which is `None` without an accepted prize, and once the chain
-/// has stopped answering.
-pub fn refereed(view: &View) -> MutexGuard<'_, Option<Refereed>> {
-    lock(&view.prizes.refereed)
+    /// Locks the referee's last reading, which is `None` without an accepted prize, and once the chain
+    /// has stopped answering.
+    pub fn refereed(&self) -> MutexGuard<'_, Option<Refereed>> {
+        lock(&self.prizes.refereed)
+    }
 }

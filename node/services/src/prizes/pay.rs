@@ -14,7 +14,6 @@ use super::headline::headline;
 use super::names::{Token, chain_text};
 use super::record::Offer;
 use super::report::{Listed, Phase, counts_from_submission, default_slice, listed};
-use super::{kept_notes, refereed};
 use crate::view::View;
 
 /// One track's part of some consecutive unsettled epochs.
@@ -305,12 +304,12 @@ pub fn pay_report<'a>(
     unsettled: impl Fn() -> &'a Unsettled,
     now: u64,
 ) -> PrizePayReport {
-    let own = refereed(view).clone();
+    let own = view.refereed().clone();
     let mut all = listed(state, own.as_ref());
     if let Some(position) = headline(&all, state, now) {
         all[..=position].rotate_right(1);
     }
-    kept_notes(view).follow(state);
+    view.kept_notes().follow(state);
     let node = format!("--node subnet-{:.8}", state.subnet().to_hex());
 
     let coldkey = miner.coldkey;
@@ -325,7 +324,7 @@ pub fn pay_report<'a>(
             payee: read_pay(prize, &coldkey),
             held: unsettled.map_or(Open::Nothing, |all| miner.held(state, all, prize)),
             claimed: unsettled.map_or(Open::Nothing, |all| miner.claimed(state, all, prize, now)),
-            account: kept_notes(view).newest(&coldkey, prize.chain_id).map(|note| note.account),
+            account: view.kept_notes().newest(&coldkey, prize.chain_id).map(|note| note.account),
         };
 
         // A miner that has left can still be owed, but a prize does not concern a validator's wallet.

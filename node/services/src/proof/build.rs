@@ -3,12 +3,10 @@
 use std::sync::Arc;
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
-use ganglion_consensus::internal::first_era;
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::{members_of, row_owner};
 use ganglion_persist::snapshots::read_committee;
 use ganglion_persist::{StoredResult, committee_of};
-use ganglion_storage::internal::runs;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_types::proof::LINKS_MAX;
 use ganglion_types::{
@@ -148,7 +146,7 @@ pub fn build(
         return Err(BuildError::NotHere { epoch, first: from, last });
     }
     // A proof needs every cut from the checkpoint on, so it cannot span a gap.
-    let run = runs(reader).into_iter().find(|run| epoch.get() <= *run.end());
+    let run = reader.runs().into_iter().find(|run| epoch.get() <= *run.end());
     let first = run.map_or(1, |run| *run.start());
     if first > 1 && from.get() < first {
         return Err(BuildError::TooEarly { from, first: Epoch::new(first) });
@@ -175,7 +173,7 @@ pub fn forward_remedy(error: &BuildError, state: &State, epoch: Epoch) -> Option
     let is_too_far = matches!(error, BuildError::TooFar { .. });
     if !is_too_far && !error.is_gone() {
         None
-    } else if first_era(state).is_some_and(|era| era.first <= epoch.get()) {
+    } else if state.first_era().is_some_and(|era| era.first <= epoch.get()) {
         Some(&Code::PROOF_BACKWARDS)
     } else if is_too_far || matches!(error, BuildError::TooEarly { first, .. } if *first < epoch) {
         Some(&Code::PROOF_TOO_FAR)

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use ganglion_consensus::certificate::verify_certificate;
 use ganglion_consensus::proof::committee_of;
 use ganglion_storage::Reader;
-use ganglion_storage::internal::runs;
 use ganglion_types::{Cut, Epoch, EpochProof, Fork, Manifest};
 
 use super::BuildError;
@@ -67,7 +66,7 @@ pub fn fork(
     let last = Epoch::new(reader.applied().map_err(BuildError::from)?.unwrap_or(0));
     let first = Epoch::new(reader.certified().map_or(1, |(first, _)| first));
     let mut committees = Committees { reader, manifest, replay: None };
-    let runs = runs(reader);
+    let runs = reader.runs();
     let mut compared = false;
     let mut other = None;
     for link in &proof.links {

@@ -1,6 +1,5 @@
 //! The optional part of a proof file that proves the result's header.
 
-use ganglion_consensus::internal::{has_payout, track_results};
 use ganglion_consensus::ledger::{ResultExtensions, ResultHeader};
 use ganglion_consensus::proof::ProofError;
 use ganglion_persist::StoredResult;
@@ -47,7 +46,7 @@ impl HeaderProof {
 /// Returns whether an epoch's pay depended on more than the figures in its rows.
 #[must_use]
 pub fn explains_pay(header: &ResultExtensions) -> bool {
-    has_payout(header) || track_results(header).next().is_some()
+    header.has_payout() || header.track_results().next().is_some()
 }
 
 /// Decodes a header's extensions. A header from a later release that cannot be decoded yields none.

@@ -2,7 +2,7 @@
 
 use ganglion_api::worker_params;
 use ganglion_config::internal::intended_track;
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_types::internal::{TrackId, Tracks};
 use ganglion_types::{TaskParams, Uid};
@@ -46,15 +46,15 @@ pub fn assign_worker(worker: &WorkerHandle, state: &State, uid: Option<Uid>) {
 
     // A newcomer passes through the default track, and must not load that track's model meanwhile.
     let is_joining = uid.and_then(|uid| state.participant(uid)).is_none_or(|member| {
-        own == Some(tracks(state).default_id())
+        own == Some(state.tracks().default_id())
             && state.epoch().get() < member.registered_at.get() + JOINING_EPOCHS
     });
-    if is_joining && !tracks(state).is_empty() {
+    if is_joining && !state.tracks().is_empty() {
         // A revision may have added the track, so it can be unknown when the node starts.
         let chosen = worker.dir().and_then(|dir| intended_track(dir.parent()?));
         let chosen = chosen.and_then(|name| TrackState::named(state, &name));
         own = chosen.filter(|track| track.is_active()).map(|track| track.id);
     }
 
-    worker.set_tracks(&track_setups(tracks(state), state.task_params(), worker.role(), own));
+    worker.set_tracks(&track_setups(state.tracks(), state.task_params(), worker.role(), own));
 }

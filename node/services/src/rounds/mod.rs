@@ -115,3 +115,6 @@ pub(crate) fn begin_metrics() {
         metrics::counter!("ganglion_bundle_bytes_total", "direction" => direction).increment(0);
     }
 }
+
+/// The codes of the causes in round reports.
+pub const CAUSE_CODES: &[&str] = Cause::NAMES;

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use ganglion_api::rounds::{LatestScores, RoundProblem, ScoreReason, ValidatorScore};
-use ganglion_consensus::internal::{TrackState, scored_since};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_types::{Epoch, Hotkey, Role, TaskSpec, Uid, proto};
 use ganglion_worker::reasons::{REASONS_MAX, shortened};
@@ -173,7 +173,7 @@ pub(crate) fn is_scored(view: &View, is_subnet_idle: bool) -> bool {
     // Some subnets judge answers much later. Their newcomers are immune for that long.
     let rules = state.hyperparameters();
     let is_deferred = rules.extensions.external_weights || is_judged_later(view, &state);
-    let age = state.epoch().get().saturating_sub(scored_since(&state, uid).get());
+    let age = state.epoch().get().saturating_sub(state.scored_since(uid).get());
     if is_deferred && age < rules.immunity_period {
         return true;
     }

@@ -1,7 +1,7 @@
 //! Shows tracks, leaders, challengers and burned pay in `metagraph`, `epoch show` and `verify`.
 
 use comfy_table::{Cell, Color};
-use ganglion_api::internal::{TrackOutcome, describe_challenger, is_stalled};
+use ganglion_api::internal::{TrackOutcome, describe_challenger};
 
 use crate::api::competition::{PayoutOutcome, Standings};
 use crate::cli::common::api::units;
@@ -29,7 +29,7 @@ fn add_standings(lines: &mut Vec<(&'static str, String)>, standings: Option<Stan
     if let Some(standings) = standings {
         lines.push(("leader", standings.leader_text()));
         lines.push(("challenger", describe_challenger(&standings)));
-        if is_stalled(&standings) {
+        if standings.is_stalled() {
             lines.push(("not counted", NOT_COUNTED.into()));
         }
     }

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use ganglion_config::internal::waits_if_empty;
 use ganglion_persist::internal::{mark_if_new, moved_values, set_unproven, waits_for_peer};
 use ganglion_storage::internal::{LOCAL_LOG, export_log, write_local};
 use ganglion_storage::{AdoptError, SigningHistory, Watermark, inspect};
@@ -215,7 +214,7 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
     }
 
     // The key may have signed elsewhere after all. The wait comes first, so that no crash skips it.
-    if waits_if_empty(&config) {
+    if config.waits_if_empty() {
         let subnet = *manifest.subnet_id().as_bytes();
         write_local(&config.data_dir, subnet, LOCAL_RESTORED, &Doubt::Restored.to_bytes())
             .map_err(NodeError::from)?;

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use ganglion_config::internal::{node_flag, remote_worker_files};
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::{is_parent_dir, write_local};
 use ganglion_storage::{DirectoryLock, OpenError, Store};
@@ -321,7 +320,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
     output::print(&format!(
         "Restored {} up to epoch {epoch}.{signing}\nIn a move, import the slashing-protection data first. Unless this is only a test of the backup, start the node as before, or with `ganglion run{}`.\n",
         config.data_dir.display(),
-        node_flag(&config)
+        config.node_flag()
     ))
 }
 
@@ -344,7 +343,7 @@ fn warn_of_missing_files(config: &Config, header: &Header) {
         ("runner_command", &competition.runner_command),
         ("sandbox_command", &competition.sandbox_command),
     ];
-    let ssh_files = remote_worker_files(config);
+    let ssh_files = config.remote_worker_files();
     if let Some(dir) = &ssh_files {
         paths.push(("worker_host", dir));
     } else if let Worker::Command(words) = &config.worker {

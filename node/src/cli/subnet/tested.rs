@@ -5,7 +5,6 @@ use std::sync::Once;
 
 use ganglion_project::internal::Reader;
 use ganglion_testnet::behaviour::Behaviour;
-use ganglion_testnet::internal::{missing_submission, package_dir, submission_of};
 use ganglion_testnet::setup::base_manifest;
 use ganglion_testnet::spec::{Flags, Model, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
@@ -112,13 +111,13 @@ impl Tested {
     }
 
     pub(crate) fn package(&self) -> Option<PathBuf> {
-        package_dir(&self.spec)
+        self.spec.package_dir()
     }
 
     /// Fails if a submission that a local run needs cannot be read. Only honest miners are run.
     pub(crate) fn require_submissions(&self) -> Result<(), Failure> {
         let mut played = self.spec.nodes.iter().filter(|node| node.behaviour == Behaviour::Honest);
-        let missing = played.find_map(|node| missing_submission(&self.spec, &node.name));
+        let missing = played.find_map(|node| self.spec.missing_submission(&node.name));
         let Some(missing) = missing else { return Ok(()) };
         let message = format!("cannot {}: {}", missing.action, missing.error);
         Err(Failure::input(Code::EVALUATION_FILES, message).with_hint(missing.hint))
@@ -128,7 +127,7 @@ impl Tested {
     pub(crate) fn inputs(&self, dir: &Path) -> Vec<PathBuf> {
         let mut paths = Vec::new();
         for node in &self.spec.nodes {
-            paths.extend(submission_of(&self.spec, &node.name));
+            paths.extend(self.spec.submission_of(&node.name));
             if let Some(Model::Command(words)) = &node.model {
                 // What follows an option may be a log, which would start a local run after each
                 // local run.

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_testnet::internal;
 use serde_json::json;
 
 use crate::cli::exit::Failure;
@@ -45,19 +44,19 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
     };
     let spec = Spec::load(args.file.as_deref(), &flags)?;
 
-    if internal::has_neurons(&spec) {
+    if spec.has_neurons() {
         output::note(
             "Warning: this leaves out the neurons, with their wallets, settings and reserved addresses. Only `ganglion testnet up` runs them.",
         );
-    } else if internal::needs_export(&spec) {
+    } else if spec.needs_export() {
         output::note(
             "Warning: this leaves out the package, submissions and services. `ganglion testnet export` includes them.",
         );
     }
-    if internal::has_chain(&spec) {
+    if spec.has_chain() {
         output::note("Warning: this leaves out the chain. Only `ganglion testnet up` runs it.");
     }
-    if internal::has_events(&spec) {
+    if spec.has_events() {
         output::note("Warning: this leaves out the events. Only `ganglion testnet up` runs them.");
     }
 

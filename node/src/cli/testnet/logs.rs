@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::text;
-use ganglion_testnet::internal::process_logs;
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, Interest};
 use tokio::net::unix::pipe::Sender;
@@ -125,7 +124,7 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
     let mut logs = Vec::new();
     let mut processes = BTreeSet::new();
     for node in names {
-        let all = process_logs(&layout, node);
+        let all = layout.process_logs(node);
         processes.extend(all.keys().cloned());
         for (name, path) in &all {
             if args.process.as_ref().is_none_or(|wanted| wanted == name) {

@@ -331,7 +331,7 @@ async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
     let value = send_control(args, &Order::Status).await?;
     let observation: Observation =
         serde::Deserialize::deserialize(&value).map_err(anyhow::Error::new)?;
-    let endpoints = internal::endpoints(&args.layout()?, &observation);
+    let endpoints = args.layout()?.endpoints(&observation);
     if global.json {
         return output::print_json(
             &json!({"schema": "ganglion/testnet-status/1", "testnet": value, "endpoints": endpoints}),
@@ -417,7 +417,7 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
         let message = format!("invalid miner command {:?}", args.command);
         return Err(Failure::input(Code::COMMAND_FORM, message));
     };
-    let command = if internal::runs_neurons(&args.dir.layout()?) {
+    let command = if args.dir.layout()?.runs_neurons() {
         words
     } else {
         // The testnet may run in another directory.

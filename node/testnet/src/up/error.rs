@@ -5,7 +5,7 @@ use std::io;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, shell_word};
-use ganglion_base::internal::{counted, diagnostics_of};
+use ganglion_base::internal::counted;
 use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
@@ -117,7 +117,7 @@ pub(super) fn missing_error(missing: MissingSubmission) -> UpError {
 }
 
 pub(super) fn project_error(failure: &Failure) -> UpError {
-    let first = diagnostics_of(failure).first();
+    let first = failure.diagnostics().first();
     let error = CodedError {
         code: first.map_or(Code::PACKAGE_CONTENT, |it| it.code),
         reason: first.map(|it| it.sentence.clone()).unwrap_or_default(),

@@ -14,7 +14,6 @@ use tokio::time::{Instant, interval_at, timeout};
 
 use super::UpError;
 use super::error::missing_error;
-use crate::internal::missing_submission;
 use crate::screen::Screen;
 use crate::spec::tracks::TrackPlan;
 use crate::spec::{Model, NodeSpec, Role, Spec};
@@ -148,7 +147,7 @@ pub(super) fn check_submissions(
 ) -> Result<(), UpError> {
     let Some(rules) = manifest.hyperparameters.extensions.competition else { return Ok(()) };
     for entry in &spec.entries {
-        if let Some(missing) = missing_submission(spec, &entry.node) {
+        if let Some(missing) = spec.missing_submission(&entry.node) {
             return Err(missing_error(missing));
         }
         // With a limit of 0, packing returns the size without reading any contents.

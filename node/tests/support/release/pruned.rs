@@ -4,7 +4,6 @@ use std::fs;
 
 use ganglion_persist::internal::Milestone;
 use ganglion_storage::Store;
-use ganglion_storage::internal::{era_file, milestone_file};
 use ganglion_types::proto;
 use prost::Message as _;
 
@@ -22,14 +21,17 @@ pub(crate) fn assert_milestones_and_eras(release: Release, files: &Files, name: 
     let (store, _) = Store::open(&dir, *manifest.subnet_id().as_bytes()).unwrap();
 
     for epoch in [0, 256] {
-        let record = milestone_file(store.reader()).get(epoch).unwrap().expect("a milestone");
+        let record = store.reader().milestone_file().get(epoch).unwrap().expect("a milestone");
         let cuts = proto::Cuts::decode(record.as_slice()).unwrap();
         let milestone = Milestone::decode_all(cuts).next().expect("matching cuts");
         assert!(milestone.epoch() == epoch && milestone.is_certified(), "{milestone:?}");
     }
 
     for era in 0..release.last_epoch / ERA_EPOCHS {
-        assert!(era_file(store.reader()).get(era * ERA_EPOCHS + 1).unwrap().is_some(), "era {era}");
+        assert!(
+            store.reader().era_file().get(era * ERA_EPOCHS + 1).unwrap().is_some(),
+            "era {era}"
+        );
     }
 }
 

@@ -192,8 +192,17 @@ impl<S: Surroundings> Joiner<'_, S> {
         self.fetch(false).await?.ok_or(JoinError::Nobody { epoch: self.checkpoint.epoch() })
     }
 
+    /// Joins from a snapshot near the checkpoint. `None` if the peers' snapshots are far from it,
+    /// or they lack the cuts in between. The node then starts at genesis, and uses snapshot sync.
+    ///
+    /// # Errors
+    /// See [`JoinError`].
+    pub async fn join_nearby(&self) -> Result<Option<Fetched>, JoinError> {
+        self.fetch(true).await
+    }
+
     /// With `can_jump`, returns `None` instead of verifying many cuts or waiting for missing ones.
-    pub(crate) async fn fetch(&self, can_jump: bool) -> Result<Option<Fetched>, JoinError> {
+    async fn fetch(&self, can_jump: bool) -> Result<Option<Fetched>, JoinError> {
         tracing::info!(checkpoint = %self.checkpoint, "joining by a snapshot, trusting this cut");
         let genesis = State::genesis(Arc::clone(self.manifest)).map_err(|_| JoinError::Manifest)?;
         let mut chain = self.new_chain(&genesis)?;

@@ -9,8 +9,8 @@ mod validator;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_consensus::internal::{TrackState, longest_trial, track_results, winning_submission};
-use ganglion_consensus::ledger::{State, SubmissionStatus};
+use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::ledger::{Reign, State, SubmissionStatus};
 use ganglion_types::internal::{Rules, Track};
 use ganglion_types::{Competition, Extensions, Operation, PayoutRules, Uid};
 
@@ -164,7 +164,7 @@ impl Run {
     fn until_lead(&mut self, uid: Uid, others: &[Uid]) -> Result<(), String> {
         // Each entry ahead needs at most one longest trial, and each change of leader as much again.
         let rounds =
-            2 * (others.len() as u64 + 1) * u64::from(longest_trial(&self.subnet.state) + 3);
+            2 * (others.len() as u64 + 1) * u64::from(self.subnet.state.longest_trial() + 3);
         for _ in 0..rounds
             * self
                 .validators
@@ -211,7 +211,7 @@ impl Run {
         }
         let result = self.subnet.reveal(sheets)?;
         let outcome = result.header.extensions;
-        let standings = track_results(&outcome).map(|track| track.standings);
+        let standings = outcome.track_results().map(|track| track.standings);
         let standings = standings.chain([outcome.standings]).flatten();
         let leaders: BTreeSet<Uid> = standings.filter_map(|all| Some(all.leader?.uid)).collect();
         for leader in &leaders {
@@ -251,7 +251,7 @@ impl Run {
         let reigns = TrackState::all(state)
             .flat_map(|track| track.leader().into_iter().chain(track.former_leaders()));
         let listed: BTreeSet<u8> = reigns
-            .filter_map(winning_submission)
+            .filter_map(Reign::winning_submission)
             .map(|(_, row)| row.commitment.as_bytes()[0])
             .collect();
         let has_releases = state.hyperparameters().extensions.rules >= Rules::V3;

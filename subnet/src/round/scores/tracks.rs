@@ -1,7 +1,7 @@
 //! The age and the silence of each track's averages. They follow the rules of `rounds`, which
 //! applies them to the whole vector.
 
-use ganglion_consensus::internal::{TrackState, scored_since, track_weights, tracks};
+use ganglion_consensus::internal::{TrackState, track_weights};
 use ganglion_consensus::ledger::State;
 use ganglion_types::internal::{TrackId, inject};
 use ganglion_types::{Epoch, Hotkey, Uid};
@@ -41,7 +41,7 @@ impl TrackRounds {
 impl Scores {
     /// Notes a track's round in the epoch being closed, before it is known whether the round counts.
     pub(crate) fn note_track(&mut self, state: &State, track: TrackId, outcome: TrackOutcome) {
-        if tracks(state).is_empty() {
+        if state.tracks().is_empty() {
             return;
         }
         let epoch = state.next_epoch();
@@ -93,10 +93,10 @@ impl Scores {
     /// Deletes the averages of the miners that have switched tracks after `self.epoch`.
     pub(super) fn forget_switched(&mut self, state: &State) {
         inject!(Bug::TrackSwitchKeepsAverage, return);
-        if !tracks(state).is_empty() {
+        if !state.tracks().is_empty() {
             let known = self.epoch;
             self.retain(|miner| {
-                state.uid_of(miner).is_some_and(|uid| scored_since(state, uid) <= known)
+                state.uid_of(miner).is_some_and(|uid| state.scored_since(uid) <= known)
             });
         }
     }
@@ -108,7 +108,7 @@ impl Scores {
         miners: &[(u16, Hotkey)],
         limit: u16,
     ) -> Vec<(u16, u16)> {
-        if tracks(state).is_empty() {
+        if state.tracks().is_empty() {
             return self.weights(miners, &state.manifest().task, limit);
         }
         let valid = miners.iter().filter(|(uid, _)| {

@@ -16,9 +16,7 @@ use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::commit_reveal::LOCAL_SEALED;
 use ganglion_subnet::divergence::last_decided;
-use ganglion_subnet::internal::{
-    LOCAL_ANSWERS, LOCAL_MARKS, guard_history, restore_answers, restore_marks,
-};
+use ganglion_subnet::internal::{LOCAL_ANSWERS, LOCAL_MARKS};
 use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::supplied::LOCAL_SUPPLIED;
@@ -385,12 +383,12 @@ impl Cluster {
         };
         let mut participant = Participant::new(config, state, recovered).unwrap();
         participant.restore_supplied(host.local.get(LOCAL_SUPPLIED).map_or(&[], Vec::as_slice));
-        restore_answers(&mut participant, host.local.get(LOCAL_ANSWERS).map_or(&[], Vec::as_slice));
+        participant.restore_answers(host.local.get(LOCAL_ANSWERS).map_or(&[], Vec::as_slice));
         for key in LOCAL_MARKS {
-            restore_marks(&mut participant, key, host.local.get(key).map_or(&[], Vec::as_slice));
+            participant.restore_marks(key, host.local.get(key).map_or(&[], Vec::as_slice));
         }
         if host.checkpoint.is_some() {
-            guard_history(&mut participant, host.checkpoint, false);
+            participant.guard_history(host.checkpoint, false);
         }
         node.runner = Some(Runner::new(participant, host));
         let incarnation = node.incarnation;

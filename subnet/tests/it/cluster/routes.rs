@@ -1,6 +1,6 @@
 //! The network layer's part in routing for lean miners.
 
-use ganglion_subnet::internal::{Routes, is_lean, lacks_votes};
+use ganglion_subnet::internal::Routes;
 use ganglion_subnet::{Channel, Input};
 use ganglion_types::{AgreementMessage, Canonical as _, limits};
 
@@ -8,11 +8,11 @@ use super::{Cluster, Event};
 
 impl Cluster {
     pub(crate) fn is_lean(&self, at: usize) -> bool {
-        self.is_running(at) && is_lean(self.participant(at))
+        self.is_running(at) && self.participant(at).is_lean()
     }
 
     fn lacks_votes(&self, at: usize) -> bool {
-        self.is_running(at) && lacks_votes(self.participant(at))
+        self.is_running(at) && self.participant(at).lacks_votes()
     }
 
     pub(crate) fn make_carrier(&mut self, at: usize) {

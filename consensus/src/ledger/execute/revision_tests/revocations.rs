@@ -12,8 +12,7 @@ use proptest::test_runner::{Config, RngSeed};
 use super::*;
 use crate::ledger::fixture::model;
 use crate::ledger::receipt::Refusal;
-use crate::ledger::revocation::{RETURN_DELAY, last_upgrade};
-use crate::ledger::tracks::tracks;
+use crate::ledger::revocation::RETURN_DELAY;
 
 const OWNER: u16 = 3;
 const TOO_LATE: Outcome = Outcome::Failed(Failure::Extension(Refusal::NotRevocable));
@@ -164,7 +163,7 @@ fn a_return_must_be_decided_within_the_notice_period_of_the_upgrade() {
         net.open(epoch);
         assert_eq!(net.revoke(&[0, 1], 1), expected);
         assert_eq!(net.open(30), model(params));
-        assert_eq!(last_upgrade(&net.state), None);
+        assert_eq!(net.state.last_upgrade(), None);
     }
 }
 
@@ -183,7 +182,7 @@ fn an_owner_cannot_overrule_a_return_or_use_it_up_without_a_change() {
     assert!(net.state.revisions()[&3].effective == Epoch::new(18));
 
     assert_eq!(net.open(18), model("third"));
-    assert_eq!(last_upgrade(&net.state).unwrap().former, model("first"));
+    assert_eq!(net.state.last_upgrade().unwrap().former, model("first"));
 }
 
 #[test]
@@ -204,7 +203,7 @@ fn only_members_revoke_only_decided_revisions_and_only_under_rules_4() {
     old.propose("second");
     assert_eq!(refusal(&old.state, &old.vote(0, 1)), "revoke_needs_rules");
     assert_eq!(old.open(12), model("second"));
-    assert_eq!(last_upgrade(&old.state), None, "the roots of older subnets stay");
+    assert_eq!(old.state.last_upgrade(), None, "the roots of older subnets stay");
 
     let mut net = Net::upgrading();
     assert_eq!(refusal(&net.state, &net.vote(OWNER, 1)), "no_voice");
@@ -253,7 +252,7 @@ impl Net {
         while self.state.next_epoch().get() < epoch {
             self.close(&[]);
         }
-        tracks(&self.state).clone()
+        self.state.tracks().clone()
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use ganglion_api::internal::{StatementPage, StatementPeriod};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
-use ganglion_consensus::internal::{WHOLE_SHARE, closed_eras, complete_era, first_era};
+use ganglion_consensus::internal::WHOLE_SHARE;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::internal::Rows;
 use ganglion_services::internal::{Sources, decode_pay};
@@ -55,7 +55,7 @@ fn resolve(
 ) -> Result<(StatementPeriod, Vec<EraRow>), ApiError> {
     let times = period::times(state, selection.from_ms, selection.to_ms)?;
     let refuse = |message: String| ApiError::gone(message).with_cause(&Code::NO_ERA);
-    let oldest = first_era(state).ok_or_else(|| {
+    let oldest = state.first_era().ok_or_else(|| {
         refuse(
             "this subnet has no eras: they start with its first epoch under rules 3 or later"
                 .into(),
@@ -68,8 +68,8 @@ fn resolve(
         )));
     }
 
-    let mut eras = closed_eras(state).to_vec();
-    eras.extend(complete_era(state).map(|(era, _)| era));
+    let mut eras = state.closed_eras().to_vec();
+    eras.extend(state.complete_era().map(|(era, _)| era));
     let before = eras.iter().rfind(|era| era.time < times.start);
     let first_epoch = before.map_or(oldest.first, |era| era.last + 1);
     let from_ms = before.map_or(oldest.time_before, |era| era.time) + 1;

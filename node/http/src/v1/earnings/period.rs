@@ -10,7 +10,6 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_storage::Reader;
-use ganglion_storage::internal::{backfill, is_log_pruned, pruned_before, runs};
 use ganglion_types::Epoch;
 
 use crate::ApiError;
@@ -77,7 +76,7 @@ fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ApiError> 
     let last = state.epoch().get();
     let mut next = 1;
     let mut time_before = state.manifest().genesis_time;
-    for run in runs(reader).into_iter().filter(|run| *run.start() <= last) {
+    for run in reader.runs().into_iter().filter(|run| *run.start() <= last) {
         let start = next.max(*run.start());
         let end = last.min(*run.end());
         // Stop if `next` is certainly the answer, or if the answer may be in a gap in this node's
@@ -108,20 +107,20 @@ pub(super) fn certified_result(reader: &Reader, epoch: Epoch) -> Result<EpochRes
 
 /// Returns the error for a certified epoch whose result is not stored.
 fn missing(reader: &Reader, epoch: u64) -> ApiError {
-    let kept_from = match pruned_before(reader) {
+    let kept_from = match reader.pruned_before() {
         Ok(first) => first,
         Err(error) => return error.into(),
     };
-    let runs = runs(reader);
+    let runs = reader.runs();
     let before = runs.iter().rfind(|run| *run.end() < epoch).map(|run| *run.end());
     // A stored range that starts at a snapshot has that epoch's cut, but not its result.
     let start = runs.iter().find(|run| epoch <= *run.end()).map(|run| *run.start());
     let (first, last, cause) = match (before, start.filter(|start| epoch.max(2) <= *start)) {
-        _ if backfill(reader).lost().range_of(epoch).is_some() => {
+        _ if reader.backfill().lost().range_of(epoch).is_some() => {
             (epoch, epoch, "dropped a damaged cut in a repair")
         }
         (Some(before), Some(start)) => (before + 1, start, "used snapshot sync after an absence"),
-        (None, Some(start)) if is_log_pruned(reader) => {
+        (None, Some(start)) if reader.is_log_pruned() => {
             (1, start.max(kept_from) - 1, "pruned epochs older than history_epochs")
         }
         (None, Some(start)) => (1, start, "joined from a snapshot, or was repaired from one"),

@@ -4,9 +4,8 @@
 //! since.
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
-use ganglion_api::internal::{describe_challenger, is_stalled, show_capped_lead};
+use ganglion_api::internal::{describe_challenger, show_capped_lead};
 use ganglion_base::internal::counted;
-use ganglion_consensus::internal::track_results;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_services::internal::explains_pay;
 use ganglion_types::internal::Rules;
@@ -71,7 +70,7 @@ impl<'a> Contest<'a> {
     /// Describes the leader and the challenger.
     pub(super) fn summary(&self) -> Option<String> {
         let standings = self.standings?;
-        let stalled = if is_stalled(&standings) {
+        let stalled = if standings.is_stalled() {
             " This epoch did not count for any challenge, because validators with half of the \
              stake or more brought no new evaluation."
         } else {
@@ -99,7 +98,7 @@ impl<'a> Contest<'a> {
         };
 
         let uid = row.uid.get();
-        let has_tracks = track_results(&self.result.header.extensions).next().is_some();
+        let has_tracks = self.result.header.extensions.track_results().next().is_some();
         let mut text = match standings.leader {
             None if has_tracks => " The track has no leader, so its share was burned.".into(),
             Some(leader) if leader.uid == uid && has_tracks && mining == 0 => {

@@ -1,7 +1,7 @@
 //! Explains the pay of tracks and their miners (`docs/spec/tracks.md`).
 
 use ganglion_api::internal::describe_challenger;
-use ganglion_consensus::internal::{TrackState, scored_since};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::ResultRow;
 
 use super::{Explainer, percent};
@@ -27,7 +27,7 @@ impl Explainer<'_> {
     pub(super) fn mining_on_track(&self, row: &ResultRow) -> String {
         // Results do not record a miner's track, and the state has only its latest.
         let own = TrackState::of_miner(self.state, row.uid);
-        let has_stayed = scored_since(self.state, row.uid) < self.result.header.epoch;
+        let has_stayed = self.state.scored_since(row.uid) < self.result.header.epoch;
         let name = match own.name() {
             Some(name) if has_stayed && own.contains(row.uid) => name,
             _ => return "It has since left the track that it was on.".into(),

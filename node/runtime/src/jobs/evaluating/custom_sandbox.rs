@@ -4,7 +4,6 @@
 //! A submission may itself take that machine down, so a loss during its turn uses one of its
 //! excuses. A loss that is found before its turn uses none, so an outage of any length costs one.
 
-use ganglion_sandbox::internal::may_be_disconnect;
 use ganglion_sandbox::{Failure, MachineFault};
 use ganglion_subnet::internal::Incident;
 use tokio::time::timeout_at;
@@ -33,7 +32,7 @@ impl Round<'_> {
         entry: &Entry,
         failure: &mut Failure,
     ) -> Result<(), Stop> {
-        let may_be_lost = may_be_disconnect(failure);
+        let may_be_lost = failure.may_be_disconnect();
         if may_be_lost {
             // The command's last line may name this validator's machines.
             failure.message = "the sandbox exited with code 255 in too many of its turns".into();

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::internal::TrackState;
-use ganglion_sandbox::internal::is_custom;
 use ganglion_sandbox::{Batch, Evaluation, Sandbox};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::Response;
@@ -145,7 +144,7 @@ impl<'a> Round<'a> {
         let files = self.files(entry).await?;
         // A scorer that is loading would take CPU time from the submission.
         self.wait_for_scorer().await?;
-        if is_custom(&self.sandbox) {
+        if self.sandbox.is_custom() {
             self.test_before_turn(entry).await?;
         }
         if Instant::now() >= self.answers_due {
@@ -221,7 +220,7 @@ impl<'a> Round<'a> {
 
         let (mut run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
         if let Some(failure) = &mut run.failure
-            && is_custom(&self.sandbox)
+            && self.sandbox.is_custom()
         {
             self.test_after_failure(entry, failure).await?;
         } else if !is_loaded && !self.is_runner_tested {

@@ -18,7 +18,6 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use ganglion_consensus::internal::TrackState;
 use ganglion_project::internal::replies_of;
-use ganglion_services::internal::lag;
 use ganglion_services::rounds::Cause;
 use ganglion_services::view::View;
 use ganglion_subnet::internal::triage::{
@@ -231,7 +230,7 @@ async fn serve(
         }
         excuses.send_replace(host.excused_until());
         // An answer can make the scorer load again, which is as hard on the processor as a call.
-        let _busy = (host.slots() == 0).then(|| lag(&host.view).scorer_call());
+        let _busy = (host.slots() == 0).then(|| host.view.lag().scorer_call());
 
         // Whichever of these happens, triage is polled again.
         let wake_at = host.triage.wake_at().map(|ms| host.started + Duration::from_millis(ms));
@@ -367,7 +366,7 @@ impl TriageHost {
         let canary = self.canary.clone();
         let view = self.view.clone();
         self.canary_calls.spawn(async move {
-            let _busy = lag(&view).scorer_call();
+            let _busy = view.lag().scorer_call();
             let Some(canary) = canary else { return (id, Outcome::Refused) };
             (id, canary.score(&worker, Duration::from_millis(limit_ms)).await)
         });
@@ -446,7 +445,7 @@ impl TriageHost {
 
 /// Makes one call, and classifies its end for triage.
 async fn run(batch: Arc<OpenBatch>, call: Call) -> FinishedCall {
-    let _busy = lag(&batch.context.view).scorer_call();
+    let _busy = batch.context.view.lag().scorer_call();
     let mut state = batch.worker.state();
     state.mark_unchanged();
     let deadline = || Instant::now() + Duration::from_millis(call.limit_ms);

@@ -2,7 +2,7 @@
 
 use ganglion_api::internal::{Privacy, entry_estimate};
 use ganglion_api::submissions::SubmissionDetail;
-use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_subnet::internal::{Excuse, Incident, RoundEnd, Scheduler};
 use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
 use ganglion_types::{Epoch, ParamValue, Uid};
@@ -49,13 +49,13 @@ impl Subnet {
     }
 
     pub(super) fn revise_tracks(&mut self, change: impl FnOnce(&mut [Track])) {
-        let mut table = tracks(&self.state).clone();
+        let mut table = self.state.tracks().clone();
         change(&mut table.0);
         let effective = self.state.next_epoch().next().next();
         self.operate(101, 0, Operation::ReviseTracks { effective, tracks: table.clone() });
         let revision = *self.state.revisions().keys().next().unwrap();
         self.operate(102, 0, Operation::Approve { revision });
-        self.close_until(|state| *tracks(state) == table);
+        self.close_until(|state| *state.tracks() == table);
     }
 
     fn next_epoch(&mut self, scheduler: &mut Scheduler) -> Epoch {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_api::condition::Scoring;
-use ganglion_consensus::internal::{TrackState, track_flags, tracks};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_types::internal::TrackId;
 use ganglion_types::{Body, Hotkey, Item};
@@ -23,7 +23,7 @@ impl TrackScorers {
     /// Records a cut with these items, which produced `state`.
     pub(crate) fn record(&mut self, state: &State, items: &[Item]) {
         let mut before = std::mem::take(&mut self.0);
-        for (id, _) in tracks(state).active().filter(|(id, _)| has_work(state, *id)) {
+        for (id, _) in state.tracks().active().filter(|(id, _)| has_work(state, *id)) {
             let covering = items.iter().filter(|item| covers(state, item, id));
             let mut tracker = before.remove(&id).unwrap_or_default();
             tracker
@@ -53,7 +53,7 @@ impl TrackScorers {
                 continue;
             }
 
-            let name = &tracks(state).get(*id)?.name;
+            let name = &state.tracks().get(*id)?.name;
             let is_own = own.is_some_and(|uid| stopped.contains(&uid));
             let is_half = scoring.stopped_rao.0 >= scoring.total_rao.0.div_ceil(2);
             let effect = match (is_half, is_own) {
@@ -87,8 +87,8 @@ fn has_work(state: &State, id: TrackId) -> bool {
 /// Returns whether `item` has weights, and does not flag `track` as unscored.
 fn covers(state: &State, item: &Item, track: TrackId) -> bool {
     let flags = match item.body() {
-        Body::Weights(body) => track_flags(state, body.epoch, body.seq),
-        Body::WeightReveal(body) => track_flags(state, body.epoch, body.seq),
+        Body::Weights(body) => state.track_flags(body.epoch, body.seq),
+        Body::WeightReveal(body) => state.track_flags(body.epoch, body.seq),
         _ => return false,
     };
     !flags.unscored.contains(&track)

@@ -185,7 +185,7 @@ fn skip_track(subnet: &mut Subnet, scorers: &mut TrackScorers, epochs: u64, skip
             if let Body::WeightReveal(reveal) = &mut body
                 && skipper == Some(number)
             {
-                reveal.seq |= flags.to_bits(tracks(&subnet.state));
+                reveal.seq |= flags.to_bits(subnet.state.tracks());
             }
             Item::sign(*subnet.state.subnet(), body, &key(number))
         });

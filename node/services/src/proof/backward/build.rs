@@ -1,7 +1,6 @@
 //! Builds backward proofs.
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
-use ganglion_consensus::internal::{closed_eras, first_era, history_roots};
 use ganglion_consensus::ledger::{ResultHeader, State};
 use ganglion_consensus::proof::{Checkpoint, row_owner};
 use ganglion_persist::internal::{Rows, stored_cut};
@@ -98,7 +97,7 @@ impl Sources<'_> {
         if epoch == 0 || epoch > state.epoch().get() {
             return Err(BackwardError::NoEpoch(epoch));
         }
-        let start = first_era(state).map(|era| era.first).filter(|first| *first <= epoch);
+        let start = state.first_era().map(|era| era.first).filter(|first| *first <= epoch);
         let start = start.ok_or(BackwardError::NoEra(epoch))?;
         if at < epoch {
             return Err(BackwardError::NotReached { epoch, at });
@@ -110,7 +109,7 @@ impl Sources<'_> {
         let header = find(&result, |_| true).ok_or(BackwardError::Undecodable)?;
 
         // The trusted cut commits only to the eras that closed before its epoch.
-        let eras = closed_eras(state);
+        let eras = state.closed_eras();
         let (eras, _) = eras.split_at(eras.partition_point(|era| era.last < at));
         let era = eras.iter().find(|era| epoch <= era.last);
 
@@ -168,7 +167,7 @@ impl Sources<'_> {
 /// The part of the era from epoch `first` that precedes a header.
 fn open_era(header: &Leaf, first: u64) -> Result<EraRow, BackwardError> {
     let header = ResultHeader::from_bytes(&header.row).ok_or(BackwardError::Undecodable)?;
-    let roots = history_roots(&header.extensions).ok_or(BackwardError::Undecodable)?;
+    let roots = header.extensions.history_roots().ok_or(BackwardError::Undecodable)?;
     let epochs_root = roots.epochs.as_bytes().to_vec();
     Ok(EraRow { first, last: header.epoch.previous().get(), epochs_root, ..EraRow::default() })
 }

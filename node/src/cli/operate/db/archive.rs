@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use ganglion_persist::archive::{self, ArchiveError, Moved};
-use ganglion_persist::internal::cut_in_archive;
+use ganglion_persist::archive::{self, ArchiveError, Moved, cut_in};
 use ganglion_storage::OpenError;
 use ganglion_types::Manifest;
 use serde_json::json;
@@ -164,7 +163,7 @@ fn check(
 ) -> Result<(), Failure> {
     for checkpoint in checkpoints {
         let epoch = checkpoint.epoch();
-        let found = cut_in_archive(manifest, &mut BufReader::new(&*file), epoch);
+        let found = cut_in(manifest, &mut BufReader::new(&*file), epoch);
         let found = found.map_err(archive_failure)?.map(|id| Checkpoint::Cut(epoch, id));
         file.rewind().map_err(|source| FileError::Io {
             verb: "read",

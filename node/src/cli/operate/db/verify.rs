@@ -5,7 +5,6 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_base::internal::counted;
 use ganglion_persist::verify::{Verified, Walk, verify};
-use ganglion_storage::internal::backfill;
 use ganglion_storage::{OpenError, Recovered, SigningStatus};
 use serde_json::json;
 
@@ -52,7 +51,7 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     })
     .map_err(NodeError::from)?;
     meter.end();
-    let lost = backfill(store.reader()).lost_items();
+    let lost = store.reader().backfill().lost_items();
     if !lost.ranges().is_empty() {
         output::note(&format!("A repair removed {lost}, which no peer has fully replaced."));
     }

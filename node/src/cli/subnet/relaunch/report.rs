@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use ganglion_consensus::internal::{TrackState, last_upgrade};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_types::manifest::Succession;
 use ganglion_types::{Hotkey, Manifest, Rao};
@@ -136,7 +136,7 @@ impl Report<'_> {
                 "Revision {number} is not yet in force, and must be proposed again."
             ));
         }
-        if let Some(upgrade) = last_upgrade(parent) {
+        if let Some(upgrade) = parent.last_upgrade() {
             let number = upgrade.revision;
             changes.push(match upgrade.returns_at {
                 Some(_) => format!(

@@ -164,7 +164,7 @@ impl Neurons {
                          `{}`",
                         logs_command(&fleet.layout, "NAME")
                     ));
-                    for (name, url) in crate::internal::endpoints(&fleet.layout, &fleet.seen()) {
+                    for (name, url) in fleet.layout.endpoints(&fleet.seen()) {
                         screen.note(&format!("Subtensor endpoint of {name}: {url}"));
                     }
                 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::Participant;
-use ganglion_subnet::internal::{Guidance, guard_history};
+use ganglion_subnet::internal::Guidance;
 use ganglion_types::{CutId, Epoch, Hotkey};
 
 use super::CatchUpState;
@@ -137,12 +137,12 @@ pub fn require_guidance(
     match checkpoint {
         // The checkpoint decides every conflict with a history that is about to be dropped.
         Some(trusted @ Checkpoint::Cut(_, id)) if contradicts_checkpoint(reader, trusted)? => {
-            guard_history(participant, Some((EVERY_EPOCH, id)), true);
+            participant.guard_history(Some((EVERY_EPOCH, id)), true);
         }
         Some(Checkpoint::Cut(epoch, id)) => {
-            guard_history(participant, Some((epoch, id)), has_conflict);
+            participant.guard_history(Some((epoch, id)), has_conflict);
         }
-        Some(Checkpoint::Genesis) | None => guard_history(participant, None, has_conflict),
+        Some(Checkpoint::Genesis) | None => participant.guard_history(None, has_conflict),
     }
     Ok(())
 }

@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use futures::future::join_all;
 use ganglion_consensus::certificate::Committee;
-use ganglion_storage::internal::gaps;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::internal::Guidance;
 use ganglion_types::{Canonical as _, Cut, CutId, Epoch, Hotkey, limits, proto};
@@ -53,7 +52,7 @@ pub(crate) fn cut_past_checkpoint(
 ) -> Result<Option<Cut>, StoreError> {
     let Checkpoint::Cut(epoch, _) = checkpoint else { return Ok(None) };
     let Some((first, _)) = reader.certified() else { return Ok(None) };
-    let mut missing = gaps(reader).into_iter().chain([1..=first.saturating_sub(1)]);
+    let mut missing = reader.gaps().into_iter().chain([1..=first.saturating_sub(1)]);
     let Some(gap) = missing.find(|gap| gap.contains(&epoch.get())) else { return Ok(None) };
     let stored = reader.cut(gap.end() + 1)?;
     Ok(stored.and_then(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok()))

@@ -30,7 +30,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::begin_jump;
 use ganglion_storage::{Reader, SnapshotFiles, StoreError};
 use ganglion_types::internal::inject;
 use ganglion_types::proto::{self, request::Request, response::Response};
@@ -421,6 +420,6 @@ pub fn adopt(writer: &mut StoreWriter, jump: &Jump) -> Result<bool, StoreError> 
     crate::doubt::mark_copied(store)?;
 
     // The snapshot sync is completed from the snapshot's file, so that must be stored first.
-    begin_jump(store, epoch, commit_of(loaded).bundle)?;
+    store.begin_jump(epoch, commit_of(loaded).bundle)?;
     Ok(true)
 }

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use ed25519_dalek::SigningKey;
 use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
-use ganglion_storage::internal::gaps;
 use ganglion_storage::{Position, Store};
 use ganglion_types::sign::hotkey_of;
 
@@ -266,7 +265,7 @@ fn assert_intact(store: &Store, left: u64) {
     for epoch in left + 1..32 {
         assert_eq!((reader.cut(epoch).unwrap(), reader.results(epoch).unwrap()), (None, None));
     }
-    assert_eq!(gaps(reader), Vec::from_iter((left > 0).then_some(left + 1..=31)));
+    assert_eq!(reader.gaps(), Vec::from_iter((left > 0).then_some(left + 1..=31)));
 }
 
 #[test]
