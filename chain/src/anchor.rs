@@ -10,7 +10,7 @@ use std::pin::Pin;
 
 use ganglion_types::{Epoch, SubnetId, hex};
 
-use crate::internal::Block;
+use crate::outbox::Block;
 use crate::{AnchorError, AnchorPayload, Reason, limits};
 
 /// The boxed future that [`Anchor`] methods return. It is safe to cancel, but a request that was

@@ -23,13 +23,11 @@ pub mod embedded;
 mod error;
 #[cfg(feature = "evm")]
 pub mod evm;
-#[doc(hidden)]
-pub mod internal;
 pub mod limits;
 mod medium;
 pub mod outbox;
 mod payload;
-mod prize;
+pub mod prize;
 mod proxy;
 #[cfg(any(feature = "evm", feature = "substrate"))]
 mod rpc;
@@ -40,7 +38,7 @@ pub mod substrate;
 
 pub use anchor::{
     Anchor, Answer, ChainName, ChainPoint, Effort, Finality, Found, Prepared, Publisher, Searched,
-    Status, Survey, Verified,
+    Status, Survey, Verified, Wanted,
 };
 pub use error::{AnchorError, Reason};
 pub use medium::Medium;
@@ -48,3 +46,4 @@ pub use outbox::{Outbox, OutboxError};
 pub use payload::{
     AnchorPayload, CutHead, MAGIC, PAYLOAD_BYTES, PayloadError, VERSION, range_path, range_root,
 };
+pub use proxy::{environment_proxy, proxy_address};

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ganglion_types::agreement::vote_hash;
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 use ganglion_types::sign::{self, tagged_hash};
 use ganglion_types::{
     Certificate, Digest, Epoch, Hotkey, PolkaCertificate, RoundCertificate, Signature, SubnetId,

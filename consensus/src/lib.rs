@@ -15,8 +15,6 @@
 pub mod agreement;
 pub mod certificate;
 pub mod chain;
-#[doc(hidden)]
-pub mod internal;
 pub mod ledger;
 pub mod proof;
 pub mod yuma;

@@ -193,12 +193,12 @@ fn text(seeds: &mut Seeds) {
     }
     for (_, bytes) in encodings(CONSENSUS).filter(|(name, _)| *name == "proof/epoch") {
         if let Ok(proof) = EpochProof::from_bytes(&bytes, 1 << 20) {
-            put(seeds, "proof_file", ganglion::proof::ProofFile::to_json(&proof));
+            put(seeds, "proof_file", ganglion_services::proof::ProofFile::to_json(&proof));
         }
     }
     if let Some(bytes) = find("cut")
         && let Ok(cut) = ganglion_types::Cut::from_bytes(&bytes, 1 << 20)
-        && let Ok(dump) = serde_json::to_vec(&ganglion::audit::Dump::new(&cut, &[]))
+        && let Ok(dump) = serde_json::to_vec(&ganglion_services::audit::Dump::new(&cut, &[]))
     {
         put(seeds, "epoch_dump", dump);
     }
@@ -252,7 +252,7 @@ fn chain(seeds: &mut Seeds) {
     };
     let subnet = ganglion_types::SubnetId::new([0x51; 32]);
     let local = [(ganglion_subnet::participant::LOCAL_SCORES, b"averages".to_vec())].into();
-    let file = ganglion::history::HistoryFile::new(subnet, &key, &given, &local);
+    let file = ganglion::fuzzing::HistoryFile::new(subnet, &key, &given, &local);
     put(seeds, "signing_history", serde_json::to_vec(&file).unwrap_or_default());
 }
 

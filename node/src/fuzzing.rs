@@ -1,18 +1,19 @@
 //! Entry points for the fuzz targets in `fuzz/`: the node's decoders for files and worker output, and
 //! its HTTP router. Not for other use.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use axum::Router;
 use ganglion_config::wallet::{self, Sr25519Key, WalletError};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
+pub use crate::history::{HistoryFile, Local};
 use crate::http;
 use crate::http::Context;
 use crate::keys::{KeyError, KeyFile, PasswordSource};
 pub use crate::models::fuzzing::{digits, learner};
-pub use crate::worker::fuzzing::{payload, worker_line};
-pub use ganglion_runtime::internal::{reported_cards, reported_metrics};
+pub use ganglion_runtime::{reported_cards, reported_metrics};
+pub use ganglion_worker::fuzzing::{payload, worker_line};
 
 /// Parses the text of a key file.
 ///
@@ -43,17 +44,25 @@ pub fn no_metrics() -> PrometheusHandle {
 
 /// Reads `bytes` as each text about prizes, and as an answer with pictures and sounds.
 pub fn prizes_and_media(bytes: &[u8]) {
-    use ganglion_api::internal::{PayeesReport, PrizePayReport, PrizesReport};
-    use ganglion_chain::internal::prize::{Account, Note, parse_tokens};
+    use ganglion_api::{PayeesReport, PrizePayReport, PrizesReport};
+    use ganglion_chain::prize::{Account, Note, parse_tokens};
 
     let text = String::from_utf8_lossy(bytes);
     let _ = (text.parse::<Account>(), text.parse::<Note>());
     let _ = parse_tokens(&text, bytes.last().copied().unwrap_or(0));
-    let _ = ganglion_services::internal::prizes::RefereeRecord::parse(bytes);
+    let _ = ganglion_services::prizes::RefereeRecord::parse(bytes);
     let _ = serde_json::from_slice::<PayeesReport>(bytes);
     let _ = serde_json::from_slice::<PrizesReport>(bytes);
     let _ = serde_json::from_slice::<PrizePayReport>(bytes);
     if let Ok(mut answer) = serde_json::from_slice(bytes) {
-        let _ = ganglion_base::internal::describe_media(&mut answer, None);
+        let _ = ganglion_base::describe_media(&mut answer, None);
     }
+}
+
+/// Checks a file of Yuma vectors, and returns the number of its cases.
+///
+/// # Errors
+/// Returns the message that `ganglion yuma check` would print.
+pub fn yuma_vectors(path: PathBuf) -> Result<u64, String> {
+    crate::yuma::check(&[path]).map(|report| report.cases).map_err(|error| error.to_string())
 }

@@ -10,20 +10,20 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_persist::internal::MOVED_VALUES;
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+use ganglion_persist::MOVED_VALUES;
 use ganglion_storage::{RoundCut, Watermark};
 use ganglion_types::sign::{self, tagged_hash};
 use ganglion_types::{Digest, Hotkey, Signature, SubnetId};
 use serde::{Deserialize, Serialize};
 
-use crate::diagnostics::{Code, Diagnose, Fault};
 use crate::keys::KeyPair;
 
 /// The value of the file's `schema` field.
-pub const SCHEMA: &str = "ganglion/signing-history/1";
+pub(crate) const SCHEMA: &str = "ganglion/signing-history/1";
 /// Size limit of a history file without an agreement log, enough for a node's unrevealed weights
 /// (at most eight items) in hex.
-pub const FILE_BYTES_MAX: u64 = 4 << 20;
+pub(crate) const FILE_BYTES_MAX: u64 = 4 << 20;
 /// Size limit of the agreement log in a history file, where it takes twice as much.
 pub(crate) const LOG_BYTES_MAX: u64 = 62 << 20;
 /// Size limit of each name and string besides the private values. Error messages quote them.

@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::files::{self, Access};
 use rustix::fs::{Mode, OFlags};
 
 use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, SETTINGS, Shown, Source};
-use crate::files::{self, Access};
 use crate::home::Home;
 use crate::manifest;
 use crate::portable::{WORKER_SETTINGS, portable};
@@ -77,7 +77,7 @@ pub(crate) fn note_failure(dir: &Path, failure: Option<&Failure>) {
     // Errors are ignored, because the journal has the reason too.
     let _ = std::fs::remove_file(&path);
     if let Some(failure) = failure
-        && ganglion_services::internal::logs_to_journal()
+        && ganglion_services::telemetry::logs_to_journal()
     {
         let _ = files::write_atomic(&path, failure.render().as_bytes(), Access::Private, true);
     }

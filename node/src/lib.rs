@@ -1,7 +1,7 @@
-//! The `ganglion` program: its commands, and one import path for the crates that make up a node.
+//! The `ganglion` program: its commands, and the modules that another program needs to embed a node.
 //!
-//! [`cli`] parses the command line and calls into the crates under `node/`, which are re-exported
-//! here. To embed a node, start with [`node::run`]; to talk to one, with [`api::Client`].
+//! [`cli`] parses the command line and calls into the crates under `node/`. Only what
+//! `docs/guides/embed.md` shows is stable. To embed a node, start with [`node::run`]; to talk to one, with [`api::Client`].
 //! `docs/ARCHITECTURE.md` shows how the crates depend on each other.
 //!
 //! # Embedding a node
@@ -39,12 +39,11 @@
 mod abbreviation;
 mod backup;
 pub mod cli;
-pub mod diagnostics;
-pub mod doctor;
+mod doctor;
 mod download;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
-pub mod history;
+mod history;
 mod last_run;
 mod portable;
 mod progress;
@@ -53,17 +52,12 @@ mod relaunch;
 mod safety;
 mod service;
 mod stopped;
-pub mod yuma;
+mod yuma;
 
 pub use ganglion_api as api;
-pub use ganglion_base::{document, files, units};
-pub use ganglion_config::{address, home, keys, manifest, parameters, pow, settings as config};
-pub use ganglion_config::{invitation, package};
+pub use ganglion_base::units;
+pub use ganglion_config::{home, keys, manifest, settings as config};
 pub use ganglion_http as http;
 pub use ganglion_packs as models;
-pub use ganglion_runtime::{blobs, bridge, driver, host, jobs, node, snapshots, workers};
-pub use ganglion_services::{
-    anchors, audit, metrics, proof, registry_watcher, shared_reader, tasks, telemetry, view,
-};
-pub use ganglion_testnet as testnet;
-pub use ganglion_worker as worker;
+pub use ganglion_runtime::node;
+pub use ganglion_services::view;

@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use ganglion_base::exit::Failure;
+use ganglion_base::files;
 use ganglion_config::paths;
 
 use crate::config::{Config, Shown, Worker};
-use crate::files;
 
 /// Settings that exclude each other.
 pub(crate) const WORKER_SETTINGS: [&str; 4] =

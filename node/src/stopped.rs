@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_storage::{OpenError, Recovered, Store};
 use ganglion_types::Hotkey;
 
 use crate::config::Config;
-use crate::diagnostics::Code;
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::progress::Progress;
 

@@ -27,7 +27,7 @@ use std::collections::BTreeSet;
 use libp2p::PeerId;
 
 use ganglion_types::Hotkey;
-use ganglion_types::internal::distance;
+use ganglion_types::ids::distance;
 
 use crate::peers::{Connected, Peer};
 use crate::service::Service;

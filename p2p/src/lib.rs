@@ -81,8 +81,6 @@ mod gate;
 mod gossip;
 mod handle;
 mod identity;
-#[doc(hidden)]
-pub mod internal;
 mod libp2p_metrics;
 mod liveness;
 mod lock;
@@ -116,9 +114,11 @@ mod transport;
 mod uploads;
 
 pub use calls::{Call, CallError, IncomingCall};
-pub use config::{Config, Nat, Relay, StartError};
-pub use dial_outcomes::{Mismatch, MismatchKind};
+pub use carriers::{Needs, Neighbours};
+pub use config::{Config, Nat, Relay, StartError, has_ipv6};
+pub use dial_outcomes::{BootnodeFailure, Mismatch, MismatchKind};
 pub use error::{PublishError, RequestError};
+pub use faults::{FaultControl, NetworkFaults, Reachable};
 pub use handle::{
     Direction, Event, Fault, Handle, MessageToken, PeerInfo, RequestId, ResponseToken, StopReason,
     Verdict,
@@ -127,7 +127,9 @@ pub use identity::peer_id;
 pub use metrics::begin;
 pub use nat::Reach;
 pub use request::refused;
-pub use service::start;
+pub use scope::{is_public, local_address_for};
+pub use service::{start, start_with_faults};
+pub use ticks::idle_pause;
 pub use topics::Topic;
 
 /// The size, rate and time limits of this crate.

@@ -3,7 +3,7 @@
 //! The matches here name every kind, so that a new kind does not compile until its limits have been
 //! chosen.
 
-use ganglion_types::internal::asks_for_rows;
+use ganglion_types::history::asks_for_rows;
 use ganglion_types::proto::request::Request;
 use ganglion_types::proto::response::Response;
 use ganglion_types::{limits, proto};

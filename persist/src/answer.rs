@@ -1,10 +1,10 @@
 //! Answers peers' requests from the store.
 
 use ganglion_storage::Reader;
-use ganglion_types::internal::asks_for_rows;
-use ganglion_types::internal::refused::NOT_SERVED;
+use ganglion_types::history::asks_for_rows;
 use ganglion_types::limits;
 use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::refused::NOT_SERVED;
 use prost::Message as _;
 
 use crate::snapshots::serve;

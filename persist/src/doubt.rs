@@ -3,9 +3,10 @@
 
 use std::path::Path;
 
-use ganglion_storage::internal::{read_local, write_local};
-use ganglion_storage::{Reader, Recovered, Store, StoreError};
-use ganglion_subnet::internal::{Doubt, LAUNCH_MS, LOCAL_RESTORED};
+use ganglion_storage::{Reader, Recovered, Store, StoreError, read_local, write_local};
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
+use ganglion_subnet::close::voting::LAUNCH_MS;
 use ganglion_types::Manifest;
 
 use crate::restart::is_fresh;

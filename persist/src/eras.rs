@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::epoch_row;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, epoch_row};
 use ganglion_storage::{Reader, StoreError};
-use ganglion_types::internal::history::{EraRow, Leaves};
+use ganglion_types::history::{EraRow, Leaves};
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Canonical as _, Cut, Epoch, limits, merkle};
 use prost::Message as _;

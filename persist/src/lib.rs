@@ -24,8 +24,6 @@ mod backfill;
 mod doubt;
 mod eras;
 pub mod history;
-#[doc(hidden)]
-pub mod internal;
 mod milestones;
 mod moving;
 mod pruning;
@@ -39,7 +37,17 @@ pub mod stored;
 pub mod verify;
 
 pub use answer::stored_answer;
+pub use backfill::{Backfiller, StoreAccess};
+pub use doubt::{
+    is_late_and_empty, is_unproven, mark_copied, mark_empty, set_unproven, waits_for_peer,
+};
+pub use eras::{Rows, keep_pay, stored_cut};
+pub use milestones::{MILESTONE_EPOCHS, Milestone};
+pub use moving::{MOVED_VALUES, moved_values};
+pub use pruning::{Pruning, creation_time, is_created_under_rules_3, maintain_log, renew_mark};
+pub use rebuilding::{can_rebuild, ensure_rebuildable, last_break, restore_snapshot_cuts};
 pub use restart::{KnownFork, RestartError};
 pub use retention::{Compaction, Removed};
+pub use retention_mark::mark_if_new;
 pub use store_writer::{StoreWriter, committee_of, epoch_commit};
 pub use stored::StoredResult;

@@ -8,9 +8,9 @@ use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_types::internal::inject;
-use ganglion_types::proto::{self, response::Response};
+use ganglion_types::proto::response::Response;
 use ganglion_types::{Canonical as _, Certificate, Cut, Manifest, limits};
+use ganglion_types::{inject, proto};
 use prost::Message as _;
 
 use crate::committee_of;

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_storage::internal::{LOCAL_LOG, export_log};
-use ganglion_storage::{OpenError, SigningHistory};
+use ganglion_storage::{LOCAL_LOG, OpenError, SigningHistory, export_log};
 use ganglion_subnet::commit_reveal::LOCAL_SEALED;
-use ganglion_subnet::internal::LOCAL_MARKS;
-use ganglion_subnet::participant::LOCAL_SCORES;
+use ganglion_subnet::participant::{LOCAL_MARKS, LOCAL_SCORES};
 use ganglion_subnet::supplied::LOCAL_SUPPLIED;
 
 /// The names of all values that move with a key.
@@ -30,7 +28,7 @@ pub fn moved_values(
 
 #[cfg(test)]
 mod tests {
-    use ganglion_storage::internal::{Move, Part};
+    use ganglion_storage::layout::{Move, Part};
 
     use super::*;
 

@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{inspect_pruned, write_local};
-use ganglion_storage::{Reader, Recovered, Store, StoreError};
+use ganglion_storage::certificate_log::inspect_pruned;
+use ganglion_storage::{Reader, Recovered, Store, StoreError, write_local};
 use ganglion_types::Manifest;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use crate::eras::keep_epoch_rows;
 use crate::history::{LOCAL_MARK, is_new};

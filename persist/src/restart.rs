@@ -19,12 +19,11 @@ use ganglion_storage::{
     StoreError,
 };
 use ganglion_subnet::divergence::Decided;
-use ganglion_subnet::internal::{LOCAL_ANSWERS, LOCAL_MARKS};
-use ganglion_subnet::{Behaviour, Commit, Config, Participant, Recovered};
-use ganglion_types::internal::inject;
+use ganglion_subnet::participant::LOCAL_MARKS;
+use ganglion_subnet::{Behaviour, Commit, Config, LOCAL_ANSWERS, Participant, Recovered};
 use ganglion_types::{
     Canonical as _, Certificate, CommitteeMembers, Cut, CutId, DecodeError, Digest, Epoch,
-    EpochBundle, Fork, Manifest, limits, proto,
+    EpochBundle, Fork, Manifest, inject, limits, proto,
 };
 use prost::Message as _;
 

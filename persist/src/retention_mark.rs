@@ -2,8 +2,7 @@
 
 use std::path::Path;
 
-use ganglion_storage::internal::{read_local, write_local};
-use ganglion_storage::{StoreError, inspect};
+use ganglion_storage::{StoreError, inspect, read_local, write_local};
 use ganglion_types::SubnetId;
 
 use crate::history::LOCAL_MARK;

@@ -13,10 +13,11 @@ use ganglion_storage::{
     EpochCommit, GROUP_EPOCHS_MAX, Position, Reader, RoundCut, StateChange, Store, StoreError,
 };
 use ganglion_subnet::Commit;
-use ganglion_subnet::internal::{LOCAL_RESUMED, marks_epoch};
-use ganglion_types::internal::{Rules, inject};
+use ganglion_subnet::close::LOCAL_RESUMED;
+use ganglion_subnet::participant::marks_epoch;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
-    Body, Canonical as _, CutId, Epoch, Fork, Hyperparameters, Item, Round, limits,
+    Body, Canonical as _, CutId, Epoch, Fork, Hyperparameters, Item, Round, inject, limits,
 };
 
 use crate::retention::{self, Compaction};

@@ -4,10 +4,10 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ganglion_persist::internal::{
-    Action, CatchUp, CatchUpHost, CatchUpState, JumpError, NoAnchors, Observation, Trust,
+use ganglion_persist::snapshots::join::{
+    Action, CatchUp, CatchUpHost, CatchUpState, JumpError, NoAnchors, Observation,
+    Surroundings as _, Trust,
 };
-use ganglion_persist::snapshots::join::Surroundings as _;
 use ganglion_storage::Reader;
 use ganglion_subnet::{Input, Report};
 use ganglion_types::Epoch;

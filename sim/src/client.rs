@@ -3,7 +3,7 @@
 
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Input, Ticket};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::op::{PowChallenge, consent_hash};
 use ganglion_types::{
     Body, Canonical as _, Change, Epoch, Hotkey, Item, Operation, ParamValue, Rao, RegistryOp,

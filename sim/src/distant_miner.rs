@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use ganglion_subnet::internal::scoring::RoundResult;
+use ganglion_subnet::scoring::RoundResult;
 use ganglion_subnet::{Input, Job, Response};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Hyperparameters, Manifest, Payload, Phases, Rao, TaskSpec, memo};
 
 use crate::harness::{self, Link, Network, Notice};

@@ -1,10 +1,9 @@
 //! Simulated users of the optional rules: they publish records, submit, come and go, and revise the
 //! rules. A submission has no bytes; its score follows from its commitment.
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_subnet::{Channel, Response};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Body, Canonical as _, Change, Digest, Epoch, Hotkey, Item, Operation, Parameter, Payload, Role,

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ganglion_subnet::{Channel, Input, Job, Response};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
     BatchOutputs, Body, Canonical as _, Epoch, Hyperparameters, Item, Manifest, OutputBatch,
     OutputCommit, Payload, Phases, Rao, TaskSpec, Uid, limits, memo, sign, task,

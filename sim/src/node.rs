@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use ganglion_persist::StoreWriter;
-use ganglion_persist::internal::require_guidance;
 use ganglion_persist::restart::{self, RestartError, Who};
-use ganglion_persist::snapshots::{Checkpoint, join::Fetched};
+use ganglion_persist::snapshots::Checkpoint;
+use ganglion_persist::snapshots::join::{Fetched, require_guidance};
 use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{OpenError, Recovered, Store};

@@ -4,9 +4,8 @@ use std::collections::VecDeque;
 
 use ganglion_storage::StoreError;
 use ganglion_storage::faulty::FaultyDisk;
-use ganglion_subnet::internal::{LagCause, Stall, TimedHost};
-use ganglion_subnet::runner::Stopped;
-use ganglion_subnet::{Input, Now};
+use ganglion_subnet::runner::{Stopped, TimedHost};
+use ganglion_subnet::{Input, LagCause, Now, Stall};
 
 use crate::clock::Clock;
 use crate::host::SimHost;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use crate::random::Random;
 

@@ -1,7 +1,7 @@
 //! Long absences in a subnet without archive nodes. A returning node runs the production code for
 //! snapshot sync, concurrently with its participant.
 
-use ganglion_persist::internal::{Jump, adopt};
+use ganglion_persist::snapshots::join::{Jump, adopt};
 use ganglion_storage::faulty::Crash;
 
 use crate::node::Node;

@@ -1,8 +1,7 @@
 //! Models what the network layer does for lean miners: it tells each participant what its peers
 //! take, and delivers only the topics that a node subscribes to.
 
-use ganglion_subnet::internal::Routes;
-use ganglion_subnet::{Channel, Input};
+use ganglion_subnet::{Channel, Input, Routes};
 use ganglion_types::{AgreementMessage, Canonical as _, limits};
 
 use crate::node::Node;

@@ -12,13 +12,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
-use ganglion_persist::internal::{Pruning, maintain_log};
-use ganglion_persist::{Compaction, Removed};
+use ganglion_persist::{Compaction, Pruning, Removed, maintain_log};
 use ganglion_storage::StoreError;
 use ganglion_storage::faulty::Crash;
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{AskId, Channel, Halt, Input};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Canonical as _, Epoch, Hotkey, Manifest, SubnetId, proto};
 
 use crate::bundles::Transfer;

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_subnet::{Input, Job, Response};
-use ganglion_types::internal::{Rules, TRACKS_MAX, Track, TrackId, Tracks};
-use ganglion_types::{Epoch, Hotkey, Operation, ParamValue, Payload};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{
+    Epoch, Hotkey, Operation, ParamValue, Payload, TRACKS_MAX, Track, TrackId, Tracks,
+};
 
 use crate::checkers::Key;
 use crate::checkers::tracks::RoundStep;

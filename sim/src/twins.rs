@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ganglion_subnet::internal::SigningState;
-use ganglion_types::internal::Rules;
+use ganglion_subnet::close::SigningState;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Hyperparameters, Manifest, Phases, Rao, TaskSpec, memo};
 
 use crate::harness::{self, Link, Network};

@@ -1,6 +1,6 @@
 //! Trivial miners and scorers: a task is a number, and the correct answer is that number.
 
-use ganglion_subnet::internal::scoring::{RoundResult, ScoringRules};
+use ganglion_subnet::scoring::{RoundResult, ScoringRules};
 use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::Payload;
 

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::bail;
 use ganglion::api::types::Status;
-use ganglion::testnet::spec::Role;
 use ganglion::units;
+use ganglion_testnet::spec::Role;
 
 use crate::Options;
 use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use ganglion::api::types::Status;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use crate::Options;
 use crate::cluster::{Cluster, Size, note, pause};

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 use ganglion::api::about::NodeInfo;
 use ganglion::api::types::{EpochDetail, EpochSummary, Status};
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 use serde_json::Value;
 
 use crate::cluster::{Cluster, POLL_INTERVAL, pause};

@@ -7,7 +7,7 @@ use crate::cluster::{Cluster, Size, note};
 use crate::history::History;
 use crate::percentiles::{percentile, spread};
 use crate::report::Report;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 /// Measures `--count` epochs.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use ganglion::api::Client;
 use ganglion::api::types::{Peer, TaskAnswers};
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 use serde_json::json;
 
 use crate::Options;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion::api::types::Status;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use crate::Options;
 use crate::cluster::{Cluster, POLL_INTERVAL, Size, note, pause};

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use ganglion::api::types::{EpochDetail, Status, TaskAnswers};
-use ganglion::testnet::process;
-use ganglion::testnet::spec::{Flags, Role, Spec};
+use ganglion_testnet::process;
+use ganglion_testnet::spec::{Flags, Role, Spec};
 use ganglion_types::Rao;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use serde_json::{Value, json};
 
 use crate::Options;

@@ -5,9 +5,9 @@ use std::ops::RangeBounds;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use ganglion::proof::{HeaderProof, build};
 use ganglion_consensus::proof::row_owner;
 use ganglion_persist::StoredResult;
+use ganglion_services::proof::{HeaderProof, build};
 use ganglion_storage::{Reader, ResultRow};
 use ganglion_types::{Epoch, EpochProof, Manifest};
 

@@ -7,9 +7,9 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, ensure};
 use flate2::read::GzDecoder;
 use ganglion::node::Resumed;
-use ganglion::testnet::layout::Layout;
-use ganglion::testnet::process;
 use ganglion_persist::verify::verify;
+use ganglion_testnet::layout::Layout;
+use ganglion_testnet::process;
 
 use crate::Options;
 use crate::generate::Generate;

@@ -11,7 +11,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use crate::{
     disk::{Disk, parent, remove_if_exists},

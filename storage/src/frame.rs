@@ -9,7 +9,7 @@
 
 use std::{io, path::Path, sync::Arc};
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use crate::{
     codec::{Context, Fields, check, hash, len_u32},

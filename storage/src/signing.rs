@@ -12,7 +12,7 @@
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use crate::{
     agreement_log::AgreementLog,

@@ -24,7 +24,7 @@ use std::{
     sync::Arc,
 };
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS, AgedTable},

@@ -1,7 +1,6 @@
 //! Inputs: the events that drive a participant.
 
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
+use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, TrackId, Uid, proto};
 
 use crate::catch_up::guard::Guidance;
 use crate::context::Routes;

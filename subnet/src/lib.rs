@@ -24,8 +24,6 @@ mod draft;
 pub mod effect;
 mod exchange;
 pub mod input;
-#[doc(hidden)]
-pub mod internal;
 mod lag;
 pub mod participant;
 mod round;
@@ -35,10 +33,14 @@ pub mod schedule;
 pub use catch_up::{divergence, sync};
 pub use close::{evidence, voting};
 pub use exchange::{fetch, intake, pool, reconciliation};
-pub use round::{commit_reveal, event as round_event, scores, supplied, tasks};
+pub use round::{commit_reveal, event as round_event, scores, scoring, supplied, tasks, triage};
 
 pub use behaviour::{Behaviour, Twice};
+pub use catch_up::guard::Guidance;
 pub use catch_up::signatures::{SignatureCache, check_signatures};
+pub use catch_up::vouching::Doubt;
+pub use context::Routes;
+pub use draft::{Draft, sign_certificate};
 pub use effect::{
     Certified, Commit, Disagreement, Effect, Halt, MinerScore, Phase, Report, Spoken, Stranded,
     SyncProgress, Timer, Verdict,
@@ -48,7 +50,13 @@ pub use input::{
     JobId, Response, Ticket,
 };
 pub use intake::Rejection;
+pub use lag::{Cause as LagCause, Lag, Stall, Stalls};
 pub use participant::{Config, Participant};
+pub use round::activity::Freshness;
+pub use round::backoff::Backoff;
+pub use round::expiry::evaluations_expire;
+pub use round::miner::stored::LOCAL_ANSWERS;
+pub use round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot, TrackTask};
 pub use round_event::{Absence, MarkOutcome, RoundEvent, VoidReason};
 pub use schedule::{Now, Schedule};
 pub use voting::Recovered;

@@ -14,14 +14,15 @@ pub(crate) mod timed;
 use std::collections::BTreeMap;
 
 use ganglion_consensus::agreement::Watermark;
-use ganglion_types::internal::inject;
-use ganglion_types::{Epoch, Fork, Hotkey, ItemId, proto};
+use ganglion_types::{Epoch, Fork, Hotkey, ItemId, inject, proto};
 
 use crate::effect::{Commit, Effect, Halt, Report, Timer, Verdict};
 use crate::exchange::intake::Rejection;
 use crate::input::{AnswerToken, AskId, Channel, GossipToken, Input, Job, Ticket};
 use crate::participant::Participant;
 use crate::schedule::Now;
+
+pub use timed::TimedHost;
 
 /// The environment of one participant: its disk, network and worker. Durable calls return once the
 /// data is on disk. All other calls must not block and may drop their data.

@@ -5,7 +5,7 @@ use ed25519_dalek::SigningKey;
 use crate::codec::{self, Canonical, DecodeError};
 use crate::cut::{Cut, signatures_from_proto, signatures_to_proto};
 use crate::ids::{CutId, Epoch, Hotkey, Round, Signature, SubnetId};
-use crate::internal::inject;
+use crate::inject;
 use crate::item::{Item, Kind};
 use crate::{limits, proto, sign};
 

@@ -13,10 +13,9 @@ use std::ops::Range;
 
 use crate::codec::DecodeError;
 use crate::ids::Digest;
-use crate::internal::inject;
-use crate::limits;
 use crate::sign::tagged_hash;
 use crate::task::Payload;
+use crate::{inject, limits};
 
 /// The locations of a bundle's payloads, and the hashes of its parts.
 #[derive(Clone, Debug, PartialEq, Eq)]

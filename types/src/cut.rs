@@ -3,7 +3,7 @@
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{CutId, Digest, Epoch, Hotkey, ItemId, Round, Signature, SubnetId};
-use crate::internal::inject;
+use crate::inject;
 use crate::item::Item;
 use crate::sign::tagged_hash;
 use crate::{limits, proto};

@@ -12,7 +12,7 @@ use prost::Message as _;
 use crate::agreement::{proposal_body, proposal_hash};
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{CutId, Epoch, Hotkey, ItemId, Round, Signature, SubnetId};
-use crate::internal::inject;
+use crate::inject;
 use crate::item::{Body, Item, Kind};
 use crate::sign::{self, tagged_hash};
 use crate::{Proposal, Vote, proto};

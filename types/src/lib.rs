@@ -34,8 +34,6 @@ pub mod extensions;
 pub mod history;
 pub mod ids;
 pub mod injected;
-#[doc(hidden)]
-pub mod internal;
 pub mod item;
 pub mod limits;
 pub mod link;
@@ -71,6 +69,7 @@ pub mod proto {
     include!(concat!(env!("OUT_DIR"), "/ganglion.v1.rs"));
 }
 
+pub use accumulator::Accumulator;
 pub use agreement::{
     AgreementMessage, PolkaCertificate, Proposal, RoundCertificate, Vote, VoteType,
 };
@@ -99,6 +98,7 @@ pub use registry::{
 pub use snapshot::Snapshot;
 pub use task::{BatchOutputs, OutputBatch, OutputCommit, Payload, Receipt, TaskBatch};
 pub use task_params::{ParamValue, TaskParams};
+pub use tracks::{GenesisTracks, TRACKS_MAX, Track, TrackFlags, TrackId, Tracks};
 pub use weights::{WeightCommit, WeightReveal, Weights};
 
 /// The protocol version, which is part of every signing preimage, manifest and topic name.

@@ -2,7 +2,7 @@
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Digest, Epoch, Hotkey, Signature, SubnetId};
-use crate::internal::inject;
+use crate::inject;
 use crate::proto;
 use crate::sign::tagged_hash;
 

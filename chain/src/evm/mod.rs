@@ -43,12 +43,12 @@ use ganglion_types::Epoch;
 pub use key::{Address, EvmKey};
 pub use transport::is_open;
 
-use crate::internal::{Block, Wanted};
+use crate::outbox::Block;
 use crate::rpc::Endpoint;
 use crate::search::{BlockRef, Index};
 use crate::{
     AnchorError, AnchorPayload, Answer, ChainName, ChainPoint, Effort, Found, Medium, Prepared,
-    Publisher, Reason, Searched, Status, Survey, Verified,
+    Publisher, Reason, Searched, Status, Survey, Verified, Wanted,
 };
 use range::LogRange;
 use transport::Transport;

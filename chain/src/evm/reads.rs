@@ -12,7 +12,7 @@ use alloy::transports::TransportError;
 
 use super::sender::Sender;
 use super::{Account, Address, Evm, EvmFinality, contract};
-use crate::internal::Block;
+use crate::outbox::Block;
 use crate::search::{self, BlockRef, Heads};
 use crate::{AnchorError, AnchorPayload, ChainPoint, Publisher, Reason, Verified};
 

@@ -78,7 +78,8 @@ pub use execute::{Cuts, carry_out, judge, payload};
 pub use flight::{Flight, TxStatus};
 pub use open::OutboxError;
 use pending_costs::PendingCosts;
-pub use record::Record;
+pub use record::{Record, parked_reason};
+pub use reset::{Block, Continuity, ResetWatch};
 use turn::TurnClock;
 
 /// The outbox's batching and timing settings. Times are in milliseconds.

@@ -19,6 +19,8 @@ mod terms;
 mod tests;
 mod watch;
 
+#[cfg(feature = "evm")]
+pub use crate::evm::prize::EvmEscrows;
 pub use account::{Account, AccountError};
 pub use book::{Book, Cursor, Owner, Part, Queue, Reading, Win};
 pub use escrows::{Call, Escrows, Head, Holdings, Row, Sponsoring, Standing, Vote};

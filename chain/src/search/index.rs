@@ -16,8 +16,9 @@ use std::time::{Duration, Instant};
 use ganglion_types::{Epoch, SubnetId};
 
 use super::{BlockRef, Heads, Source, file};
-use crate::internal::Wanted;
-use crate::{AnchorError, AnchorPayload, ChainPoint, Found, Medium, Publisher, Reason, limits};
+use crate::{
+    AnchorError, AnchorPayload, ChainPoint, Found, Medium, Publisher, Reason, Wanted, limits,
+};
 
 /// Minimum interval between saves, multiplied by the number of stored anchors. A small index is
 /// saved after every search, and a full one once a minute.

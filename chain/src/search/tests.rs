@@ -187,7 +187,7 @@ async fn logs_are_read_again_once_their_blocks_are_final() {
 #[test]
 fn unwanted_anchors_are_not_indexed() {
     let publishers = vec![entry(1, 1).publisher];
-    let mut index = Index::only(crate::internal::Wanted { publishers, until: Epoch::new(2) });
+    let mut index = Index::only(crate::Wanted { publishers, until: Epoch::new(2) });
     let strangers = Entry { publisher: Publisher::new(&[8; 32]).unwrap(), ..entry(3, 1) };
     index.insert(1..=3, vec![entry(1, 2), entry(2, 3), strangers]);
     assert!(index.anchors(payload(1, 1).subnet()).eq([&entry(1, 2)]));

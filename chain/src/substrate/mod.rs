@@ -69,12 +69,12 @@ use account::{Account, TxParams};
 use client::{BlockClient, Chain, Head, Link};
 use refusal::unreachable;
 
-use crate::internal::{Block, Wanted};
+use crate::outbox::Block;
 use crate::rpc::Endpoint;
 use crate::search::Index;
 use crate::{
     Anchor, AnchorError, AnchorPayload, Answer, ChainName, ChainPoint, CutHead, Effort, Found,
-    Medium, Prepared, Publisher, Reason, Searched, Status, Survey, Verified, limits,
+    Medium, Prepared, Publisher, Reason, Searched, Status, Survey, Verified, Wanted, limits,
 };
 
 /// Default lifetime of a transaction in blocks: 13 minutes at 12 s per block.

@@ -2,10 +2,9 @@
 
 use arc_malachitebft_core_consensus::Input;
 use arc_malachitebft_core_types as bft;
-use ganglion_types::internal::inject;
 use ganglion_types::{
     AgreementMessage, CutId, Epoch, Hotkey, PolkaCertificate, Proposal, Round, RoundCertificate,
-    Vote,
+    Vote, inject,
 };
 
 use super::context::{Ctx, Height, SharedCut};

@@ -4,8 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use arc_malachitebft_core_types as bft;
-use ganglion_types::internal::inject;
-use ganglion_types::{Cut, CutId, DecodeError, Epoch, Hotkey, Signature, SubnetId};
+use ganglion_types::{Cut, CutId, DecodeError, Epoch, Hotkey, Signature, SubnetId, inject};
 
 use super::proposer::proposer_order;
 use crate::certificate::Committee;

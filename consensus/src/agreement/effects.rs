@@ -12,9 +12,8 @@ use arc_malachitebft_core_consensus::{
 };
 use arc_malachitebft_core_types as bft;
 use ed25519_dalek::SigningKey;
-use ganglion_types::internal::inject;
 use ganglion_types::{
-    AgreementMessage, Cut, CutId, Epoch, Hotkey, Round, Signature, SubnetId, sign,
+    AgreementMessage, Cut, CutId, Epoch, Hotkey, Round, Signature, SubnetId, inject, sign,
 };
 
 use super::context::{Ctx, OrderedSignature, SharedCut, UnsignedProposal, UnsignedVote};

@@ -37,3 +37,4 @@ pub use output::{
     Decision, EngineError, Equivocation, Ignored, Output, Received, Step, Timeouts, Timer,
     TimerKind, Watermark,
 };
+pub use wal::logged_signature;

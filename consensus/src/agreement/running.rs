@@ -7,8 +7,9 @@ use arc_malachitebft_core_consensus::{
     RecordKind, State, process,
 };
 use arc_malachitebft_core_types as bft;
-use ganglion_types::internal::inject;
-use ganglion_types::{AgreementMessage, Certificate, Cut, CutId, Epoch, Hotkey, Proposal, Round};
+use ganglion_types::{
+    AgreementMessage, Certificate, Cut, CutId, Epoch, Hotkey, Proposal, Round, inject,
+};
 
 use super::context::{Address, BftValidatorSet, Ctx, Height, SharedCut};
 use super::convert::{self, SignedProposal};

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, Hotkey, Rao, Uid};
+use ganglion_types::{Coldkey, Hotkey, Rao, Uid, inject};
 
 use super::split::split;
 use super::stake::{of_hotkey, sum, take};

@@ -3,8 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Coldkey, Rao, Uid, limits};
+use ganglion_types::{Coldkey, Rao, TrackId, Uid, limits};
 
 use super::contest::{self, Evaluations, ResultExtensions};
 use super::marking::{self, Assessment};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ganglion_types::internal::history::{EpochRow, EraRow, PayRow};
-use ganglion_types::internal::{Accumulator, Declaration, inject};
-use ganglion_types::{Coldkey, CutId, Digest, merkle};
+use ganglion_types::history::{EpochRow, EraRow, PayRow};
+use ganglion_types::parameters::Declaration;
+use ganglion_types::{Accumulator, Coldkey, CutId, Digest, inject, merkle};
 use prost::Message;
 
 use super::epoch::Payout;
@@ -189,7 +189,7 @@ impl State {
 #[cfg(test)]
 #[allow(clippy::arithmetic_side_effects, reason = "an overflow in a test fails the test")]
 mod tests {
-    use ganglion_types::internal::Rules;
+    use ganglion_types::extensions::Rules;
     use ganglion_types::limits;
 
     use super::super::execute;

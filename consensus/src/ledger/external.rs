@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
-    Digest, Epoch, ExternalMember, ExternalPoint, ExternalRegistry, Hotkey, Role, Uid, limits,
+    Digest, Epoch, ExternalMember, ExternalPoint, ExternalRegistry, Hotkey, Role, Uid, inject,
+    limits,
 };
 
 use super::admission::Inadmissible;

@@ -1,8 +1,7 @@
 //! Predicts what an operation would do to leaders and trials, so that its signer can be warned.
 //! Nothing here changes the ledger.
 
-use ganglion_types::internal::{TrackId, Tracks};
-use ganglion_types::{Change, Hotkey, Operation, RegistryOp, TaskParams};
+use ganglion_types::{Change, Hotkey, Operation, RegistryOp, TaskParams, TrackId, Tracks};
 
 use super::admission::admit_operation;
 use super::contest::TrialConditions;

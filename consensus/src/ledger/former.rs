@@ -3,7 +3,7 @@
 //! Each is remembered for as long as it can be slashed, and a uid changes its hotkey only a few times
 //! in that period, which bounds the table. An entry leads to its current successor in one step.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Epoch, Hotkey, Uid};
 
 use super::stake::add;

@@ -6,8 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Coldkey, Epoch, Hotkey, Rao};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, inject};
 
 use super::stake::add;
 use super::state::State;

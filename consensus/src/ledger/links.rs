@@ -6,9 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::extensions::Rules;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
-use ganglion_types::{Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Role, Uid};
+use ganglion_types::{Digest, Epoch, ExternalMember, ExternalRegistry, Hotkey, Role, Uid, inject};
 
 use super::former::Former;
 use super::receipt::Refusal;

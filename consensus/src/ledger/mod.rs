@@ -68,34 +68,48 @@ pub(crate) mod turns;
 pub use admission::{Inadmissible, NONCE_WINDOW, RowRules, VALID_AHEAD_MAX, admissible};
 pub use commits::{Commit, CommitKey};
 pub use committee::{Member, committee_root};
+pub use contest::outage::Outage;
 pub use contest::{
-    Contender, FORMER_LEADERS_MAX, Reign, ResultExtensions, Standings, Streak, Submission,
-    SubmissionStatus, Tally, TrialScores,
+    Contender, EXPIRED_WEIGHTS, Entrant, FORMER_LEADERS_MAX, Judge, PrizeError, Recipient, Reign,
+    ResultExtensions, RoundScores, Settlement, Standings, Streak, Submission, SubmissionStatus,
+    Tally, TrialScores, fetch_epochs, longest_sequential_trial, score_to_exceed, steady_pay,
+    waiting,
 };
 pub use epoch::{Basis, OWNER_CUT, Payout, Share};
+pub use eras::{ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, epoch_row};
 pub use execute::{
     DELEGATORS_MAX, ExecuteError, Executed, Roots, TAKE_RAISE_EPOCHS, execute, next_difficulty,
     raised_burn_price,
 };
 pub use external::External;
+pub use forecast::{RevisionEffects, ended_leads, revision_effects};
 pub use former::Former;
+pub use growth::{ENTRIES_FREE, ENTRIES_MAX};
 pub use hotkey_changes::HotkeyChanges;
 pub use links::Link;
+pub use marking::owed::{Owed, Prefix};
+pub use marking::relative::relative_weights;
 pub use marking::{Assessment, MarkingRecord, MarkingStatus, Measure, PairSums};
 pub use preflight::{Preflight, preflight};
 pub use receipt::{Failure, Outcome, Receipt, Refusal};
 pub use records::Record;
 pub use relaunch::{RelaunchError, SuccessorError};
 pub use result::{EpochResult, ResultHeader, ResultRow};
-pub use revision::{OWNER_DELAY, OWNER_REVISIONS_MAX, REVISION_AHEAD_MAX, REVISIONS_MAX, Revision};
+pub use revision::{
+    OWNER_DELAY, OWNER_REVISIONS_MAX, REVISION_AHEAD_MAX, REVISIONS_MAX, Revision, approves,
+    class_of, closes_registration,
+};
+pub use revocation::{RETURN_DELAY, Upgrade};
 pub use rows::{RowDifference, RowKey, StateError, Table};
-pub use seats::{HEARTBEAT_EPOCHS, Seat};
+pub use seats::{HEARTBEAT_EPOCHS, Seat, unseats};
 pub use select::{propose_items, select};
 pub use serving::{GATEWAYS_MAX, GATEWAYS_RECORD, gateways_in};
 pub use sizes::{CutSize, KindCounts, required};
 pub use split::split;
 pub use stake::{Priority, Supply};
 pub use state::{Account, Chain, Participant, RECENT_CUTS, State, TAKE_MAX};
+pub use tracks::{TrackResult, TrackState, track_weights, violations, weights_in_track};
+pub use turns::Turns;
 
 /// Builds a generated protobuf message that is `#[non_exhaustive]`, which rules out a struct
 /// literal.

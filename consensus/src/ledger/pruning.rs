@@ -5,8 +5,8 @@ mod older_rules;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Epoch, Uid};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Epoch, Uid, inject};
 
 use super::contest::SubmissionStatus;
 use super::state::State;

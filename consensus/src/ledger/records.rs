@@ -1,7 +1,6 @@
 //! Records: small named values that participants publish (`docs/spec/competitions.md`, section 4).
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Epoch, Uid};
+use ganglion_types::{Epoch, Uid, inject};
 
 use super::receipt::Refusal;
 use super::state::State;

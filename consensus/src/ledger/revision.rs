@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{Declaration, Rules, inject};
+use ganglion_types::extensions::Rules;
+use ganglion_types::parameters::Declaration;
 use ganglion_types::{
-    Change, Coldkey, Epoch, Hotkey, Parameter, ParameterClass, Parameters, Rao, TaskParams,
+    Change, Coldkey, Epoch, Hotkey, Parameter, ParameterClass, Parameters, Rao, TaskParams, inject,
 };
 
 use super::stake::sum;

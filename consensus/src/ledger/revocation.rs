@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::{Rules, Tracks, inject};
-use ganglion_types::{Coldkey, Epoch, TaskParams};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Coldkey, Epoch, TaskParams, Tracks, inject};
 
 use super::receipt::Refusal;
 use super::revision::voting_keys;

@@ -4,8 +4,8 @@
 //! therefore rises as the available uids run out. It depends on the state alone: a flooder cannot
 //! reset it by leaving and returning, and must pay again in every immunity period.
 
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Rao, Uid};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Rao, Uid, inject};
 
 use super::state::State;
 

@@ -6,8 +6,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid, inject};
 
 use super::receipt::Refusal;
 use super::stake::sum;

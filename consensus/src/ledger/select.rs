@@ -3,10 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::inject;
 use ganglion_types::{
     Body, Coldkey, Digest, ExternalPoint, Hotkey, Item, ItemId, Kind, Operation, Rao, RegistryOp,
-    limits,
+    inject, limits,
 };
 
 use super::admission::{Registration, admissible};

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::inject;
-use ganglion_types::{Hotkey, Uid};
+use ganglion_types::{Hotkey, Uid, inject};
 
 use super::state::State;
 

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 /// Splits `amount` in proportion to `shares`.
 ///

@@ -11,9 +11,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::extensions::Rules;
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid};
+use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid, inject};
 
 use super::state::{Participant, State};
 

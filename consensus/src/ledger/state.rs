@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ganglion_types::internal::inject;
 use ganglion_types::manifest::{GenesisParticipant, Violation};
 use ganglion_types::{
     Coldkey, Cut, CutId, Digest, Epoch, Hotkey, Hyperparameters, Manifest, Parameters, Rao, Role,
-    SubnetId, TaskParams, Timing, Uid,
+    SubnetId, TaskParams, Timing, Uid, inject,
 };
 
 use super::commits::{Commit, CommitKey};

@@ -1,8 +1,8 @@
 //! Whether enough stake has weights in force for miners to be paid (`docs/spec/ledger.md`,
 //! "Emission").
 
-use ganglion_types::Uid;
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Uid, inject};
 
 use super::stake::sum;
 use super::state::State;

@@ -5,9 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::Coldkey;
-use ganglion_types::internal::inject;
 use ganglion_types::sign::tagged_hash;
+use ganglion_types::{Coldkey, inject};
 use ganglion_types::{CutId, Rao};
 
 use super::state::State;

@@ -1,6 +1,6 @@
 //! Decides which stored entries count (`docs/spec/yuma.md`, "Weights" and "Prior bonds").
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use super::input::EpochInput;
 

@@ -5,8 +5,8 @@ use std::assert_matches;
 use ganglion_consensus::ledger::{
     Assessment, EpochResult, Executed, Inadmissible, MarkingStatus, State, admissible, stages,
 };
-use ganglion_types::internal::{Rules, UNMEASURED};
-use ganglion_types::marking::{NO_SCORE, SHEET_BYTES, TOP_SCORE};
+use ganglion_types::extensions::Rules;
+use ganglion_types::marking::{NO_SCORE, SHEET_BYTES, TOP_SCORE, UNMEASURED};
 use ganglion_types::{
     Canonical as _, Item, Manifest, Marking, Rao, Role, Sheet, Uid, WeightReveal,
 };

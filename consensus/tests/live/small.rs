@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{Owed, Prefix, RoundScores};
-use ganglion_types::internal::Rules;
+use ganglion_consensus::ledger::{Owed, Prefix, RoundScores};
+use ganglion_types::extensions::Rules;
 use ganglion_types::marking::{Lines, NO_SCORE, Sample, TOP_SCORE};
 use ganglion_types::{Canonical as _, Digest, Marking, Sheet, Uid, splitmix};
 

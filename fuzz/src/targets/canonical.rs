@@ -248,8 +248,8 @@ pub(super) fn address(bytes: &[u8]) {
     if let Ok(amount) = text.parse::<ganglion_types::Rao>() {
         assert_eq!(amount.to_string().parse(), Ok(amount));
     }
-    let _ = text.parse::<ganglion::snapshots::Checkpoint>();
-    if let Ok(invitation) = text.parse::<ganglion::invitation::Invitation>() {
+    let _ = text.parse::<ganglion_runtime::snapshots::Checkpoint>();
+    if let Ok(invitation) = text.parse::<ganglion_config::invitation::Invitation>() {
         assert_eq!(invitation.to_string().parse(), Ok(invitation));
     }
     let _ = ganglion::manifest::parse_genesis("", text).is_ok();

@@ -5,13 +5,15 @@ use std::sync::{Arc, LazyLock};
 
 use ganglion_consensus::ledger::{State, execute};
 use ganglion_consensus::proof::Checkpoint;
-use ganglion_persist::internal::{Milestone, Pruning, Rows, maintain_log};
-use ganglion_persist::{StoreWriter, restart, stored_answer};
-use ganglion_services::internal::{BackwardProof, Payee, Sources, decode_pay};
+use ganglion_persist::{
+    Milestone, Pruning, Rows, StoreWriter, maintain_log, restart, stored_answer,
+};
+use ganglion_services::proof::{BackwardProof, Payee};
+use ganglion_services::{Sources, decode_pay};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{Reader, Store};
 use ganglion_subnet::Commit;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Certificate, Cut, Digest, EpochBundle, Rao, Round};
 use prost::Message as _;

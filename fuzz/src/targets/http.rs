@@ -6,13 +6,13 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use ganglion::api::internal::{NoAnswer, NoAnswerCause};
 use ganglion::api::types::{ErrorBody, TaskAnswers};
+use ganglion::api::{NoAnswer, NoAnswerCause};
 use ganglion::http::{
     AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError, WorkerHealth,
 };
-use ganglion::shared_reader::SharedReader;
 use ganglion::view::View;
+use ganglion_services::shared_reader::SharedReader;
 use ganglion_storage::Store;
 use ganglion_subnet::{Channel, intake};
 use ganglion_types::{Fork, ItemId};

@@ -78,7 +78,7 @@ fn scenario(params: Option<TaskParams>) -> Scenario {
         manifest.hyperparameters.unbonding_epochs = 3;
         manifest.hyperparameters.activity_cutoff = 2;
         if params.is_some() {
-            manifest.hyperparameters.extensions.rules = ganglion_types::internal::Rules::V2;
+            manifest.hyperparameters.extensions.rules = ganglion_types::extensions::Rules::V2;
             manifest.owner = Some(coldkey(0));
             manifest.hyperparameters.revision_delay = 2;
         }

@@ -27,7 +27,7 @@ pub(crate) fn honest_sheet() -> Vec<u8> {
 }
 
 pub(super) fn sheet(bytes: &[u8]) {
-    if let Ok(scores) = ganglion_consensus::internal::RoundScores::decode(bytes) {
+    if let Ok(scores) = ganglion_consensus::ledger::RoundScores::decode(bytes) {
         assert!(scores.fits(&scores.weights(2), 2));
     }
     let Ok(sheet) = Sheet::decode(bytes) else { return };

@@ -3,9 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use ganglion::api::ApiError;
-use ganglion_subtensor::internal::{
-    Endpoint, Node, Options, record_round_trips, reencode_extrinsic,
-};
+use ganglion_subtensor::{Endpoint, Node, Options, record_round_trips, reencode_extrinsic};
 use serde_json::{Value, json};
 
 /// Checks that an extrinsic re-encodes to the input, since its signature is verified on the

@@ -5,20 +5,21 @@ use std::path::PathBuf;
 use arbitrary::Unstructured;
 use ganglion::api::own_weights;
 use ganglion::api::{Explanation, Ledger, about, history, types as api};
-use ganglion::audit::Dump;
-use ganglion::history::{HistoryFile, Local};
+use ganglion::fuzzing::{HistoryFile, Local};
 use ganglion::home::Home;
 use ganglion::keys::{KeyPair, Password, Phrase, SecretUri};
 use ganglion::models::digits::{TaskInput, TaskLabel};
-use ganglion::testnet::control::{Line, Order};
-use ganglion::testnet::observe::Observation;
-use ganglion::testnet::setup::State;
-use ganglion::testnet::spec::{Flags, Spec};
-use ganglion::worker::protocol::{Forward, Hello, RpcError, WorkerInfo};
-use ganglion::worker::serve::{Worker, serve};
-use ganglion::{config, fuzzing, manifest, proof, yuma};
+use ganglion::{config, fuzzing, manifest};
+use ganglion_services::audit::Dump;
+use ganglion_services::proof;
 use ganglion_storage::{RoundCut, Watermark};
+use ganglion_testnet::control::{Line, Order};
+use ganglion_testnet::observe::Observation;
+use ganglion_testnet::setup::State;
+use ganglion_testnet::spec::{Flags, Spec};
 use ganglion_types::{Canonical as _, Hotkey, Item, SubnetId, limits};
+use ganglion_worker::protocol::{Forward, Hello, RpcError, WorkerInfo};
+use ganglion_worker::serve::{Worker, serve};
 use serde_json::value::RawValue;
 
 use crate::edit::edited;
@@ -69,7 +70,9 @@ pub(super) fn config_toml(bytes: &[u8]) {
 /// Checks that a project's paths cannot leave its directory.
 pub(super) fn package_toml(bytes: &[u8]) {
     let Some(text) = text(bytes) else { return };
-    let Ok(project) = ganglion::package::Project::parse("ganglion.toml", text) else { return };
+    let Ok(project) = ganglion_config::package::Project::parse("ganglion.toml", text) else {
+        return;
+    };
     for path in project.requirements.iter().chain(&project.runner_paths) {
         let mut parts = std::path::Path::new(path).components();
         assert!(parts.all(|part| matches!(part, std::path::Component::Normal(_))), "{path}");
@@ -135,9 +138,9 @@ pub(super) fn epoch_dump(bytes: &[u8]) {
 
 pub(super) fn yuma_file(bytes: &[u8]) {
     let path = file("vectors.jsonl", bytes);
-    match yuma::check(&[path]) {
-        Ok(report) => assert!(report.cases > 0),
-        Err(error) => assert!(!error.to_string().is_empty()),
+    match fuzzing::yuma_vectors(path) {
+        Ok(cases) => assert!(cases > 0),
+        Err(error) => assert!(!error.is_empty()),
     }
 }
 
@@ -202,9 +205,9 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<history::EpochCut>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::account_history::AccountHistory>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::account_history::Earnings>(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::internal::StatementPage>(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::internal::TracksReport>(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::internal::ProposedTracks>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::StatementPage>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::TracksReport>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::ProposedTracks>(bytes);
 }
 
 /// Checks that a slashing-protection file is either rejected with a message or round-trips.

@@ -4,10 +4,9 @@
 use std::sync::{Arc, LazyLock};
 
 use arbitrary::{Result, Unstructured};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{Payout, State};
-use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
-use ganglion_types::{Epoch, Item, Operation, PayoutRules, Rao};
+use ganglion_consensus::ledger::{Payout, State, TrackState};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Epoch, Item, Operation, PayoutRules, Rao, Track, TrackId, Tracks};
 
 use super::ledger::fixture::{Subnet, coldkey, hotkey, model};
 use super::ledger::{Scenario, close, item};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrialScores};
-use ganglion_types::internal::{Rules, TrackId};
-use ganglion_types::{Digest, Epoch, Uid};
+use ganglion_consensus::ledger::{
+    Reign, State, Submission, SubmissionStatus, TrackState, TrialScores,
+};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Digest, Epoch, TrackId, Uid};
 
 use crate::ranking::{ProgressPoint, ValidatorData};
 use crate::scoreboard::{BestScore, CompetitionTask, EntryScores, MetricValue, ScoreToBeat};

@@ -4,10 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use ganglion_base::text;
-use ganglion_consensus::internal::{TrackResult, TrackState};
-use ganglion_consensus::ledger::{self, EpochResult, Reign, ResultExtensions, State};
+use ganglion_consensus::ledger::{
+    self, EpochResult, Reign, ResultExtensions, State, TrackResult, TrackState,
+};
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Competition, Epoch, PayoutRules, Uid};
 
 use crate::competition::{
@@ -222,7 +223,7 @@ impl RowBuilder<'_> {
             name: self.name(uid),
             lead_ppm,
             epochs,
-            hold: ganglion_consensus::internal::TrackState::of_miner(self.state, uid)
+            hold: ganglion_consensus::ledger::TrackState::of_miner(self.state, uid)
                 .deciding_epochs(),
             starts: None,
             commitment: None,

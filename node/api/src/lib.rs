@@ -18,8 +18,6 @@ pub mod estimate;
 mod explanation;
 pub mod gateways;
 pub mod history;
-#[doc(hidden)]
-pub mod internal;
 pub mod invitation;
 mod lead_risks;
 #[cfg(feature = "consensus")]
@@ -65,10 +63,44 @@ mod tracks;
 pub mod types;
 
 pub use client::{ApiError, Client, reachable};
+pub use downloads::{Download, Downloads, LeaderDownload, PackageDownload};
+#[cfg(feature = "consensus")]
+pub use entry_scores::{EntryId, Medians, Reported, TrackReports, entry_scores};
 pub use explanation::{ExplainedRow, Explanation};
+pub use lead_risks::{LeadAtRisk, RevisionRisks, RiskyRevision};
+#[cfg(feature = "consensus")]
+pub use leaderboard::track_result;
 pub use ledger::Ledger;
 pub use marking::show_fraction;
 pub use miners::{AskMiners, LeaderAnswer};
+pub use no_answer::{NoAnswer, NoAnswerCause};
+pub use outcome_kind::OutcomeKind;
+pub use outcomes::{IntendedRole, OwnOutcomes};
+pub use package_readme::{PackageReadme, ReadmeElement};
+pub use parameter_descriptions::ParameterDescription;
+#[cfg(feature = "consensus")]
+pub use payout_text::describe_challenger;
+pub use payout_text::{describe_pay, show_progress};
+#[cfg(feature = "consensus")]
+pub use privacy::{Privacy, former_winners, leading_submission, private_epochs, reads_all, reigns};
+pub use prizes::{
+    PayLine, PayeesReport, PrizeFit, PrizePay, PrizePayReport, PrizeRow, PrizesReport, RefereeRow,
+};
+pub use proof_cut::ProofCut;
+pub use ranking_text::{
+    METRICS_WITHHELD, MetricColumns, RankingTable, show_marked_score, source_of_figures,
+};
+#[cfg(feature = "consensus")]
+pub use ranks::{TrackPay, present_best, ranking};
 pub use registry::Seen;
+pub use revisions::{HotkeyVoter, LastUpgrade, Revocable};
+pub use score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
+pub use statement::{
+    StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
+};
 pub use task_params::{params_json, worker_params};
 pub use token::{ApiToken, TokenError};
+pub use track_text::track_changes;
+pub use tracks::{
+    MinerTrack, OwnTrack, ProposedTracks, TrackOutcome, TrackRow, TrackRule, TracksReport,
+};

@@ -1,8 +1,7 @@
 //! Describes the payout rule and the standings in plain text, for the API and the command line.
 
 use ganglion_base::units::{show_bytes, show_millionths, show_ms};
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{Competition, Extensions, PayoutRules};
 
 use crate::competition::{ChallengerRow, Contender, Leaderboard, Standings};
@@ -179,7 +178,7 @@ fn describe_challenge(
 #[must_use]
 pub fn describe_challenger(standings: &Standings) -> String {
     let is_hold_the_goal = match standings.leader {
-        Some(_) => standings.hold < ganglion_consensus::internal::longest_sequential_trial(1),
+        Some(_) => standings.hold < ganglion_consensus::ledger::longest_sequential_trial(1),
         // Without a leader, a streak has a lead of 0, and an entry that scores has a large one.
         None => standings.challenger.is_some_and(|challenger| challenger.lead_ppm == 0),
     };

@@ -1,7 +1,6 @@
 //! Decides who may read a submission (`docs/spec/submissions.md`, "Private submissions").
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
+use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrackState};
 use ganglion_types::{Hotkey, Uid};
 
 /// Returns the parameter `competition.private_epochs`; 0 outside a competition.

@@ -2,8 +2,7 @@
 
 use std::cmp::Reverse;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_consensus::ledger::{EpochResult, State, TrackState};
 use ganglion_types::{Hotkey, Uid};
 
 use crate::competition::DisplayName;

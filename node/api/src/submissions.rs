@@ -3,9 +3,7 @@
 //! Fields that end in `_ppm` are millionths. Reports and record values are untrusted text.
 
 #[cfg(feature = "consensus")]
-use ganglion_consensus::internal::TrackState;
-#[cfg(feature = "consensus")]
-use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
+use ganglion_consensus::ledger::{State, Submission, SubmissionStatus, TrackState};
 #[cfg(feature = "consensus")]
 use ganglion_types::Uid;
 use ganglion_types::{Digest, Hotkey, Rao};

@@ -1,8 +1,7 @@
 //! Describes tracks in plain text, for the API and the command line.
 
 use ganglion_base::units::show_millionths;
-use ganglion_types::Rao;
-use ganglion_types::internal::Tracks;
+use ganglion_types::{Rao, Tracks};
 
 use crate::competition::show_percent;
 use crate::tracks::TrackOutcome;

@@ -2,7 +2,7 @@
 
 #[cfg(feature = "consensus")]
 use ganglion_consensus::ledger::ResultExtensions;
-use ganglion_types::internal::Track;
+use ganglion_types::Track;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

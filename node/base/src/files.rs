@@ -9,8 +9,7 @@ use std::os::unix::fs::{
 use std::path::{Path, PathBuf};
 
 use crate::diagnostics::{Code, Diagnose, Fault};
-use crate::footprint::{self, JsonCosts, TooManyValues};
-use crate::internal::quoting_bytes;
+use crate::footprint::{self, JsonCosts, TooManyValues, quoting_bytes};
 use crate::text;
 
 /// The name of standard input in error messages.

@@ -9,8 +9,6 @@ pub mod address;
 pub mod home;
 pub mod intended_role;
 mod intended_track;
-#[doc(hidden)]
-pub mod internal;
 pub mod invitation;
 pub mod keys;
 pub mod manifest;
@@ -22,3 +20,7 @@ pub mod pow;
 pub mod settings;
 mod track_changes;
 pub mod wallet;
+
+pub use intended_track::{intend_track, intended_track};
+pub use pasted::{LineForm, address_warning};
+pub use track_changes::{TrackChanges, TrackError};

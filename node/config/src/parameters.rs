@@ -3,7 +3,7 @@
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::document::Field;
 use ganglion_base::units;
-use ganglion_types::internal::{DECLARATIONS, Declaration, Unit};
+use ganglion_types::parameters::{DECLARATIONS, Declaration, Unit};
 use ganglion_types::{Change, ConsensusMode, Parameter, Rao};
 
 use crate::manifest::extensions;

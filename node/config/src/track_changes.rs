@@ -1,7 +1,7 @@
 //! The flags that add, change and retire tracks.
 
 use ganglion_base::units::parse_millionths;
-use ganglion_types::internal::{Track, Tracks};
+use ganglion_types::{Track, Tracks};
 
 use crate::manifest::params::{self, Assignment, ParamError};
 

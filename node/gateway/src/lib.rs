@@ -13,8 +13,6 @@ pub mod budget;
 mod dispatch;
 mod features;
 mod http;
-#[doc(hidden)]
-pub mod internal;
 pub mod keys;
 pub mod metrics;
 mod node;
@@ -27,11 +25,13 @@ mod tests;
 mod track;
 pub mod wire;
 
+pub use dispatch::tasks::{TaskOutcome, TaskReply, least_of_a_peer, run_task};
 pub use dispatch::{Answer, CallError, Dispatcher, Search, Timeouts};
 pub use http::{
     Client, Gateway, GatewaySettings, KeyPermit, KeyRefusal, MINER_HEADER, blames_miner,
 };
 pub use node::{Link, Miner, Node, Subnet};
 pub use routing::Lease;
+pub use track::Track;
 
-use ganglion_base::internal::lock;
+use ganglion_base::lock;

@@ -56,7 +56,7 @@ fn key(uid: u16) -> SigningKey {
 
 struct Scripted {
     miners: Vec<(Behaviour, u64)>,
-    tracks: Mutex<Vec<Arc<internal::Track>>>,
+    tracks: Mutex<Vec<Arc<Track>>>,
     called: Mutex<Vec<u16>>,
     open: Arc<AtomicUsize>,
 }
@@ -82,7 +82,7 @@ impl Node for Scripted {
         })
     }
 
-    fn tracks(&self) -> Vec<Arc<internal::Track>> {
+    fn tracks(&self) -> Vec<Arc<Track>> {
         lock(&self.tracks).clone()
     }
 

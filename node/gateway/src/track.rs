@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ganglion_types::internal::TrackId;
+use ganglion_types::TrackId;
 use serde_json::Value;
 
 use crate::Subnet;

@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::{HeaderMap, StatusCode};
-use ganglion_base::internal::lock;
+use ganglion_base::lock;
 use ganglion_config::settings::Explorer;
-use ganglion_services::internal::is_public_address;
+use ganglion_p2p::is_public;
 use ganglion_types::submission::part;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until, timeout};
@@ -166,7 +166,7 @@ pub(crate) fn visitor_address(peer: IpAddr, headers: &HeaderMap) -> IpAddr {
         let clients = headers.get_all("x-forwarded-for").iter().next_back()?.to_str().ok()?;
         clients.rsplit(',').next()?.trim().parse().ok()
     };
-    let address: IpAddr = if is_public_address(peer) { peer } else { forwarded().unwrap_or(peer) };
+    let address: IpAddr = if is_public(peer) { peer } else { forwarded().unwrap_or(peer) };
     match address.to_canonical() {
         // One subscriber has a whole /64 network.
         IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() & (u128::MAX << 64)).into(),

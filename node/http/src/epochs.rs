@@ -5,8 +5,7 @@ use std::ops::RangeInclusive;
 
 use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
 use ganglion_persist::StoredResult;
-use ganglion_storage::Reader;
-use ganglion_storage::internal::EpochSet;
+use ganglion_storage::{EpochSet, Reader};
 use ganglion_types::{
     Body, Canonical, Certificate, Coldkey, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
 };

@@ -14,7 +14,7 @@ use ganglion_services::condition::{Condition, missing_text};
 use ganglion_services::quorum::stake_to_halt;
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::Stranded;
-use ganglion_subnet::internal::SigningState;
+use ganglion_subnet::close::SigningState;
 use ganglion_types::Coldkey;
 
 use super::access::Access;

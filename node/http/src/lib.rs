@@ -19,8 +19,6 @@ mod epochs;
 mod error;
 mod guard;
 mod health;
-#[doc(hidden)]
-pub mod internal;
 mod listen;
 mod long_json;
 mod package_store;
@@ -47,26 +45,28 @@ use axum::response::IntoResponse;
 use axum::routing::get;
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
-use ganglion_api::internal::Reported;
+use ganglion_api::Reported;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
 use ganglion_config::settings::Explorer;
-use ganglion_services::internal::prizes::prize_metrics;
-use ganglion_services::internal::{Fetcher, Sources, leaderboard_metrics};
+use ganglion_services::metrics::{leaderboard_metrics, prize_metrics};
 pub use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
 pub use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_services::view::{Snapshot, View};
+use ganglion_services::{Fetcher, Sources};
 use ganglion_storage::Reader;
 pub use health::stranded_text;
 pub use listen::bind;
 use metrics_exporter_prometheus::PrometheusHandle;
 pub use package_store::PackageStore;
+pub use report_source::ReportSource;
 pub use server::{Server, router};
 pub use submission_store::{SubmissionStore, UploadError};
+pub use v1::earnings::slice::{SlicePart, divide_slice, winners_after};
+pub use v1::earnings::{Selection as StatementSelection, read_stopped};
 
 use self::download_limits::DownloadLimits;
 use self::rendering::SharedRenderer;
-use self::report_source::ReportSource;
 
 /// Maximum size of a request body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
@@ -316,8 +316,8 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
     let scrape = || {
         let view = &app.context.view;
         let ready = health::is_ready(&app);
-        let connectivity = ganglion_services::internal::connectivity(view, &*app.context.network);
-        ganglion_services::internal::record_connectivity(&connectivity);
+        let connectivity = ganglion_services::connectivity(view, &*app.context.network);
+        ganglion_services::record_connectivity(&connectivity);
         let network = app.context.network.metrics();
         let reported = app.reports.as_ref().and_then(|reports| reports.for_scrape());
         let quality = reported.map(|reported| leaderboard_metrics(&view.state(), &reported));

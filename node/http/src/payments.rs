@@ -4,7 +4,7 @@
 //! parts are estimated from these, and are exact for a uid that earned in one role only.
 
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
-use ganglion_services::internal::explains_pay;
+use ganglion_services::proof::explains_pay;
 
 /// An epoch's validator reward totals, before and after the applied cross-marking factors.
 #[derive(Clone, Copy, Debug)]

@@ -2,9 +2,9 @@
 //! private inputs, and a validator's scores before it has revealed its weights.
 
 use axum::http::HeaderMap;
-use ganglion_api::internal::{Privacy, private_epochs};
 use ganglion_api::rounds::{RoundProblem, Rounds};
 use ganglion_api::submissions::SubmissionReports;
+use ganglion_api::{Privacy, private_epochs};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::Submission;
 use ganglion_services::rounds::revealed_epochs;

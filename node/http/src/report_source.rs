@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use ganglion_api::internal::Reported;
+use ganglion_api::Reported;
 use ganglion_api::rounds::RoundScore;
 
 /// Provides what validators report. Any visitor can trigger these calls, so implementations must

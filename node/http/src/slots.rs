@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use std::task::Context;
 
 use futures::task::AtomicWaker;
-use ganglion_base::internal::lock;
+use ganglion_base::lock;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Pool {

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 
-use ganglion_api::internal::OutcomeKind;
+use ganglion_api::OutcomeKind;
 use ganglion_consensus::ledger::{NONCE_WINDOW, State, admissible};
 use ganglion_services::view::Snapshot;
 use ganglion_types::{

@@ -9,8 +9,6 @@
 
 pub mod canonical;
 mod compact;
-#[doc(hidden)]
-pub mod internal;
 mod output;
 mod reply;
 pub mod request;
@@ -19,8 +17,10 @@ pub mod sse;
 mod tool_calls;
 mod usage;
 
+pub use compact::compact_json;
 pub use output::{Choice, Delta, Finish, Logprob, Output, OutputError, ToolCall, Usage, Vector};
 pub use request::{Invalid, Request};
+pub use server::describe::SET_MODEL_ADVICE;
 pub use server::{Description, Server, ServerError, ServerErrorKind, Streamed, check_url};
 pub use usage::UsageDetails;
 

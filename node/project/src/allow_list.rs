@@ -7,9 +7,8 @@ use std::{env, fs, io};
 
 use ganglion_base::credentials::{self, Content};
 use ganglion_base::files;
-use ganglion_config::internal::PackageSettings;
-use ganglion_config::settings::Config;
-use ganglion_worker::internal::{Confinement, Enforcement, enforcement, sdk_dir};
+use ganglion_config::settings::{Config, PackageSettings};
+use ganglion_worker::{Confinement, Enforcement, enforcement, sdk_dir};
 
 use crate::indexes::InstallerSettings;
 use crate::interpreter::Interpreter;

@@ -6,9 +6,9 @@ use ganglion_api::worker_params;
 use ganglion_packs::{self as models, Pack};
 use ganglion_sandbox::{Limits, Subnet};
 use ganglion_types::{Competition, Hyperparameters, TaskSpec};
-use ganglion_worker::internal::EPISODES;
+use ganglion_worker as worker;
 use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
-use ganglion_worker::{self as worker, PayloadLimits, WorkerHandle, WorkerSpec};
+use ganglion_worker::{EPISODES, PayloadLimits, WorkerHandle, WorkerSpec};
 
 /// Default of `worker_startup_timeout`: enough to download and load a large model.
 pub const STARTUP_TIMEOUT: Duration = Duration::from_secs(15 * 60);

@@ -7,10 +7,10 @@ use std::{fs, io};
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::files::shell_word;
-use ganglion_base::internal::is_declared_harmless;
+use ganglion_base::is_declared_harmless;
 use ganglion_config::package::Project;
 use ganglion_types::Hyperparameters;
-use ganglion_worker::internal::TestData;
+use ganglion_worker::TestData;
 
 use crate::allow_list::canonical;
 use crate::data_links::{is_hidden, with_links};
@@ -274,7 +274,7 @@ impl Host {
 mod tests {
     use std::assert_matches;
 
-    use ganglion_config::internal::HostArgs;
+    use ganglion_config::settings::HostArgs;
     use tempfile::TempDir;
 
     use super::*;

@@ -9,7 +9,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use ganglion_worker::internal::TestData;
+use ganglion_worker::TestData;
 
 use crate::data::{DataError, files_of, unreadable};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
-use ganglion_base::internal::list_files;
+use ganglion_base::list_files;
 use ganglion_config::package::Project;
 
 use crate::disk::blocking;

@@ -3,10 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-use ganglion_config::internal::HostArgs;
-use ganglion_config::settings::{Config, ConfigError, Worker};
+use ganglion_config::settings::{Config, ConfigError, HostArgs, Worker};
 use ganglion_sandbox::Settings;
-use ganglion_worker::internal::TestData;
+use ganglion_worker::TestData;
 
 use crate::allow_list::AllowList;
 use crate::data::DataError;

@@ -6,10 +6,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use ganglion_base::files::{create_private_dir, read_text};
-use ganglion_base::internal::is_json;
-use ganglion_base::text;
-use ganglion_config::internal::SAMPLE_FILE;
-use ganglion_config::package::{FILE_NAME, PackageError, Project};
+use ganglion_base::{is_json, text};
+use ganglion_config::package::{FILE_NAME, PackageError, Project, SAMPLE_FILE};
 use ganglion_sandbox::archive;
 
 use crate::allow_list::{canonical, create_home};

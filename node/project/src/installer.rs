@@ -7,12 +7,12 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use ganglion_base::files::{self, Access};
-use ganglion_base::internal::lock;
+use ganglion_base::lock;
 use ganglion_base::text;
-use ganglion_config::internal::named_indexes;
-use ganglion_config::package::Project;
-use ganglion_worker::internal::{Confinement, kernel_limit, sync_installation};
-use ganglion_worker::{Group, child_command, printable};
+use ganglion_config::package::{Project, named_indexes};
+use ganglion_worker::{
+    Confinement, Group, child_command, kernel_limit, printable, sync_installation,
+};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::process::Command;
 use tokio::time::{Instant, interval_at};

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
 
-use ganglion_config::internal::PythonVersion;
+use ganglion_config::package::PythonVersion;
 use ganglion_worker::child_command;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;

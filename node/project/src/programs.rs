@@ -9,8 +9,7 @@ use ganglion_config::paths::absolute_text;
 use ganglion_config::paths::command::make_absolute;
 use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::Role;
-use ganglion_worker::internal::{Confinement, Enforcement, TestData};
-use ganglion_worker::{Program, search_path};
+use ganglion_worker::{Confinement, Enforcement, Program, TestData, search_path};
 use tempfile::{Builder, TempDir};
 
 use crate::allow_list::{AllowList, create_home, with_home};

@@ -2,8 +2,8 @@
 //! alike.
 
 use ganglion_subnet::Response;
-use ganglion_subnet::internal::scoring::{Reply, Tally};
-use ganglion_worker::internal::Assessed;
+use ganglion_subnet::scoring::{Reply, Tally};
+use ganglion_worker::Assessed;
 
 /// The start of the reason that every released SDK gives after it has caught an exception. The
 /// worker protocol has no field for that, so this is the one place that reads the text.

@@ -25,10 +25,9 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, create_private_dir};
-use ganglion_config::internal::local_paths;
-use ganglion_config::package::{Project, saved_archive};
+use ganglion_config::package::{Project, local_paths, saved_archive};
 use ganglion_types::Digest;
-use ganglion_worker::internal::provide_sdk;
+use ganglion_worker::provide_sdk;
 use tempfile::TempDir;
 
 use crate::disk::{hash_file, remove_dir};

@@ -17,8 +17,7 @@ use std::time::Instant;
 
 use ganglion_p2p as p2p;
 use ganglion_services::view::View;
-use ganglion_subnet::internal::TimedHost as _;
-use ganglion_subnet::runner::{Runner, Stopped};
+use ganglion_subnet::runner::{Runner, Stopped, TimedHost as _};
 use ganglion_subnet::{Channel, Input, Now, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
@@ -263,7 +262,7 @@ fn run_loop(
 
 fn update_routes(runner: &mut Runner<NodeHost>) {
     let participant = runner.participant();
-    let needs = p2p::internal::Needs {
+    let needs = p2p::Needs {
         is_lean: participant.is_lean(),
         lacks_votes: participant.lacks_votes(),
         is_searching: participant.awaits_guidance(),

@@ -14,17 +14,14 @@ use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_p2p as p2p;
 use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
 use ganglion_services::condition::Monitor;
-use ganglion_services::internal::StoreWrite;
 use ganglion_services::metrics::{DriverMetrics, Tally};
-use ganglion_services::rounds;
 use ganglion_services::view::View;
-use ganglion_storage::internal::take_sync_time;
-use ganglion_storage::{Store, StoreError};
-use ganglion_subnet::internal::{Stall, TimedHost};
-use ganglion_subnet::runner::Host;
+use ganglion_services::{StoreWrite, rounds};
+use ganglion_storage::{Store, StoreError, take_sync_time};
+use ganglion_subnet::runner::{Host, TimedHost};
 use ganglion_subnet::{
-    AnswerToken, AskId, Channel, Commit, GossipToken, Input, Job, Now, Rejection, Report, Ticket,
-    Verdict,
+    AnswerToken, AskId, Channel, Commit, GossipToken, Input, Job, Now, Rejection, Report, Stall,
+    Ticket, Verdict,
 };
 use ganglion_types::{Epoch, Fork, Hotkey, Item, ItemId, proto};
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -87,7 +84,7 @@ pub struct NodeHost {
     /// Whether an inclusion list has arrived that the monitor has not seen yet.
     has_new_list: bool,
     /// What the participant was last told of its peers.
-    neighbours: Option<Arc<p2p::internal::Neighbours>>,
+    neighbours: Option<Arc<p2p::Neighbours>>,
 }
 
 /// The components from which a `NodeHost` is built.

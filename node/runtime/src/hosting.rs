@@ -7,19 +7,16 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
-use ganglion_api::LeaderAnswer;
-use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::TaskAnswer;
-use ganglion_base::internal::is_json;
+use ganglion_api::{LeaderAnswer, NoAnswer, NoAnswerCause};
+use ganglion_base::is_json;
 use ganglion_base::units::now_ms;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_sandbox::{Instance, Limits, Sandbox};
 use ganglion_services::view::View;
-use ganglion_subnet::internal::TrackTask;
-use ganglion_types::internal::TrackId;
+use ganglion_subnet::TrackTask;
 use ganglion_types::task::request_digest;
-use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, Uid, hex, sign};
+use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, TrackId, Uid, hex, sign};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 

@@ -12,8 +12,6 @@ pub mod driver;
 mod fair_queue;
 pub mod host;
 mod hosting;
-#[doc(hidden)]
-pub mod internal;
 pub mod jobs;
 pub mod manifests;
 mod network_faults;
@@ -34,3 +32,10 @@ mod task_server;
 mod test_site;
 mod upkeep;
 pub mod workers;
+
+pub use network_faults::{FAULTS_APPLIED_FILE, FAULTS_FILE, FaultOrder, TESTNET_MARKER};
+pub use reports::card::reported_cards;
+pub use reports::details::reported_metrics;
+pub use returning::dropping::is_drop_requested;
+pub use returning::obstacle::Obstacle;
+pub use upkeep::kept_epochs::least_history;

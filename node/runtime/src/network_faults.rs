@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use ganglion_base::files::{self, FileError};
 use ganglion_p2p as p2p;
-use ganglion_p2p::internal::{FaultControl, NetworkFaults, Reachable};
+use ganglion_p2p::{FaultControl, NetworkFaults, Reachable};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
@@ -79,7 +79,7 @@ pub(crate) async fn start(
 ) -> Result<(p2p::Handle, mpsc::Receiver<p2p::Event>), NodeError> {
     let (_, faults) = read_order(dir)
         .map_err(|error| NodeError::Setting { setting: FAULTS_FILE, reason: error.to_string() })?;
-    let (network, events, control) = p2p::internal::start_with_faults(config, faults).await?;
+    let (network, events, control) = p2p::start_with_faults(config, faults).await?;
 
     tokio::spawn(follow(dir.to_owned(), control));
     Ok((network, events))

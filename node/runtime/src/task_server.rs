@@ -11,9 +11,8 @@ use ganglion_services::tasks::{INPUT_BYTES, refused};
 use ganglion_services::view::View;
 use ganglion_types::proto::response::Response;
 use ganglion_types::{Hotkey, SubnetId, proto};
-use ganglion_worker::WorkerError;
-use ganglion_worker::internal::INPUT_LABEL;
 use ganglion_worker::protocol::{Caller as WorkerCaller, DECLINED, INVALID_PARAMS};
+use ganglion_worker::{INPUT_LABEL, WorkerError};
 
 use crate::blobs::Blobs;
 use crate::bridge::refusal;

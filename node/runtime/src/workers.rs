@@ -8,22 +8,18 @@ use std::time::Duration;
 
 use ganglion_api::worker_params;
 use ganglion_config::settings::{Serving, Worker};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{ServerOptions, UnknownBuiltin};
-pub(crate) use ganglion_project::internal::pack_of;
-pub use ganglion_project::internal::subnet_of;
-pub use ganglion_project::internal::{STARTUP_TIMEOUT, worker_spec};
+pub(crate) use ganglion_project::pack_of;
+pub use ganglion_project::{STARTUP_TIMEOUT, subnet_of, worker_spec};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
-use ganglion_services::internal::track_setups;
-use ganglion_types::internal::{TrackId, Tracks};
-use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams};
+use ganglion_services::rounds::track_setups;
+use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams, TrackId, Tracks};
 use ganglion_worker as worker;
-use ganglion_worker::internal::TrackSetup;
-use ganglion_worker::{WorkerHandle, WorkerSpec, WorkerState};
+use ganglion_worker::{TrackSetup, WorkerHandle, WorkerSpec, WorkerState};
 
 use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;

@@ -14,14 +14,13 @@ mod bubblewrap;
 mod episodes;
 mod error;
 mod instance;
-#[doc(hidden)]
-pub mod internal;
 mod pipes;
 mod process;
 mod sandbox;
 mod spec;
 
+pub use episodes::{Episodes, Played, Tasks};
 pub use error::{Error, Failure, MachineFault, Reason};
 pub use instance::{Answer, Instance};
-pub use sandbox::{Batch, Evaluation, Sandbox};
-pub use spec::{Limits, Settings, Subnet, Usage};
+pub use sandbox::{Batch, Evaluation, Resident, Sandbox, check_bubblewrap, tcp_warning};
+pub use spec::{DIGEST_MARK, Limits, Settings, Subnet, Usage};

@@ -5,13 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use ganglion_worker::Group;
-use ganglion_worker::internal::sdk_dir;
+use ganglion_worker::{Group, sdk_dir};
 use tokio::process::{Child, Command};
 
+use crate::DIGEST_MARK;
 use crate::bubblewrap::Watcher;
 use crate::error::MachineFault;
-use crate::internal::DIGEST_MARK;
 use crate::pipes::Pipes;
 use crate::spec::{Limits, Settings};
 
@@ -186,6 +185,6 @@ impl Drop for Process {
 pub(crate) fn wait_until(limit: Duration, mut condition: impl FnMut() -> bool) {
     let began = Instant::now();
     while !condition() && began.elapsed() < limit {
-        ganglion_base::internal::pause(Duration::from_millis(2));
+        ganglion_base::pause(Duration::from_millis(2));
     }
 }

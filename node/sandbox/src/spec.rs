@@ -21,7 +21,7 @@ pub struct Settings {
     pub scorer: Vec<String>,
     /// The confinement of the subnet's package, if any. The runner sees only files that the package
     /// may read.
-    pub confinement: Option<ganglion_worker::internal::Confinement>,
+    pub confinement: Option<ganglion_worker::Confinement>,
 }
 
 /// Resource limits for a runner and all its child processes together.

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{Assessment, MarkingStatus, Measure, ResultRow, State};
-use ganglion_subnet::internal::Draft;
-use ganglion_subnet::{Certified, Commit};
+use ganglion_subnet::{Certified, Commit, Draft};
 use ganglion_types::sign::hotkey_of;
 use ganglion_types::{
     Coldkey, Digest, GenesisParticipant, Hotkey, Hyperparameters, Item, Manifest, Phases, Rao,
@@ -54,7 +53,8 @@ pub(crate) fn staked(units: &[u64]) -> State {
 /// Adds the tracks `a` with miner 3, `b` with miner 4, and the retired `c` with miner 5.
 #[cfg(test)]
 pub(crate) fn add_tracks(manifest: &mut Manifest) {
-    use ganglion_types::internal::{Rules, Track, TrackId};
+    use ganglion_types::extensions::Rules;
+    use ganglion_types::{Track, TrackId};
 
     manifest.hyperparameters.extensions.rules = Rules::V4;
     let genesis = &mut manifest.extensions.tracks;

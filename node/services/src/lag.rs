@@ -5,8 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use ganglion_base::units::show_seconds;
-use ganglion_subnet::Schedule;
-use ganglion_subnet::internal::{Lag, LagCause, Stall, Stalls};
+use ganglion_subnet::{Lag, LagCause, Schedule, Stall, Stalls};
 
 use crate::notices::Level;
 use crate::view::{STALLED_AFTER, View};

@@ -14,8 +14,6 @@ mod connectivity;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
 mod history;
-#[doc(hidden)]
-pub mod internal;
 mod lag;
 mod memory;
 pub mod metrics;
@@ -23,7 +21,7 @@ pub mod network;
 pub mod notices;
 mod outcomes;
 mod own_track;
-mod prizes;
+pub mod prizes;
 pub mod proof;
 pub mod quorum;
 pub mod registry_watcher;
@@ -35,3 +33,11 @@ pub mod submit;
 pub mod tasks;
 pub mod telemetry;
 pub mod view;
+
+pub use connectivity::{connectivity, reached_text, record_connectivity, unreachable_text};
+pub use history::{Fetcher, RowsError, Sources, decode_pay, history_peers};
+pub use lag::{LAGGING, LagMeter, ScorerCall, StoreWrite, stall_reason};
+pub use memory::{Memory, largest_child_bytes};
+pub use outcomes::file::{load_outcomes, store_outcomes};
+pub use outcomes::own_outcomes;
+pub use own_track::{merit, own_track};

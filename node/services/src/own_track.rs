@@ -1,9 +1,8 @@
 //! A miner's place on its track, and why it earns nothing there.
 
-use ganglion_api::internal::OwnTrack;
+use ganglion_api::OwnTrack;
 use ganglion_base::units::show_millionths;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_consensus::ledger::{EpochResult, State, TrackState};
 use ganglion_types::Uid;
 
 use crate::view::{Snapshot, View};

@@ -1,6 +1,6 @@
 //! Publishes in the view whether this node signs, and why.
 
-use ganglion_subnet::internal::SigningState;
+use ganglion_subnet::close::SigningState;
 
 use crate::notices::Level;
 use crate::view::View;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::types::{TaskAnswer, TaskFailure};
-use ganglion_base::internal::{expect_payload, is_json};
+use ganglion_base::{expect_payload, is_json};
 use ganglion_p2p as p2p;
 use ganglion_types::task::request_digest;
 use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, SubnetId, hex, proto};
@@ -23,9 +23,9 @@ const SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Node-level error codes in peer responses. Codes below 16 belong to the network layer.
 pub mod refused {
     /// A local failure, for which the peer is not blamed. This code is never sent.
-    pub const OWN: u32 = ganglion_types::internal::refused::LOCAL_FAILURE;
+    pub const OWN: u32 = ganglion_types::refused::LOCAL_FAILURE;
     /// The node is at capacity.
-    pub const BUSY: u32 = ganglion_types::internal::refused::BUSY;
+    pub const BUSY: u32 = ganglion_types::refused::BUSY;
     /// The request was accepted and failed.
     pub const FAILED: u32 = 18;
     /// The node does not have what was requested.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_persist::snapshots::join::Joining;
-use ganglion_subnet::internal::SigningState;
+use ganglion_subnet::close::SigningState;
 use ganglion_subnet::{Stranded, SyncProgress};
 use ganglion_types::{CutId, Epoch, Fork, Hotkey, ItemId, Uid};
 use ganglion_worker::WorkerHandle;

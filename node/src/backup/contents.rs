@@ -6,11 +6,11 @@ use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
 
-use ganglion_storage::internal::{Backup, Part, is_parent_dir};
+use ganglion_base::files::FileError;
+use ganglion_storage::layout::{Backup, Part, is_parent_dir};
 use rustix::fs::{Mode, OFlags, openat};
 
 use crate::config::{FILE_NAME, MANIFEST_NAME};
-use crate::files::FileError;
 
 /// What a parent's directory needs besides its history, in order to be read but never run.
 const OF_PARENT: [&str; 3] = [MANIFEST_NAME, FILE_NAME, "relaunched-as"];

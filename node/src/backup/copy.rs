@@ -16,14 +16,14 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use ganglion_base::internal::pause;
-use ganglion_storage::internal::{CheckedFile, check_open_file};
+use ganglion_base::diagnostics::Code;
+use ganglion_base::pause;
+use ganglion_storage::{CheckedFile, check_open_file};
 
 use super::contents::{self, Group, Listing, Source, Stamp, is_log};
 use super::format::Writer;
 use super::io_error;
 use super::{damage, worker};
-use crate::diagnostics::Code;
 use crate::progress::Progress;
 use ganglion_base::exit::Failure;
 

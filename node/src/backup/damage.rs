@@ -6,7 +6,9 @@ use std::io::{self, BufReader, Read as _, Seek as _};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use ganglion_storage::internal::{self, Check, EpochSet, Expected, check_history, check_open_file};
+use ganglion_base::files::FileError;
+use ganglion_storage::layout::Check;
+use ganglion_storage::{EpochSet, Expected, check_history, check_open_file};
 use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 
 use super::contents::{self, Group, Source};
@@ -14,7 +16,6 @@ use super::copy::Copied;
 use super::format::{self, Header, Part, Trailer};
 use super::io_error;
 use crate::config::MANIFEST_NAME;
-use crate::files::FileError;
 use crate::progress::Progress;
 
 /// How many findings of one kind are listed.
@@ -61,7 +62,7 @@ pub(crate) fn outside_store(dir: &Path, source: &Source) -> io::Result<Option<St
         let remedy = "replace that directory from an earlier backup, or from another node";
         return Ok(checked.damage.map(|damage| format!("{damage}; {remedy}")));
     }
-    if internal::Part::of(name).is_none_or(|part| part.check != Check::Content) {
+    if ganglion_storage::layout::Part::of(name).is_none_or(|part| part.check != Check::Content) {
         return Ok(None);
     }
 

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::footprint::{self, JsonCosts};
 use ganglion_base::text;
 use ganglion_types::SubnetId;
@@ -16,7 +17,6 @@ use serde::{Deserialize, Serialize};
 
 use super::contents;
 use crate::config::MANIFEST_NAME;
-use crate::diagnostics::Code;
 use ganglion_base::exit::Failure;
 
 pub(crate) const SCHEMA: &str = "ganglion/backup/1";

@@ -4,9 +4,10 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use ganglion_base::files::FileError;
+
 use super::contents::{self, Group};
 use super::format::Trailer;
-use crate::files::FileError;
 
 /// The part of the trailer that they may fill, and what each costs besides its names when it is read.
 const BYTES_MAX: usize = 16 << 20;

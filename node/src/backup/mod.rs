@@ -10,7 +10,7 @@ mod worker;
 use std::io;
 use std::path::Path;
 
-use crate::files::FileError;
+use ganglion_base::files::FileError;
 
 pub(crate) fn io_error(verb: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
     move |source| FileError::Io { verb, path: path.into(), source }

@@ -10,12 +10,12 @@ use std::io::{self, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
+use ganglion_base::files::FileError;
+use ganglion_base::pause;
 use tempfile::SpooledTempFile;
 
 use super::contents::{self, Group, Listing};
 use super::io_error;
-use crate::files::FileError;
 
 /// A larger copy goes to an unnamed file in the temporary directory.
 pub(crate) const MEMORY_BYTES: usize = 16 << 20;

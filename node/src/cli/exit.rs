@@ -2,7 +2,7 @@
 
 pub use ganglion_base::exit::{Exit, Failure};
 
-use crate::diagnostics::Code;
+use ganglion_base::diagnostics::Code;
 
 /// Builds the error for a failure of the OS random number generator.
 pub(super) fn no_randomness(error: getrandom::Error) -> Failure {

@@ -38,9 +38,9 @@ use std::path::PathBuf;
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use exit::{Exit, Failure};
-use ganglion_base::internal::hint_for_exhaustion;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::hint_for_exhaustion;
 
-use crate::diagnostics::Code;
 use crate::home::Home;
 
 /// A node for decentralized AI subnets: no coordinator, certified rewards.
@@ -243,7 +243,7 @@ enum Command {
 /// Runs the command in the process arguments, prints any error, and returns the exit code.
 #[must_use]
 pub fn main() -> Exit {
-    if let Err(cause) = ganglion_worker::internal::launch_if_asked() {
+    if let Err(cause) = ganglion_worker::launch_if_asked() {
         // Print a single line, because the node reports only the last line of a worker's output.
         output::note(&cause);
         return Exit::Environment;
@@ -254,7 +254,7 @@ pub fn main() -> Exit {
     };
     let json = cli.global.json;
     install_exhaustion_hook(json);
-    ganglion_worker::internal::provide_sdk(cli.global.home().path());
+    ganglion_worker::provide_sdk(cli.global.home().path());
     // Without the handlers, signals still end the process.
     let _ = signals::install();
     let outcome = run(cli);
@@ -322,7 +322,7 @@ fn install_exhaustion_hook(json: bool) {
 
 fn report_failure(failure: &Failure, json: bool) -> Exit {
     let text = if json { failure.json() } else { failure.render() };
-    if ganglion_services::internal::logs_to_journal() {
+    if ganglion_services::telemetry::logs_to_journal() {
         text.lines().for_each(|line| output::note(&format!("<3>{line}")));
     } else {
         output::note(text.trim_end());

@@ -10,14 +10,13 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use comfy_table::Cell;
-use ganglion_base::internal::OutputFile;
-use ganglion_base::text;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{Access, FileError};
+use ganglion_base::{OutputFile, text};
 use ganglion_types::Rao;
 use serde_json::Value;
 
 use super::exit::Failure;
-use crate::diagnostics::Code;
-use crate::files::{Access, FileError};
 
 /// Whether standard output carries a file, so that the command's report goes to standard error.
 static STDOUT_HAS_FILE: AtomicBool = AtomicBool::new(false);

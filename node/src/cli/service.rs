@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
-use ganglion_base::internal::pause;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::pause;
 use ganglion_storage::{DirectoryLock, Holder};
 use serde_json::json;
 
@@ -14,7 +15,6 @@ use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, operate, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME};
-use crate::diagnostics::Code;
 use crate::keys::{KeyFile, Password};
 use crate::service::unit::{self, Unit};
 use crate::service::{Service, account, checked_name, default_name, of_node, systemd};
@@ -148,7 +148,7 @@ pub(crate) fn follow_key(config: &Config) -> Result<Option<Service>, Failure> {
         password = config.password.existing(&config.hotkey)?;
         key.open(&config.hotkey, &password)?;
     }
-    let old = crate::files::read_system(service.unit_file()).unwrap_or_default();
+    let old = ganglion_base::files::read_system(service.unit_file()).unwrap_or_default();
     let new = unit::with_key(&old, &service, config, key.is_encrypted())?;
     if key.is_encrypted() || new != old {
         service.write(&new, None, password.bytes())?;

@@ -1,8 +1,9 @@
 //! Refuses environment variables that were meant for the program, and would be ignored silently.
 
+use ganglion_base::diagnostics::Code;
+
 use super::exit::Failure;
 use crate::config::SETTINGS;
-use crate::diagnostics::Code;
 
 const PREFIX: &str = "GANGLION_";
 /// The variables that are no settings, without the prefix.

@@ -4,9 +4,10 @@ use std::fs::{self, Metadata};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::shell_word;
+
 use super::Report;
-use crate::diagnostics::Code;
-use crate::files::shell_word;
 
 /// Directories whose contents belong to workers or to submissions.
 const FOREIGN: [&str; 5] = ["home", "worker", "installed", "sdk", "unpacked"];

@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use ganglion_services::internal::stored_parked_reason;
+use ganglion_base::diagnostics::Code;
+use ganglion_services::anchors::{AnchorStatus, chains, stored_parked_reason};
 use tokio::time::timeout;
 
 use super::machine::RESPONSE_TIMEOUT;
 use super::{Report, Target};
-use crate::anchors::{AnchorStatus, chains};
 use crate::api::Client;
 use crate::config::AnchorBackend;
-use crate::diagnostics::Code;
 
 /// Timeout for querying the anchor chain, which takes several requests.
 const CHAIN_TIMEOUT: Duration = RESPONSE_TIMEOUT.saturating_mul(6);

@@ -4,14 +4,14 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use ganglion_runtime::internal::Obstacle;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files;
+use ganglion_runtime::Obstacle;
 use ganglion_storage::{Contents, DirectoryLock, Holder, OpenError, SigningStatus, inspect};
 use ganglion_types::{Hotkey, Manifest};
 
 use super::{LoadedKey, Report, Target};
 use crate::config::Config;
-use crate::diagnostics::Code;
-use crate::files;
 use crate::keys::{KeyFile, KeyKind, PasswordSource};
 use crate::manifest::{self, Committee};
 use crate::node::NodeError;
@@ -36,7 +36,7 @@ pub(super) fn manifest(config: &Config, report: &mut Report) -> Option<Manifest>
                 "manifest",
                 format!(
                     "subnet {name} ({short}), {} at genesis",
-                    ganglion_base::internal::counted(count, "uid")
+                    ganglion_base::text::counted(count, "uid")
                 ),
             );
             Some(manifest)

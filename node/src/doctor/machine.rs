@@ -3,12 +3,12 @@
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_p2p::limits::{PARTNER_PEERS_MAX, SPARE_CONNECTIONS};
-use ganglion_services::internal::Memory;
+use ganglion_services::Memory;
 use ganglion_types::Manifest;
 
 use super::{Report, Target};
-use crate::diagnostics::Code;
 use crate::units::{show_bytes, show_ms};
 
 /// Free bytes below which a node with a built-in worker is likely to be OOM-killed.

@@ -18,19 +18,18 @@ mod service;
 mod worker;
 
 use ed25519_dalek::SigningKey;
+use ganglion_base::diagnostics::{Code, Diagnose};
 use ganglion_base::text;
 use ganglion_types::{Hotkey, Manifest};
 use serde::Serialize;
 
-use crate::config::{self, Config, ConfigArgs};
-use crate::diagnostics::{Code, Diagnose};
-use crate::home::Home;
+use crate::config::{self, Config};
 use crate::keys::KeyPair;
 
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Level {
+pub(crate) enum Level {
     /// The check passed.
     Good,
     /// Information that needs no action.
@@ -43,7 +42,7 @@ pub enum Level {
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Finding {
+pub(crate) struct Finding {
     /// A stable identifier. For warnings and errors, it is a code from `docs/ERRORS.md`.
     pub code: &'static str,
     /// The severity.
@@ -56,7 +55,7 @@ pub struct Finding {
 
 /// The results of all checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Report {
+pub(crate) struct Report {
     /// The findings, in the order in which the checks ran.
     pub findings: Vec<Finding>,
 }
@@ -116,7 +115,7 @@ impl Report {
 
     /// Counts the findings of one severity.
     #[must_use]
-    pub fn count(&self, level: Level) -> usize {
+    pub(crate) fn count(&self, level: Level) -> usize {
         self.findings.iter().filter(|finding| finding.level == level).count()
     }
 }
@@ -142,24 +141,11 @@ struct Target {
     online: bool,
 }
 
-/// Diagnoses a node, using the settings that `ganglion run` would have with the same flags.
+/// Diagnoses a node with the settings that `ganglion run` would have.
 ///
 /// This takes seconds: it starts the worker once and, if `online` is set, contacts the bootnodes
 /// and the anchor chain.
-pub async fn examine(
-    args: &ConfigArgs,
-    home: &Home,
-    env: &dyn Fn(&str) -> Option<String>,
-    online: bool,
-) -> Report {
-    Box::pin(examine_config(config::resolve(args, home, env), online)).await
-}
-
-/// Diagnoses a node whose settings are already resolved; see [`examine`].
-pub(crate) async fn examine_config(
-    config: Result<Config, config::ConfigError>,
-    online: bool,
-) -> Report {
+pub(crate) async fn examine(config: Result<Config, config::ConfigError>, online: bool) -> Report {
     let mut report = Report::default();
     let config = match config {
         Ok(config) => config,
@@ -227,6 +213,6 @@ impl Target {
     /// Returns the flag that names this node in a command.
     fn flag(&self) -> String {
         let dir = self.config.data_dir.display().to_string();
-        format!("--data-dir {}", crate::files::shell_word(&dir))
+        format!("--data-dir {}", ganglion_base::files::shell_word(&dir))
     }
 }

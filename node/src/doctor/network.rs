@@ -5,15 +5,15 @@ use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream, ToSocketAddrs as _};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use ganglion_base::diagnostics::Code;
 use ganglion_p2p as p2p;
-use ganglion_p2p::internal::{is_public, local_address_for};
+use ganglion_p2p::{is_public, local_address_for};
 use ganglion_services::condition::describe_mismatch;
 use multiaddr::{Multiaddr, Protocol};
 
 use super::machine::RESPONSE_TIMEOUT;
 use super::{Report, Target};
 use crate::config::{Address, Config};
-use crate::diagnostics::Code;
 use crate::keys::peer_id;
 
 /// A host and a TCP port of a multiaddr.
@@ -128,7 +128,7 @@ pub(super) fn ports(target: &Target, report: &mut Report) {
             .filter_map(|endpoint| Some((SocketAddr::new(endpoint.ip()?, endpoint.port), "listen")))
     };
     let is_skipped = |at: &SocketAddr| {
-        at.is_ipv6() && at.ip().is_unspecified() && listen.len() > 1 && !p2p::internal::has_ipv6()
+        at.is_ipv6() && at.ip().is_unspecified() && listen.len() > 1 && !p2p::has_ipv6()
     };
     // Test one address family at a time, because these IPv6 sockets, unlike the node's, also claim
     // the IPv4 port.

@@ -1,15 +1,15 @@
 //! Checks whether the node runs the subnet's package, and how its code is confined.
 
 use ganglion_api::package::{PackageStatus, SubnetPackages};
-use ganglion_project::internal::{AllowList, Host, read_test_data};
+use ganglion_base::diagnostics::Code;
+use ganglion_project::{AllowList, Host, read_test_data};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
-use ganglion_worker::internal::Enforcement;
+use ganglion_worker::Enforcement;
 
 use super::{Report, Target};
 use crate::api::{Client, reachable};
 use crate::config::{Config, Worker};
-use crate::diagnostics::Code;
 
 pub(crate) const PACKAGE_REMEDY: &str = "Set package_worker to validator or miner to run the subnet's \
     package, and consent with `ganglion package allow`. `ganglion join LINE --validate` or `--mine` does both.";

@@ -2,13 +2,13 @@
 
 use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::types::Status;
+use ganglion_base::diagnostics::Code;
 use ganglion_p2p::Nat;
-use ganglion_services::internal::{reached_text, unreachable_text};
+use ganglion_services::{reached_text, unreachable_text};
 
 use super::{Report, Target};
 use crate::api::types::Ready;
 use crate::api::{ApiError, Client, reachable};
-use crate::diagnostics::Code;
 use crate::http;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");

@@ -1,17 +1,16 @@
 //! Tests the sandbox in which a competition's submissions run.
 
+use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::intended_role;
-use ganglion_runtime::internal::decide_loading;
+use ganglion_runtime::jobs::decide_loading;
 use ganglion_runtime::sandbox::{limits_of, sandbox_of};
-use ganglion_sandbox::internal::check_bubblewrap;
-use ganglion_sandbox::{Limits, MachineFault};
+use ganglion_runtime::workers::subnet_of;
+use ganglion_sandbox::{Limits, MachineFault, check_bubblewrap};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Competition, Manifest, Role};
 
 use super::{Report, Target, worker};
 use crate::config::Config;
-use crate::diagnostics::Diagnose as _;
-use crate::workers::subnet_of;
 
 fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
     let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
@@ -58,7 +57,7 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
     if let Err(fault) = test(config, manifest, &limits_of(competition)).await {
         return report.failed(fault.code(), &fault);
     }
-    if let Some(warning) = ganglion_sandbox::internal::tcp_warning() {
+    if let Some(warning) = ganglion_sandbox::tcp_warning() {
         report.note("sandbox", warning);
     }
 

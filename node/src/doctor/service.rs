@@ -4,8 +4,9 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
+use ganglion_base::diagnostics::Code;
+
 use super::{Report, Target};
-use crate::diagnostics::Code;
 use crate::service::{Service, of_node};
 
 pub(super) fn check(target: &Target, report: &mut Report) {

@@ -3,19 +3,18 @@
 use std::path::Path;
 use std::time::Duration;
 
-use ganglion_config::internal::intended_track;
-use ganglion_project::internal::Host;
-use ganglion_services::internal::track_setups;
-use ganglion_worker::{Launch, Program};
+use ganglion_base::diagnostics::Code;
+use ganglion_config::intended_track;
+use ganglion_project::Host;
+use ganglion_runtime::workers::{server_options, worker_spec};
+use ganglion_services::rounds::track_setups;
+use ganglion_worker::{Launch, Program, Role, WorkerHandle, WorkerState};
 use tokio::time::timeout;
 
 use super::package::{PACKAGE_REMEDY, lacks_package_worker};
 use super::{Report, Target};
 use crate::config::Worker;
-use crate::diagnostics::Code;
 use crate::models;
-use crate::worker::{Role, WorkerHandle, WorkerState};
-use crate::workers::{server_options, worker_spec};
 
 /// Longest wait for a worker to load; a node waits longer.
 const WORKER_TIMEOUT: Duration = Duration::from_secs(30);
@@ -100,7 +99,7 @@ async fn program(target: &Target, command: &[String], report: &mut Report) {
             return report.error_with_hint(
                 Code::WORKER_NOT_EXECUTABLE,
                 format!("worker program {word} is not executable"),
-                format!("Run: chmod +x {}", crate::files::shell_word(word)),
+                format!("Run: chmod +x {}", ganglion_base::files::shell_word(word)),
             );
         }
     }
@@ -204,7 +203,7 @@ fn find(word: &str) -> Lookup {
         return check_executable(Path::new(word));
     }
     let path =
-        crate::worker::search_path().or_else(|| std::env::var_os("PATH")).unwrap_or_default();
+        ganglion_worker::search_path().or_else(|| std::env::var_os("PATH")).unwrap_or_default();
     let mut found = Lookup::Missing;
     for dir in std::env::split_paths(&path) {
         match check_executable(&dir.join(word)) {

@@ -3,7 +3,7 @@
 use std::sync::mpsc::sync_channel;
 use std::time::Duration;
 
-use ganglion_chain::internal::{environment_proxy, proxy_address};
+use ganglion_chain::{environment_proxy, proxy_address};
 use ureq::http::{HeaderMap, Response, Uri};
 use ureq::tls::{RootCerts, TlsConfig};
 use ureq::{Body, Error, Proxy, ProxyProtocol};

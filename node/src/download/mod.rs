@@ -9,16 +9,16 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
 use digest_io::IoWrapper;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_base::internal::pause;
-use ganglion_project::internal::Progress;
+use ganglion_base::files::FileError;
+use ganglion_base::pause;
+use ganglion_project::Progress;
 use sha2::{Digest as _, Sha256};
 use ureq::Body;
 use ureq::http::Response;
 
 use self::http::IDLE_TIMEOUT;
-use crate::diagnostics::Code;
-use crate::files::FileError;
 use crate::units::{now_ms, show_bytes, show_ms};
 
 /// Maximum consecutive attempts without progress.

@@ -3,19 +3,19 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_persist::internal::{
+use ganglion_persist::restart::{self, RestartError};
+use ganglion_persist::{
     ensure_rebuildable, last_break, mark_copied, renew_mark, restore_snapshot_cuts,
 };
-use ganglion_persist::restart::{self, RestartError};
 use ganglion_storage::certificate_log::SEGMENT_EPOCHS;
 use ganglion_storage::disk::RealDisk;
-use ganglion_storage::internal::{Salvage, write_local};
-use ganglion_storage::{Keep, OpenError, Part, Repair, Store};
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_storage::{Keep, OpenError, Part, Repair, Salvage, Store, write_local};
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_types::Manifest;
 
-use crate::diagnostics::Code;
 use crate::node::NodeError;
 use crate::progress::Progress;
 

@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use ganglion_persist::internal::can_rebuild;
-use ganglion_persist::restart;
 use ganglion_persist::verify::{damaged_results, lagging, snapshot};
-use ganglion_storage::internal::{check_file, checked_files};
-use ganglion_storage::{OpenError, Part, Reader, Recovered, Repair, StoreError, look};
+use ganglion_persist::{can_rebuild, restart};
+use ganglion_storage::{
+    OpenError, Part, Reader, Recovered, Repair, StoreError, check_file, checked_files, look,
+};
 use ganglion_types::Manifest;
 
 use super::Diagnosis;

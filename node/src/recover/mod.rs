@@ -7,15 +7,15 @@ mod history;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_runtime::internal::Obstacle;
+use ganglion_runtime::Obstacle;
 use ganglion_storage::{Contents, Holder, OpenError, Repair, SigningStatus, inspect};
 use ganglion_types::{Hotkey, Manifest};
 
 use self::apply::{Step, apply_steps};
 pub(crate) use self::history::damaged_files;
 use crate::config::Config;
-use crate::diagnostics::Code;
 use crate::node::NodeError;
 use crate::progress::Progress;
 use crate::stopped::hotkey;

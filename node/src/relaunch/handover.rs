@@ -7,26 +7,29 @@
 //! relocate   the store into parent-ID.moving/        renamed to parent-ID/ once complete
 //! begin      a new store, relaunched.json            successor.toml becomes subnet.toml
 //! ```
-//! `ganglion_storage::internal::Part` says which files stay with the node.
+//! `ganglion_storage::layout::Part` says which files stay with the node.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
-use ganglion_base::internal::lock_settings;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access, FileError};
+use ganglion_base::lock_settings;
 use ganglion_consensus::ledger::{State, SuccessorError};
-use ganglion_persist::internal::{is_unproven, waits_for_peer};
-use ganglion_storage::internal::{Part, read_local, write_local};
-use ganglion_storage::{OpenError, SigningHistory, Store, StoreError, relocate_store};
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_persist::{is_unproven, waits_for_peer};
+use ganglion_storage::layout::Part;
+use ganglion_storage::{
+    OpenError, SigningHistory, Store, StoreError, read_local, relocate_store, write_local,
+};
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_types::{Epoch, Manifest, SubnetId};
 use serde::{Deserialize, Serialize};
 
 use super::parent::Parent;
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Relaunched};
-use crate::diagnostics::Code;
-use crate::files::{self, Access, FileError};
 use crate::node::NodeError;
 use crate::progress::Progress;
 use crate::stopped;
@@ -104,7 +107,7 @@ pub(crate) async fn requested(dir: &Path) {
     // In a task, so that each check does not wake the main thread too.
     let checks = tokio::spawn(async move {
         while !is_requested(&dir) {
-            ganglion_p2p::internal::idle_pause().await;
+            ganglion_p2p::idle_pause().await;
         }
     });
     if checks.await.is_err() {
@@ -123,7 +126,7 @@ pub(crate) fn rejection(dir: &Path) -> Option<String> {
 
 /// Returns the directory that archives a parent subnet's data.
 pub(crate) fn parent_dir(dir: &Path, parent: &SubnetId) -> PathBuf {
-    ganglion_storage::internal::parent_dir(dir, parent.as_bytes())
+    ganglion_storage::layout::parent_dir(dir, parent.as_bytes())
 }
 
 /// Fails if `dir` is a parent subnet's archived directory, which must not be run.

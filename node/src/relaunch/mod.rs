@@ -5,11 +5,11 @@ pub(crate) mod parent;
 
 use std::path::Path;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_consensus::ledger::{State, SuccessorError};
 use ganglion_types::Manifest;
 
-use crate::diagnostics::Code;
 use crate::manifest;
 
 /// Maximum number of differences listed in an error.

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::{RowKey, State, Table};
 use ganglion_persist::restart;
 use ganglion_storage::{DirectoryLock, Holder};
@@ -14,7 +15,6 @@ use crate::api::condition::MissingValidator;
 use crate::api::types::{StageRows, Status};
 use crate::api::{Client, Ledger, reachable};
 use crate::config::Config;
-use crate::diagnostics::Code;
 use crate::node::NodeError;
 use crate::progress::Progress;
 use crate::stopped;

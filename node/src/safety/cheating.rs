@@ -124,8 +124,7 @@ fn copied_weights(manifest: &Manifest, members: &Members) -> String {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_types::internal::Track;
-    use ganglion_types::{Competition, Marking};
+    use ganglion_types::{Competition, Marking, Track};
 
     use super::*;
     use crate::safety::tests::founded;

@@ -6,7 +6,7 @@ pub(crate) mod periods;
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Coldkey, Manifest, Rao};
 

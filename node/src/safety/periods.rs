@@ -1,6 +1,7 @@
 //! The periods in which operators can react, and how long they must be in a public subnet.
 
-use ganglion_types::internal::{Declaration, Rules};
+use ganglion_types::extensions::Rules;
+use ganglion_types::parameters::Declaration;
 use ganglion_types::{Hyperparameters, Manifest, Parameters};
 
 use super::marking::UNBONDING_PER_WARM_UP;

@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use ganglion_base::exit::Failure;
-
-use crate::files::FileError;
+use ganglion_base::files::FileError;
 
 /// A user of this machine.
 #[derive(Debug)]

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::exit::Failure;
+use ganglion_base::files::{self, Access};
 
 use crate::config::{Config, Source, Worker};
-use crate::files::{self, Access};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::cli::service::directory";

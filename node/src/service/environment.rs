@@ -1,12 +1,12 @@
 //! Chooses the variables of the user's shell that a service keeps.
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::redact_command;
-use ganglion_config::internal::is_variable_name;
-use ganglion_project::internal::configures_workers;
+use ganglion_config::settings::is_variable_name;
+use ganglion_project::configures_workers;
 
 use crate::config::{Config, SETTINGS};
-use crate::diagnostics::Code;
 use crate::last_run::{self, Variables};
 
 /// The environment of a service.

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fmt, fs};
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::files;
 
 use super::{account, unit};
-use crate::diagnostics::Code;
-use crate::files;
 
 const UNITS: &str = "/etc/systemd/system";
 const SECRETS: &str = "/etc/credstore";

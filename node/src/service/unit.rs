@@ -4,6 +4,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::is_unsafe;
 use ganglion_config::paths::absolute_text;
@@ -14,7 +15,6 @@ use super::directory::has_local_command;
 use super::environment::Environment;
 use super::systemd::Service;
 use crate::config::Config;
-use crate::diagnostics::Code;
 use crate::keys::PasswordSource;
 
 const LIFE_CYCLE: &str = "\

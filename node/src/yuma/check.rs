@@ -9,7 +9,7 @@ use super::format::Expected;
 
 /// The results of checking vector files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Report {
+pub(crate) struct Report {
     /// Cases read.
     pub cases: u64,
     /// Epochs run.
@@ -42,7 +42,7 @@ impl fmt::Display for Report {
 
 /// A mismatch between a step's result and its expected value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub(crate) struct Difference {
     /// The line of the case.
     pub place: Location,
     /// The id of the case.

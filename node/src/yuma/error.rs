@@ -3,14 +3,13 @@
 use std::fmt;
 use std::io;
 
+use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_consensus::yuma::YumaError;
 use thiserror::Error;
 
-use crate::diagnostics::{Code, Diagnose, Fault};
-
 /// A line of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Location {
+pub(crate) struct Location {
     /// Name of the file as given.
     pub file: String,
     /// Line, counted from one.
@@ -25,7 +24,7 @@ impl fmt::Display for Location {
 
 /// An error in running or checking a vector file.
 #[derive(Debug, Error)]
-pub enum VectorError {
+pub(crate) enum VectorError {
     /// The file cannot be opened.
     #[error("cannot open {file}: {source}")]
     Open {
@@ -110,7 +109,7 @@ fn case_of(case: Option<&String>, path: &str) -> String {
 
 /// A rule of the vector format that a step breaks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-pub enum Rule {
+pub(crate) enum Rule {
     /// A step sets both a whole matrix and individual rows of it.
     #[error("`set` has both `{0}` and `{0}_rows`")]
     Both(&'static str),
@@ -135,7 +134,7 @@ pub enum Rule {
 impl VectorError {
     /// Returns whether the error is a broken pipe, as in `... | head`, which callers should ignore.
     #[must_use]
-    pub fn is_closed_pipe(&self) -> bool {
+    pub(crate) fn is_closed_pipe(&self) -> bool {
         matches!(self, Self::Write(source) if source.kind() == io::ErrorKind::BrokenPipe)
     }
 }

@@ -17,8 +17,8 @@ use ganglion_base::text;
 use ganglion_consensus::yuma::{self, EpochOutput};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-pub use check::{Difference, Report};
-pub use error::{Location, Rule, VectorError};
+pub(crate) use check::{Difference, Report};
+pub(crate) use error::{Location, Rule, VectorError};
 
 use format::{Case, Expected, State, StepOutput, StepState};
 use lines::Lines;
@@ -31,7 +31,7 @@ const LINE_BYTES_MAX: u64 = 96 << 20;
 /// # Errors
 /// Fails at the first case that cannot be read or run, or the first file without cases. Earlier
 /// results have been written by then.
-pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
+pub(crate) fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
     for file in files {
         for_each_case(file, |place, case: Case<IgnoredAny>| {
             let mut line = format!(r#"{{"id":{},"steps":["#, serde_json::json!(case.id));
@@ -58,7 +58,7 @@ pub fn run(files: &[PathBuf], out: &mut impl Write) -> Result<(), VectorError> {
 ///
 /// # Errors
 /// Fails at the first case that cannot be read or run, or that has a step without expected values.
-pub fn check(files: &[PathBuf]) -> Result<Report, VectorError> {
+pub(crate) fn check(files: &[PathBuf]) -> Result<Report, VectorError> {
     let mut report = Report::default();
     for file in files {
         for_each_case(file, |place, case: Case<Expected>| {

@@ -305,7 +305,7 @@ fn retry(
     loop {
         match request() {
             Err(error) if error.is_transient() && Instant::now() < deadline => {
-                ganglion_base::internal::pause(RETRY_DELAY);
+                ganglion_base::pause(RETRY_DELAY);
             }
             other => return other,
         }

@@ -29,15 +29,11 @@ mod subscriptions;
 mod tests;
 mod wire;
 
-/// Items that only Ganglion's own crates use. They are unsupported and may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::endpoint::{Aliases, Endpoint, Options};
-    pub use crate::error::RpcError;
-    pub use crate::node::Node;
-    pub use crate::records::record_round_trips;
-    pub use crate::server::serve;
-    pub use crate::wire::extrinsic::reencode_extrinsic;
-}
+use ganglion_base::lock;
 
-use ganglion_base::internal::lock;
+pub use endpoint::{Aliases, Endpoint, Options};
+pub use error::RpcError;
+pub use node::Node;
+pub use records::record_round_trips;
+pub use server::serve;
+pub use wire::extrinsic::reencode_extrinsic;

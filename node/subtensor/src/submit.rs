@@ -34,7 +34,7 @@ impl Endpoint {
                 _ => format!("refused {}: {error}", extrinsic.call.name()),
             });
             // Throttle the client, because SDK 9.9 retries refused weights without a pause.
-            ganglion_base::internal::pause(RETRY_DELAY);
+            ganglion_base::pause(RETRY_DELAY);
         })
     }
 
@@ -137,7 +137,7 @@ impl Endpoint {
                 Ordering::Greater => {
                     // Release the lock, so that the extrinsic with the missing nonce can run.
                     drop(guard);
-                    ganglion_base::internal::pause(RETRY_DELAY);
+                    ganglion_base::pause(RETRY_DELAY);
                     waited += RETRY_DELAY;
                     continue;
                 }

@@ -396,7 +396,7 @@ impl Fleet {
         let change = self.changes.lock().await;
         let name = self.free_name(name)?;
         let record = self.add_node(&name, model)?;
-        ganglion_config::internal::intend_track(&self.layout.node(&name), track)
+        ganglion_config::intend_track(&self.layout.node(&name), track)
             .map_err(|error| failed(error.to_string(), None))?;
         if let Some(node) = self.seen().node_mut(&name) {
             node.accuracy = accuracy;

@@ -83,7 +83,7 @@ pub(crate) struct History {
     pub(crate) anchors: Option<Vec<ganglion_chain::Found>>,
     /// The pay of each epoch that had tracks, and the latest tracks. Every run keeps these.
     pub(crate) track_pay: BTreeMap<u64, crate::tracks::Pay>,
-    pub(crate) tracks: Vec<ganglion_api::internal::TrackRow>,
+    pub(crate) tracks: Vec<ganglion_api::TrackRow>,
     /// The leaderboards when the run ended.
     pub(crate) rankings: Vec<crate::rankings::TrackRanking>,
     /// The late miners that are not on their track yet.

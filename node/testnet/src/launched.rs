@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::process::append_to;

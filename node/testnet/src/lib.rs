@@ -28,8 +28,6 @@ mod export;
 pub mod fleet;
 mod folded;
 mod history;
-#[doc(hidden)]
-pub mod internal;
 mod launched;
 pub mod layout;
 mod live;
@@ -63,3 +61,10 @@ pub mod trial;
 pub mod up;
 pub mod usage;
 pub mod verdict;
+
+pub use export::{Export, Exported, Target};
+pub use launched::{Launched, log_to, set_home};
+pub use project::{line_up, runner_of, set_host, stand_in_of};
+pub use queries::{MissingSubmission, start_services};
+pub use timeline::{Entry, Moment};
+pub use tracks::tracks_table;

@@ -10,7 +10,7 @@ use std::sync::MutexGuard;
 use std::time::Duration;
 
 use ganglion_base::files::{self, FileError};
-use ganglion_runtime::internal::{FAULTS_APPLIED_FILE, FAULTS_FILE, FaultOrder};
+use ganglion_runtime::{FAULTS_APPLIED_FILE, FAULTS_FILE, FaultOrder};
 
 use crate::fleet::Fleet;
 use crate::observe::Life;

@@ -1,7 +1,7 @@
 //! Counts of one in the testnet's output.
 
 use ganglion_api::types::OperationOutcome;
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 
 use crate::report::Report;
 use crate::table;

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use ganglion_api::rounds::{RoundReport, Rounds};
-use ganglion_base::internal::counted;
-use ganglion_runtime::internal::LAGGING;
+use ganglion_base::text::counted;
+use ganglion_services::LAGGING;
 use serde::{Deserialize, Serialize};
 
 use super::behaviour::Behaviour;

@@ -5,16 +5,14 @@ use std::path::{Path, PathBuf};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::home::Home;
-use ganglion_config::internal::HostArgs;
 use ganglion_config::package::Project;
 use ganglion_config::paths::absolute_text;
 use ganglion_config::paths::command::make_absolute;
-use ganglion_config::settings::split_words;
-use ganglion_project::internal::{
+use ganglion_config::settings::{HostArgs, split_words};
+use ganglion_project::{
     Entry, Host, Installed, Lineup, NODE_LINKS, Packed, Player, Progress, Workspace, command_line,
 };
-use ganglion_worker::internal::{Enforcement, TestData};
-use ganglion_worker::{Program, Role as WorkerRole};
+use ganglion_worker::{Enforcement, Program, Role as WorkerRole, TestData};
 
 use crate::behaviour::Behaviour;
 use crate::events::Event;

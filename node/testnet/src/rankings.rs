@@ -2,10 +2,9 @@
 
 use std::cmp::Reverse;
 
-use ganglion_api::Client;
 use ganglion_api::competition::Leaderboard;
-use ganglion_api::internal::RankingTable;
 use ganglion_api::ranking::Ranking;
+use ganglion_api::{Client, RankingTable};
 use serde::Serialize;
 
 use crate::observe::{Life, Observation};

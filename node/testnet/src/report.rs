@@ -8,7 +8,7 @@ mod markup;
 mod text;
 mod work;
 
-use ganglion_api::internal::RankingTable;
+use ganglion_api::RankingTable;
 use ganglion_api::types::{Amount, EpochDetail, Offence};
 use serde::{Deserialize, Serialize};
 
@@ -24,6 +24,8 @@ use super::spec::Role;
 use super::timeline::Entry;
 use super::usage::RoleUsage;
 use super::{load, table};
+
+pub use file::{Format, ReportFile};
 
 /// The last cell in the row of an assertion or event that failed.
 pub(crate) const FAILED: &str = "FAILED";
@@ -77,7 +79,7 @@ pub struct Report {
     pub(crate) lag: Option<String>,
     /// The tracks at the end of the run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    tracks: Vec<ganglion_api::internal::TrackRow>,
+    tracks: Vec<ganglion_api::TrackRow>,
     #[serde(skip)]
     pub(crate) track_rows: Vec<Vec<String>>,
     /// The leaderboards at the end of the run.

@@ -104,7 +104,7 @@ pub(crate) fn explorer_url<'a>(nodes: impl Iterator<Item = &'a NodeRecord>) -> O
 }
 
 /// Marker file in a testnet node's directory. Dishonest behaviours are allowed only if it exists.
-pub const MARKER: &str = ganglion_runtime::internal::TESTNET_MARKER;
+pub const MARKER: &str = ganglion_runtime::TESTNET_MARKER;
 
 /// Schema identifier of the state file.
 pub const STATE_SCHEMA: &str = "ganglion/testnet-state/1";
@@ -287,7 +287,7 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         manifest::render(&base).parse().expect("a rendered manifest is TOML");
     // A stored manifest without this key has rules 1, but a new subnet gets the newest.
     document["rules"] =
-        toml_edit::value(i64::from(ganglion_types::internal::Rules::LATEST.number()));
+        toml_edit::value(i64::from(ganglion_types::extensions::Rules::LATEST.number()));
     if spec.marking_line.is_some() {
         document[marking::TABLE] = toml_edit::table();
     }

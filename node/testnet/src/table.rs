@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::OutcomeKind;
+use ganglion_api::OutcomeKind;
 use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 
 use super::live::LiveFaults;
 use super::observe::{Life, NodeView, Observation};

@@ -1,9 +1,8 @@
 //! Observes and shows the tracks of a running testnet, and puts added miners on them.
 
-use ganglion_api::Client;
 use ganglion_api::history::Payouts;
-use ganglion_api::internal::{TrackOutcome, TrackRow, TrackRule, TracksReport};
 use ganglion_api::types::Amount;
+use ganglion_api::{Client, TrackOutcome, TrackRow, TrackRule, TracksReport};
 use ganglion_base::units::show_millionths;
 
 use crate::control::ControlError;

@@ -5,15 +5,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use ganglion_api::internal::TrackRule;
+use ganglion_api::TrackRule;
 use ganglion_config::keys::KeyPair;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions};
-pub use ganglion_project::internal::start_hint;
-use ganglion_project::internal::{feature_conflict, started, worker_spec};
+pub use ganglion_project::start_hint;
+use ganglion_project::{feature_conflict, started, worker_spec};
 use ganglion_types::{Hyperparameters, TaskSpec};
-use ganglion_worker::internal::TrackSetup;
-use ganglion_worker::{Launch, Program, Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
+use ganglion_worker::{
+    Launch, Program, Role, TrackSetup, WorkerError, WorkerHandle, WorkerSpec, WorkerState,
+};
 use tempfile::TempDir;
 
 use super::accuracy::{self, Measured};

@@ -8,7 +8,7 @@ mod scenario;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 
 pub(crate) use self::lag::Allowance;
 use super::behaviour::Behaviour;

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use ganglion::address::can_sign;
 use ganglion::api::types::{OpCheck, SubmitOp};
+use ganglion_config::address::can_sign;
 use ganglion_types::ids::hex;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{Canonical as _, Coldkey, Operation, Rao};

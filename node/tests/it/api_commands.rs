@@ -1,6 +1,6 @@
 //! Runs the commands that use a node's API against a server with a real ledger.
 
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use ganglion_types::{Change, Epoch, Operation, Parameter, Rao};
 
 use crate::support::api_commands::{home, json, ok, run_against};

@@ -1,6 +1,6 @@
 //! Tests that errors have a code, a message and a hint, in text and in JSON.
 
-use ganglion::diagnostics::Code;
+use ganglion_base::diagnostics::Code;
 use serde_json::{Value, json};
 
 use crate::support::process::free_port;

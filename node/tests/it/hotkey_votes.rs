@@ -1,6 +1,6 @@
 //! CLI tests of voting on revisions with hotkeys, against an API server with a real ledger.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Digest, RegistrySource, TaskParams};
 use serde_json::json;
 

@@ -10,10 +10,10 @@ use ganglion::api::types::{
     TaskAnswers,
 };
 use ganglion::api::{ApiError, Client};
-use ganglion::diagnostics::{Code, Diagnose as _};
 use ganglion::http::{ApiToken, WorkerHealth};
 use ganglion::view::ScoreView;
-use ganglion_subnet::internal::SigningState;
+use ganglion_base::diagnostics::{Code, Diagnose as _};
+use ganglion_subnet::close::SigningState;
 use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao, ids::hex};
 use ganglion_watchdog::WATCHDOG;
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use ganglion::invitation::{Invitation, PeerAddress};
+use ganglion_config::invitation::{Invitation, PeerAddress};
 use serde_json::Value;
 
 use crate::support::process::{free_port, peer_of, subnet_of_two};

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use ganglion::keys::KeyKind;
 use ganglion_api::types::{OpCheck, SubmitOp};
+use ganglion_types::extensions::Rules;
 use ganglion_types::ids::hex;
-use ganglion_types::internal::{Rules, Track, Tracks};
-use ganglion_types::{Canonical as _, Epoch, Operation};
+use ganglion_types::{Canonical as _, Epoch, Operation, Track, Tracks};
 
 use crate::certified_scores::{MinerNode, decide, queued_with};
 use crate::leaderboard::{board, send};

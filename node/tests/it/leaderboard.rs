@@ -4,7 +4,7 @@ use ganglion::api::Explanation;
 use ganglion::api::competition::Leaderboard;
 use ganglion::api::history::Payouts;
 use ganglion::api::types::{EpochSummary, Metagraph};
-use ganglion_api::internal::{EntryId, Medians};
+use ganglion_api::{EntryId, Medians};
 use ganglion_types::{
     Body, Competition, Digest, Epoch, Item, Operation, PayoutRules, RegistryOp, Sheet,
     WeightCommit, WeightReveal, seed,
@@ -300,10 +300,10 @@ fn assert_reported_scores(world: &World) {
     let medians = Medians { trial: (740_000, 50_000), recent: 500_000, ..Medians::default() };
     let reign = state.leader().unwrap();
     let entries = [(EntryId::Won(reign.since, reign.submission.unwrap()), medians)].into();
-    let reported = ganglion_api::internal::Reported { entries, ..Default::default() };
+    let reported = ganglion_api::Reported { entries, ..Default::default() };
     let result =
         ganglion_consensus::ledger::execute(&state, state.chain().time + 1, &[]).unwrap().result;
-    let track = ganglion_consensus::internal::TrackState::default_of(&state);
+    let track = ganglion_consensus::ledger::TrackState::default_of(&state);
     let board = Leaderboard::new(&state, track, &result, &reported);
     let scores = board.leader.unwrap().scores.unwrap();
     assert_eq!((scores.lead_ppm, scores.certified), (Some(13_800_000), false));

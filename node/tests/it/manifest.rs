@@ -441,9 +441,9 @@ fn manifest_spec_lists_every_field() {
         .chain(fields::PARTICIPANT)
         .chain(fields::ACCOUNT);
     let mut missing = String::new();
-    let declared = ganglion_types::internal::DECLARATIONS.iter();
+    let declared = ganglion_types::parameters::DECLARATIONS.iter();
     let declared = declared.filter(|entry| !entry.key.starts_with("share_"));
-    for field in fields.copied().chain(declared.map(ganglion_config::internal::field_of)) {
+    for field in fields.copied().chain(declared.map(ganglion_config::manifest::field_of)) {
         let default = if field.default.is_empty() { "required" } else { field.default };
         let row = format!(
             "| `{}` | {} | {} | `{default}` | {} | {} |\n",

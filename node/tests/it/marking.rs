@@ -3,9 +3,9 @@
 use ganglion::api::Explanation;
 use ganglion::api::history::Payouts;
 use ganglion::api::types::{EpochDetail, Metagraph, ReplayReport};
-use ganglion::proof::ProofFile;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::snapshots;
+use ganglion_services::proof::ProofFile;
 use ganglion_types::marking::{Lines, Marks, Sample, Selection};
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::weights::{CommitScope, salt};

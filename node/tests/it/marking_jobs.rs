@@ -4,14 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 
-use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Arrived, Driver};
-use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
+use ganglion_runtime::blobs::Blobs;
+use ganglion_runtime::driver::{Arrived, Driver};
+use ganglion_runtime::jobs;
+use ganglion_runtime::workers::{Setup, Workers};
 use ganglion_services::clock::Clock;
 use ganglion_services::rounds::Round;
 use ganglion_services::rounds::events::on_event;

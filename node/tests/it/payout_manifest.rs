@@ -141,7 +141,7 @@ fn new_launches_what_a_testnet_file_tested() {
 fn show_says_how_long_a_win_takes_and_how_submissions_load() {
     let ganglion = Ganglion::new();
     let mut manifest = plain();
-    manifest.hyperparameters.extensions.rules = ganglion_types::internal::Rules::V2;
+    manifest.hyperparameters.extensions.rules = ganglion_types::extensions::Rules::V2;
     let file = write(
         &ganglion,
         &manifest,

@@ -41,7 +41,7 @@ fn durations_are_rounded_up_to_epochs_and_short_ones_are_warned_of() {
         assert_eq!(warnings.contains("periods are too short"), is_short, "{flags}");
         assert!(!warnings.contains("immune newcomers"), "{flags}");
         let is_public = !flags.contains("--no-preset");
-        assert_eq!(shown["rules"], ganglion_types::internal::Rules::LATEST.number());
+        assert_eq!(shown["rules"], ganglion_types::extensions::Rules::LATEST.number());
         assert_eq!(shown["parameters"]["serving.least_stake"] == "0.02", is_public);
         assert_eq!(shown["fixed"]["task.batch_size"], "64");
     }

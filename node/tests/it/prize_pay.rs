@@ -5,11 +5,11 @@ use std::sync::Arc;
 use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::get;
-use ganglion_api::internal::{PrizePay, PrizePayReport};
-use ganglion_chain::internal::prize::{Account, Holdings, Note, Payee, Summary, Terms};
-use ganglion_services::internal::prizes::Refereed;
+use ganglion_api::{PrizePay, PrizePayReport};
+use ganglion_chain::prize::{Account, Holdings, Note, Payee, Summary, Terms};
+use ganglion_services::prizes::Refereed;
 use ganglion_types::Operation;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use serde_json::Value;
 use tokio::runtime::Runtime;
 

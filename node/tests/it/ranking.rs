@@ -1,10 +1,9 @@
 //! Ranks and records of live miners, given the validators' medians.
 
-use ganglion_api::internal::{EntryId, Medians, Reported, TrackReports, present_best, ranking};
 use ganglion_api::ranking::{ProgressPoint, Ranking};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, State};
-use ganglion_services::internal::leaderboard_metrics;
+use ganglion_api::{EntryId, Medians, Reported, TrackReports, present_best, ranking};
+use ganglion_consensus::ledger::{EpochResult, State, TrackState};
+use ganglion_services::metrics::leaderboard_metrics;
 use ganglion_types::Uid;
 
 use crate::support::world::World;

@@ -3,14 +3,14 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::Driver;
-use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
+use ganglion_runtime::blobs::Blobs;
+use ganglion_runtime::driver::Driver;
+use ganglion_runtime::jobs;
+use ganglion_runtime::workers::{Setup, Workers};
 use ganglion_services::rounds::Round;
 use ganglion_subnet::{Job, JobId, Response};
 use ganglion_types::{Digest, Hyperparameters, Payload, Role, Uid};

@@ -1,9 +1,9 @@
 //! Tracks in manifest files, and the commands that write, revise and choose them.
 
 use ganglion::manifest;
-use ganglion_types::internal::{Rules, TrackId};
+use ganglion_types::extensions::Rules;
 use ganglion_types::manifest::{CarriedMember, Succession};
-use ganglion_types::{CutId, Hyperparameters, Manifest, Uid};
+use ganglion_types::{CutId, Hyperparameters, Manifest, TrackId, Uid};
 use serde_json::json;
 
 use crate::support::api_commands::{home, json, ok, run_against};

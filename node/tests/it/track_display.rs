@@ -4,12 +4,12 @@ use ganglion::api::Explanation;
 use ganglion::api::competition::Leaderboard;
 use ganglion::api::history::Payouts;
 use ganglion::api::types::Metagraph;
+use ganglion_api::TracksReport;
 use ganglion_api::history::ParticipantHistory;
-use ganglion_api::internal::TracksReport;
 use ganglion_api::shares::{MinerShare, Shares};
 use ganglion_api::types::Revisions;
-use ganglion_types::internal::{Rules, Track, TrackId};
-use ganglion_types::{Epoch, Manifest, Operation, ParamValue, PayoutRules};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Epoch, Manifest, Operation, ParamValue, PayoutRules, Track, TrackId};
 
 use crate::leaderboard::{send, weigh};
 use crate::marking::{assert_shows, screen};

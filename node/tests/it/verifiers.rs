@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 
-use ganglion::proof::ProofFile;
 use ganglion_consensus::ledger::State;
+use ganglion_services::proof::ProofFile;
 use ganglion_types::{ConsensusMode, CutId, Hyperparameters, Manifest, Marking, Rao};
 use serde_json::Value;
 
@@ -263,7 +263,7 @@ fn the_python_verifier_encodes_every_declared_parameter() {
     manifest.hyperparameters = Hyperparameters::default();
     let mut values = ganglion_types::Parameters::of(&manifest);
     // The second pass sets the parameters that depend on later ones.
-    for parameter in ganglion_types::internal::DECLARATIONS.repeat(2) {
+    for parameter in ganglion_types::parameters::DECLARATIONS.repeat(2) {
         let mut changed = values;
         let value = (parameter.default_value + 1).max(parameter.range.0);
         if parameter.set(&mut changed, value) && changed.violations(&manifest).is_empty() {

@@ -5,10 +5,11 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
 
-use ganglion::invitation::Invitation;
-use ganglion::testnet::internal::Launched;
-use ganglion_storage::internal::read_local;
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_config::invitation::Invitation;
+use ganglion_storage::read_local;
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
+use ganglion_testnet::Launched;
 use ganglion_watchdog::WATCHDOG;
 use serde_json::{Value, json};
 

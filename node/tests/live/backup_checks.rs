@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
-use ganglion_persist::internal::{Pruning, maintain_log};
+use ganglion_persist::{Pruning, maintain_log};
 use ganglion_storage::Store;
 use ganglion_types::submission::SubmissionIndex;
 

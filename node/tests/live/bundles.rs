@@ -4,14 +4,14 @@ use std::assert_matches;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 
-use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Arrived, Driver, DriverMessage};
-use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::{self as p2p, Event, Handle};
+use ganglion_runtime::blobs::Blobs;
+use ganglion_runtime::driver::{Arrived, Driver, DriverMessage};
+use ganglion_runtime::jobs;
+use ganglion_runtime::workers::{Setup, Workers};
 use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::bundle::{BundleIndex, BundleIndexer};
 use ganglion_types::{Digest, Hyperparameters, Payload, Role, SubnetId, Uid, proto};

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ganglion::driver::{self, Clock, Driver};
-use ganglion::host::{NodeHost, Parts, Rest};
 use ganglion::keys::KeyPair;
-use ganglion::metrics::DriverMetrics;
 use ganglion::node::{Resumed, resume};
 use ganglion::view::View;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
+use ganglion_runtime::driver::{self, Clock, Driver};
+use ganglion_runtime::host::{NodeHost, Parts, Rest};
+use ganglion_services::metrics::DriverMetrics;
 use ganglion_storage::Store;
 use ganglion_types::Hyperparameters;
 use tokio::sync::mpsc;

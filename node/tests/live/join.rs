@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Stdio;
 
-use ganglion::testnet::internal::{Launched, log_to};
+use ganglion_testnet::{Launched, log_to};
 
 use crate::support::polling::until;
 use crate::support::process::{Node, subnet_of_two};

@@ -3,7 +3,7 @@
 use std::io::Read as _;
 use std::process::Stdio;
 
-use ganglion::testnet::internal::Launched;
+use ganglion_testnet::Launched;
 use serde_json::Value;
 
 use crate::support::api_commands;

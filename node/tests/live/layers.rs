@@ -25,15 +25,15 @@ const LAYERS: &str = "
     gateway: base openai types
     services: api base chain config consensus gateway p2p persist storage subnet types worker
     explorer:
-    http: api base config consensus explorer gateway persist services storage subnet types worker
+    http: api base config consensus explorer gateway p2p persist services storage subnet types worker
     project: api base config consensus packs sandbox subnet types worker
     runtime: api base chain config consensus gateway http openai p2p packs persist project sandbox services storage subnet types worker
     testnet: api base chain config openai packs project runtime sandbox services storage subnet types worker
     subtensor: api base types
     sim: consensus persist storage subnet types
     ganglion: api base chain config consensus gateway http openai p2p packs persist project runtime sandbox services storage subnet subtensor testnet types worker
-    soak: ganglion consensus p2p persist storage subnet types
-    fuzz: ganglion chain consensus gateway openai p2p persist sandbox services storage subnet subtensor types
+    soak: ganglion base consensus p2p persist services storage subnet testnet types
+    fuzz: ganglion chain config consensus gateway openai p2p persist runtime sandbox services storage subnet subtensor testnet types worker
     dev: fuzz services sim";
 
 /// All other libraries of the deterministic crates. The BFT core pulls in tokio and an older

@@ -1,7 +1,7 @@
 //! Real nodes that prune their logs, join by milestones, and fetch old rows from each other.
 
 use ganglion_types::Manifest;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use serde_json::Value;
 
 use crate::support::epoch_generator::{HistoryOptions, generate_epochs};

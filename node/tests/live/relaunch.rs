@@ -5,14 +5,14 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use ganglion::invitation::{Invitation, PeerAddress};
 use ganglion::manifest;
+use ganglion_config::invitation::{Invitation, PeerAddress};
 use ganglion_config::package::Consents;
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{read_local, write_local};
-use ganglion_subnet::internal::LOCAL_RESTORED;
+use ganglion_storage::{read_local, write_local};
+use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedRow};
 use ganglion_types::{
     Digest, Epoch, Hyperparameters, Manifest, Operation, ParamValue, Rao, RegistrySource, Role,

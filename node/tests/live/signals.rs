@@ -7,7 +7,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::sync::{Arc, Once};
 
-use ganglion::testnet::internal::Launched;
+use ganglion_testnet::Launched;
 use ganglion_watchdog::WATCHDOG;
 use rustix::process::Signal;
 

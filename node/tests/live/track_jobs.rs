@@ -4,20 +4,19 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 
-use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Arrived, Driver, DriverMessage};
-use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
-use ganglion_services::internal::assign_worker;
-use ganglion_services::rounds::Round;
+use ganglion_runtime::blobs::Blobs;
+use ganglion_runtime::driver::{Arrived, Driver, DriverMessage};
+use ganglion_runtime::jobs;
+use ganglion_runtime::workers::{Setup, Workers};
+use ganglion_services::rounds::{Round, assign_worker};
 use ganglion_subnet::{Caller, Input, Job, JobId, Response};
-use ganglion_types::internal::{Track, TrackId, Tracks};
 use ganglion_types::{
-    Digest, Hyperparameters, Manifest, ParamValue, Payload, Role, TaskParams, Uid,
+    Digest, Hyperparameters, Manifest, ParamValue, Payload, Role, TaskParams, Track, TrackId,
+    Tracks, Uid,
 };
 use ganglion_watchdog::{WATCHDOG_MS, pace_clock};
 use serde_json::{Value, json};
@@ -40,7 +39,7 @@ fn manifest(mode_of_a: &str) -> Manifest {
         |name: &str, params| Track { name: name.into(), share: 500_000, least_score: 0, params };
 
     let mut manifest = world::manifest(&[10], 4, Hyperparameters::default());
-    manifest.hyperparameters.extensions.rules = ganglion_types::internal::Rules::V4;
+    manifest.hyperparameters.extensions.rules = ganglion_types::extensions::Rules::V4;
     manifest.epoch_ms = 60_000;
     manifest.task.batch_size = 1;
     manifest.task.params = Some(mode("half"));

@@ -12,13 +12,13 @@ use futures::future::join_all;
 use ganglion::config::Worker::{Auto, Builtin};
 use ganglion::models;
 use ganglion::models::digits::{self, accuracy_probe};
-use ganglion::worker::{
+use ganglion_runtime::workers::{Setup, Workers};
+use ganglion_types::Hyperparameters;
+use ganglion_watchdog::{WATCHDOG, WATCHDOG_MS, skip, until};
+use ganglion_worker::{
     Answer, Caller, Feedback, FieldRow, Limits, Role, SCORE_ONE, WorkerError, WorkerHandle,
     WorkerSpec, WorkerState,
 };
-use ganglion::workers::{Setup, Workers};
-use ganglion_types::Hyperparameters;
-use ganglion_watchdog::{WATCHDOG, WATCHDOG_MS, skip, until};
 use tokio::time::timeout;
 
 use crate::support::world;

@@ -3,7 +3,7 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use serde_json::Value;
 
 use crate::support::process::{Node, peer_of};

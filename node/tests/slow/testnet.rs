@@ -49,7 +49,7 @@ fn failed_assertion_sets_exit_code() {
 /// Takes about 70 s.
 #[test]
 fn corrupt_validator_exits_and_rejoins_after_rebuild() {
-    use ganglion::testnet::observe::{Life, Observation};
+    use ganglion_testnet::observe::{Life, Observation};
 
     const FILE: &str = "[testnet]\nepoch_length = \"3s\"\n\
         [manifest.task]\nbatch_size = 8\n\

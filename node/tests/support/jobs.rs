@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 use std::sync::mpsc::Receiver;
 
-use ganglion::driver::{Arrived, DriverMessage};
 use ganglion_p2p as p2p;
+use ganglion_runtime::driver::{Arrived, DriverMessage};
 use ganglion_subnet::Input;
 use ganglion_watchdog::until;
 use tokio::runtime::{Builder, Runtime};

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use ganglion_watchdog::WATCHDOG;
 
 /// Polls the condition until it is true.

@@ -8,10 +8,10 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use ganglion::keys::{KeyFile, KeyPair, Password};
-use ganglion::testnet::internal::Launched;
-use ganglion::testnet::ports::Ports;
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use ganglion_p2p as p2p;
+use ganglion_testnet::Launched;
+use ganglion_testnet::ports::Ports;
 use ganglion_watchdog::WATCHDOG;
 use serde_json::Value;
 

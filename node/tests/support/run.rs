@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use ed25519_dalek::SigningKey;
-use ganglion::diagnostics::Code;
 use ganglion::keys::{KeyFile, KeyKind, KeyPair, Password};
-use ganglion::testnet::internal::set_home;
+use ganglion_base::diagnostics::Code;
+use ganglion_testnet::set_home;
 
 /// A temporary home directory in which commands run.
 pub(crate) struct Ganglion {
@@ -46,7 +46,7 @@ impl Ganglion {
     /// Stores an unencrypted key as `keys import` does, without the cost of a process.
     pub(crate) fn add_key(&self, kind: KeyKind, name: &str, key: &SigningKey) {
         let path = self.path(&format!("home/keys/{kind}s/{name}.json"));
-        ganglion::files::create_private_dir(path.parent().unwrap()).unwrap();
+        ganglion_base::files::create_private_dir(path.parent().unwrap()).unwrap();
         let file = KeyFile::seal(kind, &KeyPair::from_seed(key.as_bytes()), &Password::none());
         file.unwrap().write(&path, false).unwrap();
     }

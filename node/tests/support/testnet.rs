@@ -2,8 +2,8 @@
 
 use std::fs::{self, File};
 
-use ganglion::testnet::internal::Launched;
-use ganglion::testnet::observe::Observation;
+use ganglion_testnet::Launched;
+use ganglion_testnet::observe::Observation;
 use ganglion_watchdog::WATCHDOG;
 use serde_json::Value;
 

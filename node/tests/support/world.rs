@@ -16,14 +16,13 @@ use ganglion::http::{
     self, ApiToken, AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError,
     WorkerHealth,
 };
-use ganglion::shared_reader::SharedReader;
 use ganglion::view::View;
-use ganglion_api::internal::{NoAnswer, NoAnswerCause};
+use ganglion_api::{NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::{Participant, State};
+use ganglion_services::shared_reader::SharedReader;
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{StateChange, Store};
-use ganglion_subnet::Commit;
-use ganglion_subnet::internal::{Draft, sign_certificate};
+use ganglion_subnet::{Commit, Draft, sign_certificate};
 use ganglion_types::sign::hotkey_of;
 use ganglion_types::{
     Body, Canonical as _, Certificate, Coldkey, Cut, Digest, Epoch, Fork, GenesisParticipant,
@@ -149,7 +148,7 @@ impl Chain {
             commit.rows.push((table, key, Some(row.unwrap().encode_to_vec())));
         }
         if let Some((era, pay)) = state.complete_era() {
-            ganglion_persist::internal::keep_pay(self.store.reader(), era.first, pay).unwrap();
+            ganglion_persist::keep_pay(self.store.reader(), era.first, pay).unwrap();
         }
         self.store.commit_epoch(ganglion_persist::epoch_commit(&commit)).unwrap();
         let Commit { result, receipts, .. } = commit;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use crate::WorkerHandle;
-use crate::internal::ERROR_CODES;
+use crate::protocol::ERROR_CODES;
 
 /// Replaces a scorer's reason, which could quote a label, or an input that the answer repeats.
 const WITHHELD: &str = "the reason is withheld, because the test set is private: try `ganglion dev` on the public data";

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
-use crate::internal::INPUT_LABEL;
+use crate::INPUT_LABEL;
 use crate::measures::{self, AnswerMetrics};
 use crate::protocol::{Request, present};
 use crate::queue::{CallResult, Class};

@@ -50,7 +50,7 @@ pub fn worker_line(line: &[u8]) {
 /// Validates untrusted JSON for embedding in a protocol line; returns `None` if it is rejected.
 #[must_use]
 pub fn payload(bytes: Vec<u8>) -> Option<String> {
-    let own = crate::internal::track_input(bytes.clone(), Some("a"));
+    let own = crate::track_input(bytes.clone(), Some("a"));
     assert!(own.is_none_or(|input| input.len() < bytes.len()));
     values::payload("the input", bytes, PAYLOAD_BYTES_MAX).ok().map(|value| value.get().to_owned())
 }

@@ -13,8 +13,8 @@ use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use self::tracks::TrackSetup;
+use crate::INPUT_LABEL;
 use crate::error::WorkerError;
-use crate::internal::INPUT_LABEL;
 use crate::isolation::NextRound;
 use crate::launch::{Launch, Program, Standby};
 use crate::process::{self, Assignment, Link};

@@ -18,7 +18,7 @@ pub struct Program {
     /// Distinguishes programs that have the same command.
     pub version: String,
     /// The test set that the program gets as a validator.
-    pub data: Option<crate::internal::TestData>,
+    pub data: Option<crate::TestData>,
 }
 
 impl Program {

@@ -27,8 +27,6 @@ pub mod fuzzing;
 mod group;
 mod handle;
 mod health;
-#[doc(hidden)]
-pub mod internal;
 mod isolation;
 mod launch;
 mod lines;
@@ -49,13 +47,22 @@ mod values;
 mod weights;
 
 pub use child::{child_command, search_path};
-pub use error::WorkerError;
+pub use confinement::{Confinement, Enforcement, enforcement, kernel_limit, launch_if_asked};
+pub use data::TestData;
+pub use environment::{EPISODES, Environment, Transition};
+pub use error::{INPUT_LABEL, NO_ANSWER, WorkerError};
 pub use group::Group;
+pub use handle::tracks::{TrackSetup, track_input};
 pub use handle::{MadeTask, WorkerHandle, WorkerState, begin_metrics};
 pub use isolation::NextRound;
 pub use launch::{Launch, Program};
 pub use lines::printable;
+pub use means::{Means, MissingValues};
+pub use measures::{AnswerMetrics, Better, METRICS_MAX, Measure};
 pub use protocol::{Caller, Feedback, FieldRow, Health, Role, WorkerInfo};
+pub use python::{
+    bundled_sdk, provide_sdk, recall_interpreter, remember_interpreter, sdk_dir, sync_installation,
+};
 pub use queue::CHUNKS_MAX;
-pub use scoring::{Answer, SCORE_ONE, Scored};
+pub use scoring::{Answer, Assessed, SCORE_ONE, Scored};
 pub use spec::{Limits, PayloadLimits, Prepare, WorkerSpec};

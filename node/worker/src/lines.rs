@@ -1,6 +1,6 @@
 //! Reads lines of bounded length from a worker's pipes.
 
-use ganglion_base::internal::expect_payload;
+use ganglion_base::expect_payload;
 use ganglion_base::text::is_unsafe;
 use tokio::io::{AsyncRead, AsyncReadExt};
 

@@ -4,13 +4,12 @@ use tokio::time::Instant;
 
 use crate::error::WorkerError;
 use crate::handle::{MadeTask, WorkerHandle, time_left};
-use crate::internal::INPUT_LABEL;
 use crate::lines::printable;
 use crate::measures::AnswerMetrics;
 use crate::protocol::{Findings, PROBES, Request, SAMPLING, Score, ScoreReply};
 use crate::queue::Class;
 use crate::values::{ERROR_CHARS_MAX, line_bytes, millionths, payload, read, response};
-use crate::{measures, reasons};
+use crate::{INPUT_LABEL, measures, reasons};
 
 /// A score of 1 in fixed point; scores are integer millionths.
 pub const SCORE_ONE: i64 = 1_000_000;

@@ -1,7 +1,6 @@
 //! The topics and records that a lean miner gets.
 
-use ganglion_p2p::internal::Needs;
-use ganglion_p2p::{Event, PeerInfo, Topic, Verdict};
+use ganglion_p2p::{Event, Needs, PeerInfo, Topic, Verdict};
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, Digest, Epoch, InclusionList, Item, Round, Vote,
     VoteType, proto,

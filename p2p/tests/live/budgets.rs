@@ -1,8 +1,6 @@
 //! Peers of one class cannot use up what another class, or the node itself, needs.
 
-use ganglion_p2p::{
-    Config, Event, Nat, PublishError, Relay, RequestError, Topic, internal, limits, refused,
-};
+use ganglion_p2p::{Config, Event, Nat, PublishError, Relay, RequestError, Topic, limits, refused};
 use ganglion_types::proto;
 use ganglion_types::proto::request::Request;
 use ganglion_watchdog::WATCHDOG;

@@ -3,8 +3,10 @@
 use std::assert_matches;
 use std::time::Duration;
 
-use ganglion_p2p::internal::{FaultControl, NetworkFaults, Reachable, start_with_faults};
-use ganglion_p2p::{Config, Event, Nat, PeerInfo, Relay, RequestError, Topic, Verdict};
+use ganglion_p2p::{
+    Config, Event, FaultControl, Nat, NetworkFaults, PeerInfo, Reachable, Relay, RequestError,
+    Topic, Verdict, start_with_faults,
+};
 use ganglion_types::proto;
 use ganglion_watchdog::WATCHDOG;
 

@@ -7,7 +7,7 @@ use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::{Logged, Reader, StoreError};
-use ganglion_types::internal::history::EpochRow;
+use ganglion_types::history::EpochRow;
 use ganglion_types::{
     Canonical as _, Certificate, Cut, Digest, EpochBundle, Item, Manifest, limits, proto,
 };

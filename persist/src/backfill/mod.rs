@@ -26,8 +26,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::EpochSet;
-use ganglion_storage::{Reader, StoreError};
+use ganglion_storage::{EpochSet, Reader, StoreError};
 use ganglion_types::Hotkey;
 
 use self::session::Session;

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::Reader;
-use ganglion_storage::internal::EpochSet;
-use ganglion_types::internal::history::EraRow;
+use ganglion_storage::{EpochSet, Reader};
+use ganglion_types::history::EraRow;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Hotkey, merkle};
 

@@ -3,11 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use ganglion_storage::Store;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
-use ganglion_storage::internal::Salvage;
+use ganglion_storage::{Salvage, Store};
 use ganglion_types::Manifest;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::proto::{self, request::Request, response::Response};
 
 use super::*;

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::EpochSet;
-use ganglion_storage::{Reader, StoreError};
-use ganglion_types::internal::history::EraRow;
+use ganglion_storage::{EpochSet, Reader, StoreError};
+use ganglion_types::history::EraRow;
 
 use super::StoreAccess;
 use crate::eras::keep_epoch_rows;

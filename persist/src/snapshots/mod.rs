@@ -19,11 +19,10 @@ use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::{RowKey, State, StateError, Table};
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::{EpochCommit, Logged, SnapshotFiles, StateChange, StoreError};
-use ganglion_types::internal::inject;
 use ganglion_types::snapshot::SnapshotError;
 use ganglion_types::{
     Canonical as _, Certificate, CommitteeMembers, Cut, DecodeError, Hotkey, Manifest, Snapshot,
-    limits, proto,
+    inject, limits, proto,
 };
 use prost::Message as _;
 

@@ -8,7 +8,7 @@ use prost::Message as _;
 use super::PARTS_BEFORE_CHUNKS;
 
 /// Refusal code meaning that this node does not store the requested epoch's items.
-pub const PRUNED: u32 = ganglion_types::internal::refused::PRUNED;
+pub const PRUNED: u32 = ganglion_types::refused::PRUNED;
 
 /// Decodes a bundle; `None` unless it has all items of its cut, so that a peer can execute it.
 fn complete_bundle(bundle: &[u8]) -> Option<proto::EpochBundle> {

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
-use ganglion_persist::internal::Jump;
+use ganglion_persist::snapshots::join::Jump;
 use ganglion_subnet::Commit;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::sign::{hotkey_of, sign, tagged_hash};
 use ganglion_types::{

@@ -7,10 +7,10 @@
 mod history;
 mod peers;
 
-use ganglion_persist::internal::JumpError;
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_persist::snapshots::join::JumpError;
 use ganglion_types::Epoch;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use self::history::History;
 use self::peers::Peer;

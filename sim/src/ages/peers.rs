@@ -8,12 +8,11 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use ganglion_consensus::ledger::State;
-use ganglion_persist::internal::{
-    Jump, JumpError, Jumper, NoAnchors, OwnCuts as _, Pruning, adopt, maintain_log,
+use ganglion_persist::snapshots::join::{
+    Joining, Jump, JumpError, Jumper, NoAnchors, OwnCuts as _, Surroundings, adopt,
 };
-use ganglion_persist::snapshots::join::{Joining, Surroundings};
 use ganglion_persist::snapshots::{Checkpoint, keep};
-use ganglion_persist::{StoreWriter, committee_of, restart, stored_answer};
+use ganglion_persist::{Pruning, StoreWriter, committee_of, maintain_log, restart, stored_answer};
 use ganglion_storage::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{Reader, Store};
 use ganglion_subnet::Commit;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::history::{EpochRow, EraRow, OpenEraRow};
+use ganglion_types::history::{EpochRow, EraRow, OpenEraRow};
 use ganglion_types::proto;
 use prost::Message;
 

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use ganglion_subnet::internal::scoring::ScoringRules;
 use ganglion_subnet::runner::Stopped;
+use ganglion_subnet::scoring::ScoringRules;
 use ganglion_subnet::{AnswerToken, AskId, Channel, GossipToken, Halt, Input, Job};
 use ganglion_types::{Hotkey, Manifest, memo, proto};
 use prost::Message as _;

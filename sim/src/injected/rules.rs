@@ -2,7 +2,7 @@
 //! expose it. None is modelled on an outside report.
 
 use ganglion_types::Extensions;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::Bug;
 use crate::ages::prunes;

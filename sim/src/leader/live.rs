@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use ganglion_consensus::internal::Outage;
+use ganglion_consensus::ledger::Outage;
 use ganglion_types::{PayoutRules, TaskSpec, Uid, average};
 
 use super::report::{Figures, Spread};

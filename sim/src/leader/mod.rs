@@ -17,7 +17,7 @@ use std::num::NonZero;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use clap::ValueEnum;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Competition, Extensions, PayoutRules};
 
 pub use self::report::{Figures, Outcome, Report, Spread};

@@ -5,8 +5,8 @@
 mod rules_5;
 
 use ganglion_consensus::ledger::SubmissionStatus::{self, Leading, Lost};
-use ganglion_types::internal::{Rules, Track};
-use ganglion_types::{Competition, Extensions, PayoutRules, Uid};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Competition, Extensions, PayoutRules, Track, Uid};
 
 use super::scores::Means;
 use super::subnet::Subnet;

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
-use ganglion_consensus::internal::{EXPIRED_WEIGHTS, RoundScores};
-use ganglion_consensus::ledger::{EpochResult, Outcome, State, execute};
-use ganglion_types::internal::{Track, TrackId, Tracks};
+use ganglion_consensus::ledger::{
+    EXPIRED_WEIGHTS, EpochResult, Outcome, RoundScores, State, execute,
+};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Body, CutId, Digest, Extensions, GenesisParticipant, Hyperparameters, Item, Manifest,
-    Operation, Phases, Rao, RegistryOp, Role, Sheet, TaskSpec, Uid, WeightCommit, WeightReveal,
-    seed,
+    Operation, Phases, Rao, RegistryOp, Role, Sheet, TaskSpec, Track, TrackId, Tracks, Uid,
+    WeightCommit, WeightReveal, seed,
 };
 
 use super::scores::{Means, TASKS};

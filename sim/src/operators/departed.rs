@@ -9,8 +9,7 @@ use ganglion_consensus::ledger::{ExecuteError, State};
 use ganglion_persist::snapshots::{Checkpoint, keep};
 use ganglion_persist::{StoreWriter, stored_answer};
 use ganglion_storage::Store;
-use ganglion_subnet::internal::Draft;
-use ganglion_subnet::{AskId, Commit, Input};
+use ganglion_subnet::{AskId, Commit, Draft, Input};
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{EpochBundle, Hotkey, Item, sign};
 

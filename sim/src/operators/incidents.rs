@@ -3,13 +3,12 @@
 use std::error::Error;
 use std::sync::Arc;
 
-use ganglion_persist::internal::moved_values;
+use ganglion_persist::moved_values;
 use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
-use ganglion_storage::internal::{LOCAL_LOG, open_history_on};
-use ganglion_storage::{AdoptError, SigningHistory};
+use ganglion_storage::{AdoptError, LOCAL_LOG, SigningHistory, open_history_on};
 use ganglion_subnet::Input;
-use ganglion_subnet::internal::resume_mark;
+use ganglion_subnet::participant::resume_mark;
 use ganglion_types::proto::{request::Request, response::Response};
 use ganglion_types::{Epoch, Hotkey};
 

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use ganglion_storage::Store;
 use ganglion_storage::faulty::FaultyDisk;
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
 
 use super::RESUME_WITHIN;
 use super::incidents::remove;

@@ -3,8 +3,7 @@
 
 use std::fmt;
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{Competition, Extensions, PayoutRules};
 
 use super::{Mode, Plan};

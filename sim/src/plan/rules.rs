@@ -1,6 +1,6 @@
 //! The version of the ledger's rules under which a seed runs.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::{EPOCHS, Mode, Plan};
 use crate::pace::Pace;

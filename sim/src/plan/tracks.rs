@@ -2,9 +2,8 @@
 
 use std::ops::Range;
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
-use ganglion_types::{Manifest, ParamValue, Role, TaskParams};
+use ganglion_types::extensions::{MILLION, Rules};
+use ganglion_types::{Manifest, ParamValue, Role, TaskParams, Track, TrackId, Tracks};
 
 use super::{Mode, Plan};
 use crate::random::Random;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use ganglion_consensus::ledger::{ResultRow, State};
-use ganglion_subnet::internal::scoring::RoundResult;
+use ganglion_subnet::scoring::RoundResult;
 use ganglion_types::{Hotkey, Uid};
 
 use super::plan::TASKS;

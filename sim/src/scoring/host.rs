@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::internal::scoring::{Reply, RoundResult, ScoringRules, Tally};
-use ganglion_subnet::internal::triage::{
+use ganglion_subnet::scoring::{Reply, RoundResult, ScoringRules, Tally};
+use ganglion_subnet::triage::{
     Action, Batch, BatchResult, Call, Clock, DrawOutcome, Entrant, Outcome, Triage,
 };
 use ganglion_subnet::{Input, Job, JobId, Response};

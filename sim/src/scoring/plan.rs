@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use ganglion_subnet::Schedule;
-use ganglion_types::internal::{Rules, Track, Tracks};
-use ganglion_types::{Hyperparameters, Manifest, Marking, Phases, Rao, TaskParams, TaskSpec};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{
+    Hyperparameters, Manifest, Marking, Phases, Rao, TaskParams, TaskSpec, Track, Tracks,
+};
 
 use super::scorer::{Defect, Profile};
 use super::strategy::{Answer, Miner, Rounds, Strategy};

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use ganglion_subnet::internal::scoring::Reply;
-use ganglion_subnet::internal::triage::{Call, Clock, Fault, Outcome};
+use ganglion_subnet::scoring::Reply;
+use ganglion_subnet::triage::{Call, Clock, Fault, Outcome};
 
 use super::plan::TASKS;
 use super::strategy::Answer;

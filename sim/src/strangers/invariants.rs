@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{EpochResult, State};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::require;
 

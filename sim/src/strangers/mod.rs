@@ -14,7 +14,7 @@ use std::fmt;
 
 use clap::Args;
 use ganglion_types::Rao;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use serde::Serialize;
 
 use crate::plan::Plan;

@@ -4,8 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{Outcome, State, admissible, execute};
-use ganglion_types::extensions::{CommitteeRules, RewardRules};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::{CommitteeRules, RewardRules, Rules};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Body, Change, Coldkey, CutId, Digest, Epoch, GenesisParticipant, Hotkey, Hyperparameters, Item,

@@ -1,7 +1,6 @@
 //! An attacker fills the ledger's tables and the pool.
 
-use ganglion_consensus::internal::ENTRIES_MAX;
-use ganglion_consensus::ledger::{Outcome, select};
+use ganglion_consensus::ledger::{ENTRIES_MAX, Outcome, select};
 use ganglion_subnet::pool::Pool;
 use ganglion_types::{Coldkey, Item, Operation, Rao, Signature, limits};
 

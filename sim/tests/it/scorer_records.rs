@@ -1,6 +1,6 @@
 //! The records of scorer failures that released versions have stored.
 
-use ganglion_subnet::internal::triage::Records;
+use ganglion_subnet::triage::Records;
 
 /// Written by release 0.6.0. No field of uid 7, or of the scorer, has its default value, because a
 /// key that is no longer recognised would silently get that value.

@@ -20,11 +20,10 @@ use std::time::Duration;
 use anyhow::Context as _;
 use ganglion::api::types::Status;
 use ganglion::cli::exit::Failure;
-use ganglion::testnet::process;
-use ganglion::testnet::spec::Role;
 use ganglion_persist::verify::verify;
-use ganglion_storage::SigningStatus;
-use ganglion_storage::internal::EpochSet;
+use ganglion_storage::{EpochSet, SigningStatus};
+use ganglion_testnet::process;
+use ganglion_testnet::spec::Role;
 
 use self::damage::{Damage, Kind};
 use self::live::LiveNode;

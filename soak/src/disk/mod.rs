@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 use ganglion::api::Client;
 use ganglion::api::types::{EpochDetail, Status};
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use self::tmpfs::{Fault, Tmpfs};
 use crate::Options;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use anyhow::ensure;
 use ganglion::api::types::{EpochSummary, ResultRow, Status};
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 use serde_json::Value;
 
 use super::operators::ACTIVITY_CUTOFF;

@@ -4,14 +4,15 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
-use ganglion::testnet::behaviour::Behaviour;
-use ganglion::testnet::internal::{Launched, log_to};
-use ganglion::testnet::layout::Layout;
-use ganglion::testnet::ports::Ports;
-use ganglion::testnet::process;
-use ganglion::testnet::setup::{self, NodeRecord};
-use ganglion::testnet::spec::{NodeSpec, Role};
-use ganglion::{files, manifest};
+use ganglion::manifest;
+use ganglion_base::files;
+use ganglion_testnet::behaviour::Behaviour;
+use ganglion_testnet::layout::Layout;
+use ganglion_testnet::ports::Ports;
+use ganglion_testnet::setup::NodeRecord;
+use ganglion_testnet::spec::{NodeSpec, Role};
+use ganglion_testnet::{Launched, log_to};
+use ganglion_testnet::{process, setup};
 use ganglion_types::Rao;
 use serde_json::Value;
 

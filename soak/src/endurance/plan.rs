@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 /// The name, role and stake in units of each genesis node. The first two are the bootnodes.
 pub(super) const FOUNDERS: [(&str, Role, u64); 6] = [

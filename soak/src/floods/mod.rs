@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 
 use anyhow::Context as _;
 use ganglion::api::types::Status;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use self::attack::{Attack, Flood};
 use crate::Options;

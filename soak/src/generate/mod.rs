@@ -13,13 +13,13 @@ use std::{fs, io};
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use ganglion::config::MANIFEST_NAME;
-use ganglion::{files, manifest};
+use ganglion::manifest;
+use ganglion_base::files;
 use ganglion_persist::history::default_history;
-use ganglion_persist::internal::{Pruning, creation_time, maintain_log};
-use ganglion_persist::{StoreWriter, restart, snapshots};
+use ganglion_persist::{Pruning, StoreWriter, creation_time, maintain_log, restart, snapshots};
 use ganglion_storage::Store;
 use ganglion_types::Manifest;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 pub(crate) use self::subnet::Subnet;
 use crate::cluster::note;

@@ -3,9 +3,8 @@
 use anyhow::Context as _;
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::Commit;
-use ganglion_subnet::internal::Draft;
-use ganglion_types::internal::Rules;
+use ganglion_subnet::{Commit, Draft};
+use ganglion_types::extensions::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::sign::{hotkey_of, sign, tagged_hash};
 use ganglion_types::{

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use ganglion::api::types::{Metagraph, Peer, Status};
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 use serde_json::Value;
 
 use super::hosts::{self, Kind};

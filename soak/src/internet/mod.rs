@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use ganglion::api::types::Status;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use self::checks::Watch;
 use self::hosts::{First, Internet, Kind, OTHER_PORT, PORT};

@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, bail};
-use ganglion::testnet::internal::{Launched, log_to};
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
+use ganglion_testnet::{Launched, log_to};
 use serde::de::DeserializeOwned;
 
 use super::hosts::Kind;
@@ -96,7 +96,7 @@ impl Node {
     /// Fails if the node has exited by itself.
     pub(super) fn check_alive(&mut self) -> anyhow::Result<()> {
         if let Some(status) = self.process.as_mut().and_then(Launched::ended) {
-            let tail = ganglion::testnet::process::tail(&self.log(), 10).join("\n");
+            let tail = ganglion_testnet::process::tail(&self.log(), 10).join("\n");
             bail!("{} exited unexpectedly: {status}\n{tail}", self.name);
         }
         Ok(())

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use ganglion::config::MANIFEST_NAME;
-use ganglion_persist::internal::{Rows, stored_cut};
+use ganglion_persist::{Rows, stored_cut};
 use ganglion_storage::Store;
 use ganglion_types::merkle;
 

@@ -7,7 +7,7 @@ use std::time::Instant;
 use anyhow::{Context as _, anyhow, ensure};
 use ganglion::api::rounds::Rounds;
 use ganglion::api::types::{EpochDetail, EpochSummary, Status};
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 use serde_json::Value;
 
 use super::copies::{Copies, era_of, require_none, retained_from};

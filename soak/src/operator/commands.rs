@@ -7,9 +7,9 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use ganglion::testnet::internal::set_home;
-use ganglion::testnet::spec::Role;
 use ganglion::{config, keys, units};
+use ganglion_testnet::set_home;
+use ganglion_testnet::spec::Role;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

@@ -6,11 +6,11 @@ use std::os::unix::fs::PermissionsExt as _;
 use ed25519_dalek::SigningKey;
 use ganglion::config::MANIFEST_NAME;
 use ganglion::keys::{KeyFile, KeyKind, KeyPair, Password};
-use ganglion::testnet::behaviour::Behaviour;
-use ganglion::testnet::ports::Ports;
-use ganglion::testnet::setup;
-use ganglion::testnet::spec::{NodeSpec, Role};
 use ganglion::units;
+use ganglion_testnet::behaviour::Behaviour;
+use ganglion_testnet::ports::Ports;
+use ganglion_testnet::setup;
+use ganglion_testnet::spec::{NodeSpec, Role};
 use ganglion_types::{Manifest, Rao};
 
 use super::copies::Copies;
@@ -148,7 +148,7 @@ impl Operator {
     fn install(&mut self, node: usize, epoch: u64) -> anyhow::Result<()> {
         let dir = self.cluster.dir(node);
         reopen::remove(&dir)?;
-        ganglion::files::create_private_dir(&dir)?;
+        ganglion_base::files::create_private_dir(&dir)?;
         reopen::copy(&self.generated(self.is_archive(node), epoch), &dir)?;
         // It has only an expired era, which release 0.4.0 could not delete.
         reopen::remove(&dir.join("backfill"))?;

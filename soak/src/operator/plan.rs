@@ -3,7 +3,7 @@
 use std::fmt;
 
 use clap::ValueEnum;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use super::damage::Part;
 use crate::random::Random;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{bail, ensure};
 use ganglion::api::condition::Notice;
 use ganglion::api::types::Status;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 use serde::Deserialize;
 
 use super::{Operator, POLL};

@@ -4,10 +4,10 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use anyhow::{Context as _, anyhow, ensure};
-use ganglion::files::{self, Access};
 use ganglion::keys::KeyKind;
-use ganglion::testnet::ports::Ports;
-use ganglion::testnet::spec::Role;
+use ganglion_base::files::{self, Access};
+use ganglion_testnet::ports::Ports;
+use ganglion_testnet::spec::Role;
 
 use super::backups::Backup;
 use super::copies::Copies;

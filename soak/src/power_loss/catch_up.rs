@@ -5,8 +5,8 @@ use std::{fs, io};
 
 use anyhow::{Context as _, ensure};
 use ganglion::config::{FILE_NAME, MANIFEST_NAME};
-use ganglion::testnet::spec::Role;
 use ganglion_storage::Store;
+use ganglion_testnet::spec::Role;
 
 use super::{Trial, watch};
 use crate::Options;

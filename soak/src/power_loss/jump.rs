@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use ganglion::node::Resumed;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use super::catch_up::clear;
 use super::{Outcomes, Trial, is_durable, watch};

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use ganglion::node::Resumed;
-use ganglion::testnet::spec::Role;
+use ganglion_testnet::spec::Role;
 
 use super::catch_up::clear;
 use super::{Outcomes, Trial, watch};

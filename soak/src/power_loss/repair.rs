@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use ganglion::node::Resumed;
-use ganglion::testnet::spec::Role;
-use ganglion_persist::internal::Rows;
+use ganglion_persist::Rows;
+use ganglion_testnet::spec::Role;
 
 use super::catch_up::clear;
 use super::{Outcomes, Trial, watch};

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use ganglion::api::types::Status;
-use ganglion::testnet::spec::Role;
 use ganglion_storage::watermark::RoundCut;
 use ganglion_storage::{Entry, OpenError, SigningStatus, Watermark};
+use ganglion_testnet::spec::Role;
 
 use super::disk_model::DiskModel;
 use super::recording::Point;

@@ -39,10 +39,12 @@ use std::{
 };
 
 pub use compact::{Compacted, Compactor};
+pub use patch::LogRepair;
+pub use prune::inspect_pruned;
 pub(crate) use salvage::{intact_suffix, latest_epoch, rewrite, salvage};
 pub(crate) use scan::OpenOptions;
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use self::prune::Start;
 use self::scan::{ScanResult, check_tail, last_epoch, scan};

@@ -9,7 +9,7 @@
 
 use std::{io, path::Path};
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use super::{
     FORMAT_PRUNED, Segment, Shared,

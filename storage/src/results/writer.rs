@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use super::{Record, ResultFiles, Slot, lock, record::MAGIC};
 use crate::{

@@ -6,8 +6,7 @@
 
 use std::collections::VecDeque;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Cut, CutId, Epoch};
+use ganglion_types::{Cut, CutId, Epoch, inject};
 
 use crate::context::Context;
 

@@ -18,8 +18,7 @@ use std::sync::Arc;
 
 use ganglion_consensus::certificate::{verify_certificate, verify_signers};
 use ganglion_consensus::ledger::State;
-use ganglion_types::internal::inject;
-use ganglion_types::{Certificate, Cut, CutId, Epoch, EpochBundle, Hotkey, Item, proto};
+use ganglion_types::{Certificate, Cut, CutId, Epoch, EpochBundle, Hotkey, Item, inject, proto};
 
 use super::divergence::Divergence;
 use super::guard::Guard;

@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::distance;
+use ganglion_types::ids::distance;
 use ganglion_types::{Hotkey, proto};
 
 use super::Close;

@@ -6,8 +6,7 @@
 use std::sync::Arc;
 
 use ganglion_consensus::agreement::inclusion::List;
-use ganglion_types::internal::inject;
-use ganglion_types::{Digest, Hotkey, InclusionList, Item, ItemId, ListBody};
+use ganglion_types::{Digest, Hotkey, InclusionList, Item, ItemId, ListBody, inject};
 
 use super::Close;
 

@@ -7,8 +7,7 @@ use ganglion_consensus::agreement::{
     Decision, Engine, EngineConfig, EngineError, EpochStart, Output, Received, Timeouts,
     Timer as EngineTimer, TimerKind,
 };
-use ganglion_types::internal::inject;
-use ganglion_types::{AgreementMessage, Digest, Hotkey};
+use ganglion_types::{AgreementMessage, Digest, Hotkey, inject};
 
 use super::voting::SlashingProtection;
 use super::{Close, Grace};

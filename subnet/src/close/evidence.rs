@@ -9,8 +9,7 @@ use std::collections::BTreeMap;
 use ganglion_consensus::agreement::Equivocation;
 use ganglion_consensus::ledger::admissible;
 use ganglion_types::evidence::ProposalHead;
-use ganglion_types::internal::inject;
-use ganglion_types::{Body, Canonical as _, Evidence, Item, ItemId, Kind};
+use ganglion_types::{Body, Canonical as _, Evidence, Item, ItemId, Kind, inject};
 
 use super::Close;
 use crate::context::Context;

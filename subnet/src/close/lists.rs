@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use ganglion_consensus::agreement::{Step, Watermark, inclusion};
 use ganglion_consensus::ledger::select;
-use ganglion_types::internal::inject;
-use ganglion_types::{AgreementMessage, Body, Hotkey, InclusionList, Item, ItemId, ListBody};
+use ganglion_types::{
+    AgreementMessage, Body, Hotkey, InclusionList, Item, ItemId, ListBody, inject,
+};
 
 use super::persistence::list_record;
 use super::voting::SlashingProtection;

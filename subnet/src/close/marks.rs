@@ -14,7 +14,7 @@ pub(crate) const LOCAL_TAKEOVER: &str = "takeover";
 /// The key of the local value with the last epoch that a peer proved certified, encoded by
 /// `proof_mark`.
 pub(crate) const LOCAL_PROVEN: &str = "proven";
-/// The key of the local value with the node's [`Doubt`](crate::internal::Doubt).
+/// The key of the local value with the node's [`Doubt`](crate::Doubt).
 pub const LOCAL_RESTORED: &str = "restored";
 
 /// Encodes an epoch for one hotkey, so that the value does not apply after a change of key.

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use ganglion_consensus::agreement::Ignored;
 use ganglion_consensus::agreement::proposer::proposer_order;
 use ganglion_consensus::certificate::{verify_polka, verify_round_certificate};
-use ganglion_types::internal::inject;
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{AgreementMessage, Canonical as _, Digest, Evidence, Hotkey, Kind, Proposal};
+use ganglion_types::{
+    AgreementMessage, Canonical as _, Digest, Evidence, Hotkey, Kind, Proposal, inject,
+};
 
 use super::Close;
 use super::voting::SlashingProtection;

@@ -50,6 +50,9 @@ pub(crate) use self::messages::{encoded_digest, kind_of, message_digest, rejecti
 pub(crate) use self::own_key::has_own_weights;
 pub(crate) use self::persistence::engine_record;
 
+pub use marks::{LOCAL_RESTORED, LOCAL_RESUMED};
+pub use signing_state::SigningState;
+
 /// Maximum number of proposals awaiting validation: one per round that can be current.
 const PENDING_PROPOSALS_MAX: usize = 16;
 /// Capacity for items fetched by id, as a multiple of the largest cut.

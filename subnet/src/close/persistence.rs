@@ -8,9 +8,8 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_consensus::internal::logged_signature;
-use ganglion_types::internal::inject;
-use ganglion_types::{Canonical as _, Cut, Digest, Item, ItemId, Kind, ListBody, limits};
+use ganglion_consensus::agreement::logged_signature;
+use ganglion_types::{Canonical as _, Cut, Digest, Item, ItemId, Kind, ListBody, inject, limits};
 
 use super::Close;
 use super::voting::SlashingProtection;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{distance, inject};
-use ganglion_types::{AgreementMessage, Canonical, CutId, Hotkey, Round, VoteType, proto};
+use ganglion_types::ids::distance;
+use ganglion_types::{AgreementMessage, Canonical, CutId, Hotkey, Round, VoteType, inject, proto};
 
 use super::{Close, RESENT_MESSAGES};
 use crate::context::Context;

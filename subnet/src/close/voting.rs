@@ -29,8 +29,7 @@
 //! In every state, a node signs nothing in an epoch that a peer has proved certified. That, listening
 //! and the takeover are the only protections against a copied or rolled-back disk.
 
-use ganglion_types::internal::inject;
-use ganglion_types::{CutId, Epoch};
+use ganglion_types::{CutId, Epoch, inject};
 
 use super::marks::{LOCAL_PROVEN, LOCAL_VOTED, epoch_mark, proof_mark, proven_epoch};
 use super::signing_state::SigningState;

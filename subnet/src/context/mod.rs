@@ -7,11 +7,9 @@ mod timing;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{Participant as LedgerEntry, State};
-use ganglion_types::internal::inject;
+use ganglion_consensus::ledger::{Participant as LedgerEntry, State, TrackState};
 use ganglion_types::{
-    Body, CutId, Digest, Epoch, Hotkey, Item, Manifest, Role, SubnetId, Uid, sign,
+    Body, CutId, Digest, Epoch, Hotkey, Item, Manifest, Role, SubnetId, Uid, inject, sign,
 };
 
 use self::outbox::Outbox;

@@ -1,6 +1,6 @@
 //! When inputs arrived, and how much time this node has lost (`docs/spec/epoch.md`, "Lag").
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use super::Context;
 use crate::lag::{Stall, Stalls};

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::inject;
 use ganglion_types::proto::request::Request;
-use ganglion_types::{Digest, Hotkey, ItemId, limits, proto};
+use ganglion_types::{Digest, Hotkey, ItemId, inject, limits, proto};
 
 use crate::context::{Context, RequestKind};
 use crate::effect::Timer;

@@ -7,12 +7,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_consensus::internal::Turns;
-use ganglion_consensus::ledger::{Priority, State, admissible};
-use ganglion_types::internal::inject;
+use ganglion_consensus::ledger::{Priority, State, Turns, admissible};
 use ganglion_types::{
     Body, Coldkey, Digest, Epoch, Evidence, Hotkey, Item, ItemId, Kind, Operation, Rao, RegistryOp,
-    limits,
+    inject, limits,
 };
 
 use super::intake::Rejection;

@@ -17,9 +17,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use ganglion_types::internal::{distance, inject};
+use ganglion_types::ids::distance;
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{Digest, Hotkey, limits, proto};
+use ganglion_types::{Digest, Hotkey, inject, limits, proto};
 
 use super::intake::{PeerRates, Rejection};
 use super::objects::{Id, LocalObjects, ObjectBatch, Section};

@@ -6,8 +6,7 @@
 use std::sync::Arc;
 
 use ganglion_consensus::agreement::{Ignored, Output, Received, Timer as EngineTimer};
-use ganglion_types::internal::inject;
-use ganglion_types::{AgreementMessage, Canonical as _, Digest, Hotkey, limits, proto};
+use ganglion_types::{AgreementMessage, Canonical as _, Digest, Hotkey, inject, limits, proto};
 
 use super::Participant;
 use crate::close::{

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use ganglion_consensus::agreement::Decision;
 use ganglion_consensus::ledger::Executed;
-use ganglion_types::internal::inject;
-use ganglion_types::{Certificate, Cut, Epoch, EpochBundle, Item, proto};
+use ganglion_types::{Certificate, Cut, Epoch, EpochBundle, Item, inject, proto};
 
 use super::Participant;
 use crate::behaviour::inject_damage;

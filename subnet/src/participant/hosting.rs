@@ -35,7 +35,7 @@ impl Participant {
         }
     }
 
-    /// Restores the local value [`LOCAL_ANSWERS`](crate::internal::LOCAL_ANSWERS). Call this before the
+    /// Restores the local value [`LOCAL_ANSWERS`](crate::LOCAL_ANSWERS). Call this before the
     /// first step.
     pub fn restore_answers(&mut self, value: &[u8]) {
         self.miner.restore(value);
@@ -73,7 +73,7 @@ impl Participant {
         self.signing.restart_wait = 0;
     }
 
-    /// Makes a participant wait for [guidance](crate::internal::Guidance) before it stores cuts that
+    /// Makes a participant wait for [guidance](crate::Guidance) before it stores cuts that
     /// departed keys could have certified, or any cut if `is_stopped`. Call this before the first step.
     pub fn guard_history(&mut self, checkpoint: Option<(Epoch, CutId)>, is_stopped: bool) {
         self.sync.guard = Guard::new(checkpoint, is_stopped);

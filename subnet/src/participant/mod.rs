@@ -56,6 +56,8 @@ use crate::round::miner::{self, Miner};
 use crate::round::tasks::Round;
 use crate::schedule::Now;
 
+pub use hosting::{LOCAL_MARKS, marks_epoch, resume_mark};
+
 /// The key of the local value that stores the moving averages of scores.
 pub const LOCAL_SCORES: &str = "scores";
 

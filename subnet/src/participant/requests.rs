@@ -1,8 +1,8 @@
 //! Answers peers' requests from memory or forwards them to the store, and routes their responses.
 
-use ganglion_types::internal::asks_for_rows;
-use ganglion_types::internal::refused::{FROZEN, LOCAL_FAILURE, NOT_SERVED, PRUNED};
+use ganglion_types::history::asks_for_rows;
 use ganglion_types::proto::ExtensionRequest as Extension;
+use ganglion_types::refused::{FROZEN, LOCAL_FAILURE, NOT_SERVED, PRUNED};
 use ganglion_types::{Hotkey, proto};
 
 use super::Participant;

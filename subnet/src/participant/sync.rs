@@ -1,8 +1,7 @@
 //! Applies the epochs that syncing fetches, and opens a window when it ends.
 
 use ganglion_consensus::ledger::{ExecuteError, execute};
-use ganglion_types::internal::inject;
-use ganglion_types::{Epoch, EpochBundle, Hotkey, limits, proto};
+use ganglion_types::{Epoch, EpochBundle, Hotkey, inject, limits, proto};
 
 use super::Participant;
 use crate::catch_up::divergence::differing_root;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::EXPIRED_WEIGHTS;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{EXPIRED_WEIGHTS, State};
 use ganglion_types::weights::score_root;
 use ganglion_types::{Body, Epoch, Hotkey, Item, Sheet, Uid, WeightReveal};
 

@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{CommitKey, admissible};
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 use ganglion_types::weights::{self, CommitScope};
 use ganglion_types::{
     Body, Canonical as _, Digest, Epoch, Sheet, WeightCommit, WeightReveal, limits,

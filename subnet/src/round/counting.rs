@@ -11,8 +11,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Hotkey, Kind};
+use ganglion_types::{Hotkey, Kind, inject};
 
 use super::event::{RoundEvent, VoidReason};
 use super::scores::Scores;

@@ -10,8 +10,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{RoundScores, TrackState};
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{RoundScores, State, TrackState};
 use ganglion_types::extensions::MILLION;
 use ganglion_types::weights::{score_leaf, score_root};
 use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, average};

@@ -14,8 +14,8 @@
 //! that stale validators earn for as long as they keep a minority from deciding.
 
 use ganglion_consensus::ledger::{RowRules, State};
-use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{Epoch, Sheet, Uid, average};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Epoch, Sheet, TrackId, Uid, average, inject};
 
 use super::activity::{Freshness, age, is_lapsing, stake_of};
 use super::scores::fitted;

@@ -45,8 +45,7 @@ mod withdrawal;
 use std::collections::BTreeSet;
 
 use ganglion_consensus::ledger::{EpochResult, State};
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Epoch, Item, Role};
+use ganglion_types::{Epoch, Item, Role, TrackId};
 
 use self::activity::Activity;
 use self::commit_reveal::SealedRows;
@@ -96,7 +95,7 @@ pub(crate) struct Validator {
 #[derive(Debug, Default)]
 struct CurrentRound {
     /// In a competition: the scores of this round, unless it is void.
-    evaluated: Option<ganglion_consensus::internal::RoundScores>,
+    evaluated: Option<ganglion_consensus::ledger::RoundScores>,
     worker: WorkerMode,
     /// Whether the time to publish weights has passed.
     is_published: bool,

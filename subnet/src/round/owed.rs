@@ -9,9 +9,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{Owed, Prefix};
+use ganglion_consensus::ledger::{Owed, Prefix};
 use ganglion_types::Hotkey;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::Validator;
 use super::scoring::{EqualAnswers, RoundResult};

@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_consensus::internal::{Outage, relative_weights};
-use ganglion_consensus::ledger::RowRules;
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Epoch, Hotkey, TaskSpec, average};
+use ganglion_consensus::ledger::{Outage, RowRules, relative_weights};
+use ganglion_types::{Epoch, Hotkey, TaskSpec, TrackId, average};
 
 mod rounds;
 mod stored;

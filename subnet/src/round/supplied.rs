@@ -7,9 +7,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{HotkeyChanges, Inadmissible, RowRules, State};
-use ganglion_types::internal::inject;
 use ganglion_types::weights::score_leaf;
-use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
+use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average, inject};
 
 use super::scores::fitted;
 use super::scoring::Weighing;

@@ -8,11 +8,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::inject;
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
     BatchOutputs, Body, Canonical as _, Digest, Epoch, Hotkey, Item, ItemId, Kind, OutputBatch,
-    OutputCommit, Payload, TaskBatch, limits, task,
+    OutputCommit, Payload, TaskBatch, inject, limits, task,
 };
 
 use super::activity::DEFERRING;

@@ -4,9 +4,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_types::internal::{TrackFlags, TrackId, inject};
-use ganglion_types::{Hotkey, Payload, Uid};
+use ganglion_consensus::ledger::TrackState;
+use ganglion_types::{Hotkey, Payload, TrackFlags, TrackId, Uid, inject};
 
 use super::Validator;
 use super::scores::TrackOutcome;

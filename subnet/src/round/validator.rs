@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
+use ganglion_consensus::ledger::TrackState;
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, TrackId, inject, seed};
 
 use super::activity::DEFERRING;
 use super::evaluation::evaluate;

@@ -1,8 +1,7 @@
 //! Turns a validator's scores into its weight vector and publishes it.
 
 use ganglion_consensus::ledger::{Inadmissible, RowRules};
-use ganglion_types::internal::inject;
-use ganglion_types::{Body, Canonical as _, Digest, Sheet, Uid, Weights};
+use ganglion_types::{Body, Canonical as _, Digest, Sheet, Uid, Weights, inject};
 
 use super::activity::{Freshness, age};
 use super::scores::fitted;

@@ -6,7 +6,7 @@
 //! alone.
 
 use ganglion_consensus::ledger::{RowRules, State};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Role, Sheet, Uid};
 
 use super::activity::WEIGHTS_LAG;

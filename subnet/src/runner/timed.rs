@@ -3,7 +3,7 @@
 //! The host says when each input arrived, and what has held it up. With [`Runner::handle`] alone, a
 //! participant assumes that inputs never wait.
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use super::{Host, Runner, Stopped};
 use crate::effect::Timer;

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::internal::Draft;
-use ganglion_subnet::{Config, Effect, Input, Now, Participant, Recovered, Report};
+use ganglion_subnet::{Config, Draft, Effect, Input, Now, Participant, Recovered, Report};
 use ganglion_types::{
     Body, Canonical as _, Coldkey, CutId, Digest, Epoch, EpochBundle, GenesisParticipant, Hotkey,
     Hyperparameters, Item, Manifest, Phases, Rao, Role, TaskSpec, Weights, proto, seed, sign,

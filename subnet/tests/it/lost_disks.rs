@@ -1,8 +1,9 @@
 //! Validators that have lost epochs which they signed: who may vouch for them, and what proves that
 //! an epoch is certified.
 
-use ganglion_subnet::Input;
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED, RESTART_WAIT_MS};
+use ganglion_subnet::close::LOCAL_RESTORED;
+use ganglion_subnet::close::voting::RESTART_WAIT_MS;
+use ganglion_subnet::{Doubt, Input};
 use ganglion_types::Epoch;
 
 use crate::cluster::{Cluster, EPOCH_MS, manifest};

@@ -1,6 +1,6 @@
 //! A live leader keeps its lead through one short outage, but not through repeated ones.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Marking, PayoutRules, Uid};
 
 use crate::cluster::{Cluster, EPOCH_MS, manifest};

@@ -1,9 +1,8 @@
 //! Weights from the subnet's own code: posted vectors, and the worker method `weigh`.
 
-use ganglion_subnet::Input;
-use ganglion_subnet::internal::Freshness;
-use ganglion_subnet::internal::scoring::Weighing;
+use ganglion_subnet::scoring::Weighing;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
+use ganglion_subnet::{Freshness, Input};
 use ganglion_types::{
     Body, Canonical as _, Epoch, Hotkey, Item, Operation, PayoutRules, RegistryOp, Uid, op, sign,
 };

@@ -1,7 +1,10 @@
 //! Each track's rounds count, fall silent and expire on their own.
 
-use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
-use ganglion_types::{Body, Canonical as _, Epoch, Item, Manifest, Marking, Operation, RegistryOp};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{
+    Body, Canonical as _, Epoch, Item, Manifest, Marking, Operation, RegistryOp, Track, TrackId,
+    Tracks,
+};
 
 use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
 

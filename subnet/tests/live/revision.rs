@@ -1,7 +1,7 @@
 //! Parameters that change while a subnet runs.
 
 use ganglion_subnet::{Channel, Rejection};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
     Body, Canonical as _, Change, Digest, Epoch, Item, Manifest, Operation, ParamValue, RegistryOp,
     RegistrySource, Role, TaskParams, Uid, limits,

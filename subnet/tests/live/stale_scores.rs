@@ -1,12 +1,11 @@
 //! Stale scores earn nothing, and their expiry lets no minority decide pay.
 
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
-use ganglion_subnet::Input;
-use ganglion_subnet::internal::Freshness;
-use ganglion_subnet::internal::scoring::Weighing;
 use ganglion_subnet::participant::LOCAL_SCORES;
+use ganglion_subnet::scoring::Weighing;
 use ganglion_subnet::supplied::Supplied;
-use ganglion_types::internal::Rules;
+use ganglion_subnet::{Freshness, Input};
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
     Body, Canonical as _, Change, Competition, Digest, Epoch, Item, Manifest, Marking, Operation,
     PayoutRules, RegistryOp, Uid, sign,

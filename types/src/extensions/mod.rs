@@ -14,8 +14,7 @@ pub use competition::Competition;
 pub use lifecycle::{CommitteeRules, RewardRules};
 pub use payout::{MILLION, PayoutRules};
 pub use records::{RECORD_NAME_BYTES, RECORD_VALUE_BYTES, is_record_name};
-
-use rules::Rules;
+pub use rules::Rules;
 
 use crate::codec::{self, Canonical as _, DecodeError};
 use crate::{Uid, proto};

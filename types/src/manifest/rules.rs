@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::{Manifest, Role};
-use crate::internal::{DECLARATIONS, Rules};
+use crate::extensions::Rules;
+use crate::parameters::DECLARATIONS;
 use crate::registry::RegistrySource;
 use crate::sign::is_sound_key;
 use crate::{Parameters, Rao, TaskParams, limits};

@@ -2,7 +2,8 @@
 
 use super::rules::reject;
 use super::{Manifest, Violation};
-use crate::internal::{Rules, TrackId};
+use crate::TrackId;
+use crate::extensions::Rules;
 
 impl Manifest {
     pub(super) fn check_tracks(&self, found: &mut Vec<Violation>) {

@@ -2,7 +2,7 @@
 
 use super::AUTHORS;
 use crate::codec::{self, Canonical, DecodeError};
-use crate::internal::UNMEASURED;
+use crate::marking::UNMEASURED;
 use crate::sign::tagged_hash;
 use crate::{Digest, Uid, limits, proto};
 

@@ -1,7 +1,7 @@
 //! Reads and writes the typed field behind a parameter as a 64-bit value.
 
 use super::Parameters;
-use crate::internal::Rules;
+use crate::extensions::Rules;
 use crate::{ConsensusMode, Rao, Uid};
 
 /// The accessors of one field.

@@ -10,7 +10,7 @@ use super::unit::Unit::{
     Amount, Decimal, Duration, Epochs, Flag, Mode, Number, Size, Thousandths, Uid,
 };
 use super::{Parameter, ParameterClass};
-use crate::internal::Rules;
+use crate::extensions::Rules;
 use crate::{Marking, PayoutRules};
 
 declare! {

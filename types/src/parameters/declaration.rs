@@ -4,7 +4,7 @@ use super::Parameters;
 use super::access::Access;
 use super::catalogue::DECLARATIONS;
 use super::unit::Unit;
-use crate::internal::Rules;
+use crate::extensions::Rules;
 use crate::manifest::Violation;
 use crate::{Hyperparameters, Phases, Timing};
 
@@ -151,10 +151,10 @@ macro_rules! declare {
 /// boolean.
 macro_rules! declared_default {
     (flag $name:literal) => {
-        const { $crate::internal::Declaration::known($name).default_value != 0 }
+        const { $crate::parameters::Declaration::known($name).default_value != 0 }
     };
     ($name:literal) => {{
-        const VALUE: u64 = $crate::internal::Declaration::known($name).default_value;
+        const VALUE: u64 = $crate::parameters::Declaration::known($name).default_value;
         #[allow(clippy::as_conversions, reason = "a test reads every default back")]
         let value = VALUE as _;
         value

@@ -10,11 +10,14 @@ pub(crate) mod catalogue;
 pub(crate) mod declaration;
 pub(crate) mod unit;
 
-use declaration::Declaration;
 pub(crate) use declaration::declared_default;
 
 use crate::manifest::{Hyperparameters, Manifest, Timing, Violation};
 use crate::proto;
+
+pub use catalogue::DECLARATIONS;
+pub use declaration::{Bounds, Declaration, Topic, default_parameters};
+pub use unit::Unit;
 
 /// One parameter's new value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

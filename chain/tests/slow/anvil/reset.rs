@@ -2,7 +2,7 @@
 
 use std::assert_matches;
 
-use ganglion_chain::internal::{Continuity, ResetWatch};
+use ganglion_chain::outbox::{Continuity, ResetWatch};
 use ganglion_types::Epoch;
 use serde_json::json;
 

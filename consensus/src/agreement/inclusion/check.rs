@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Cut, CutId, Epoch, Hotkey, InclusionList, ItemId, Kind, SubnetId, limits};
+use ganglion_types::{
+    Cut, CutId, Epoch, Hotkey, InclusionList, ItemId, Kind, SubnetId, inject, limits,
+};
 
 use super::{List, mandatory, median_time, per_list};
 use crate::certificate::Committee;

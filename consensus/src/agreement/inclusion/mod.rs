@@ -11,8 +11,9 @@ mod fixture;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Body, Epoch, Hotkey, InclusionList, Item, ItemId, Kind, ListBody, limits};
+use ganglion_types::{
+    Body, Epoch, Hotkey, InclusionList, Item, ItemId, Kind, ListBody, inject, limits,
+};
 
 pub use check::{CutContext, CutError, check_cut};
 

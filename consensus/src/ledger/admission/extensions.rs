@@ -1,6 +1,6 @@
 //! Admissibility of the operations of the optional rules.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{Digest, Epoch, Hotkey, RegistryOp};

@@ -1,6 +1,6 @@
 //! Admissibility of registry and stake operations.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{

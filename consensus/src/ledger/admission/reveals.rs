@@ -1,6 +1,7 @@
 //! Admissibility of weight reveals.
 
-use ganglion_types::internal::{Rules, UNMEASURED};
+use ganglion_types::extensions::Rules;
+use ganglion_types::marking::UNMEASURED;
 use ganglion_types::{DecodeError, Sheet, WeightReveal, seed};
 
 use super::super::commits::CommitKey;

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{PayoutRules, Uid};
+use ganglion_types::extensions::{MILLION, Rules};
+use ganglion_types::{PayoutRules, Uid, inject};
 
 use super::super::epoch::Share;
 use super::super::split::split;

@@ -3,9 +3,8 @@
 //! Each validator sums the scores that a challenger and the leader got on the same tasks. A verdict
 //! depends on nothing else.
 
-use ganglion_types::Uid;
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::inject;
+use ganglion_types::{Uid, inject};
 
 use super::super::external::stake_of;
 use super::super::state::State;

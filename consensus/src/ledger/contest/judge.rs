@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Digest, Epoch, Extensions, Hotkey, Uid};
 
 use super::super::tracks::TrackState;

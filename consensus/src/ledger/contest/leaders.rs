@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{PayoutRules, Uid};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{PayoutRules, TrackId, Uid, inject};
 
 use super::super::state::State;
 use super::super::tracks::TrackState;

@@ -28,9 +28,8 @@ mod winners;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, TrackFlags, TrackId, inject};
-use ganglion_types::{Digest, Epoch, Hotkey, Role, Uid};
+use ganglion_types::extensions::{MILLION, Rules};
+use ganglion_types::{Digest, Epoch, Hotkey, Role, TrackFlags, TrackId, Uid, inject};
 
 pub use claims::steady_pay;
 pub(super) use claims::{TOTAL_INCENTIVE, redistribute};

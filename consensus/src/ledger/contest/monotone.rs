@@ -9,8 +9,8 @@
     reason = "`Sums::new` keeps sums below 2^36, so products fit; no divisor is 0"
 )]
 
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Extensions, PayoutRules};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Extensions, PayoutRules, inject};
 
 use super::Tally;
 use super::leaders::margin_in_score;

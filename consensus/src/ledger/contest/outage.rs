@@ -1,8 +1,7 @@
 //! Excuses a live leader's outage (`docs/spec/competitions.md`, section 3).
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Sheet, Uid, average};
+use ganglion_types::extensions::{MILLION, Rules};
+use ganglion_types::{Sheet, Uid, average, inject};
 
 use super::super::state::State;
 

@@ -3,9 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{Coldkey, Epoch, PayoutRules, Uid, proto};
+use ganglion_types::extensions::{MILLION, Rules};
+use ganglion_types::{Coldkey, Epoch, PayoutRules, TrackId, Uid, inject, proto};
 
 use super::super::message;
 use super::super::result::EpochResult;

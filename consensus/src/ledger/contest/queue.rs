@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{Competition, Digest, Epoch, Hotkey, Uid};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Competition, Digest, Epoch, Hotkey, TrackId, Uid, inject};
 
 use super::super::receipt::Refusal;
 use super::super::state::State;

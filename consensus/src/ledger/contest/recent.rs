@@ -3,8 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::Uid;
-use ganglion_types::internal::{TrackId, inject};
+use ganglion_types::{TrackId, Uid, inject};
 
 use super::super::state::State;
 use super::super::tracks::TrackState;

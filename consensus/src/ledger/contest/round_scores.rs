@@ -7,9 +7,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, TRACKS_MAX};
-use ganglion_types::{DecodeError, Digest, Epoch, Uid, average};
+use ganglion_types::extensions::{MILLION, Rules};
+use ganglion_types::{DecodeError, Digest, Epoch, TRACKS_MAX, Uid, average};
 
 use super::super::marking::relative::relative_weights;
 use super::super::state::State;

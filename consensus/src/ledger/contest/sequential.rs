@@ -3,8 +3,8 @@
 //! A trial goes on until enough validators' tallies decide it. Rules 5 read them as [`Sums`].
 //! `older::rules_4` has the earlier test.
 
-use ganglion_types::Uid;
-use ganglion_types::internal::{Rules, TrackId, inject};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{TrackId, Uid, inject};
 
 use super::super::state::State;
 use super::super::tracks::TrackState;

@@ -1,6 +1,6 @@
 //! The fields that `[payout]` adds to the header of an epoch's result.
 
-use ganglion_types::internal::{root_from_proto, root_to_proto};
+use ganglion_types::history::{root_from_proto, root_to_proto};
 use ganglion_types::{Rao, Uid, proto};
 
 use super::super::eras::HistoryRoots;

@@ -4,8 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{TrackId, inject};
-use ganglion_types::{PayoutRules, Uid};
+use ganglion_types::{PayoutRules, TrackId, Uid, inject};
 
 use super::super::state::State;
 use super::super::tracks::TrackState;

@@ -1,7 +1,7 @@
 //! What a challenger must achieve, and in how many rounds, from `rules = 4` on
 //! (`docs/spec/competitions.md`, "Trials").
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 /// A perfect score, and a fraction of 1.
 pub(super) const ONE: i128 = 1_000_000;

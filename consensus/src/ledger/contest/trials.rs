@@ -3,8 +3,8 @@
 
 use std::cmp::Reverse;
 
-use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{Hyperparameters, TaskParams, Uid};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Hyperparameters, TaskParams, TrackId, Uid, inject};
 
 use super::super::state::State;
 use super::super::tracks::TrackState;

@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
+use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid, inject};
 
 use super::super::split::split;
 use super::super::stake::{add, take};

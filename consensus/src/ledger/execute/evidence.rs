@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, Evidence, Hotkey, ItemId, Rao, Uid};
+use ganglion_types::{Coldkey, Evidence, Hotkey, ItemId, Rao, Uid, inject};
 
 use super::super::admission::{Forfeiture, forfeiture};
 use super::super::epoch;

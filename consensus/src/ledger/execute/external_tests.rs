@@ -490,7 +490,7 @@ fn local_data_follows_a_hotkey_swap_or_a_move_but_not_a_new_registration() {
 
 #[test]
 fn under_rules_2_a_lead_follows_a_hotkey_swap_but_not_a_new_registration() {
-    use ganglion_types::internal::Rules::{V1, V2};
+    use ganglion_types::extensions::Rules::{V1, V2};
     for (rules, registered_at, leads) in [(V2, 50, true), (V2, 101, false), (V1, 50, false)] {
         let subnet = Subnet::with(&[10], 1, |manifest| {
             manifest.registry = Some(RegistrySource { genesis: GENESIS, netuid: 11, every: 100 });

@@ -1,7 +1,6 @@
 //! Operations on a membership: serving, hotkey rotation and deregistration.
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Role, Uid};
+use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Role, Uid, inject};
 
 use super::super::former::Former;
 use super::super::receipt::Failure;

@@ -1,6 +1,6 @@
 //! Charges for new accounts and positions under `rules = 3`.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Coldkey, Hotkey, Rao};
 
 use super::super::growth::Entries;

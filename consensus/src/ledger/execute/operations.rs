@@ -1,7 +1,6 @@
 //! Step 6: operations of accounts, then those of hotkeys.
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, Hotkey, ItemId, Operation, Rao, Uid};
+use ganglion_types::{Coldkey, Hotkey, ItemId, Operation, Rao, Uid, inject};
 
 use super::super::receipt::{Failure, Outcome};
 use super::super::revision::as_voter;

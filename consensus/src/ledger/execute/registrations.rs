@@ -3,8 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Digest, ItemId, Rao, Uid};
+use ganglion_types::{Digest, ItemId, Rao, Uid, inject};
 
 use super::super::admission::Registration;
 use super::super::receipt::{Failure, Outcome};

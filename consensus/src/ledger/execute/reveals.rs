@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::{TrackFlags, inject};
-use ganglion_types::{Epoch, Sheet, Uid, WeightReveal, weights};
+use ganglion_types::{Epoch, Sheet, TrackFlags, Uid, WeightReveal, inject, weights};
 
 use super::super::commits::CommitKey;
 use super::super::contest::{Evaluation, RoundScores};

@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{Rules, Tracks, inject};
+use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Change, Coldkey, Epoch, Rao, TaskParams};
+use ganglion_types::{Change, Coldkey, Epoch, Rao, TaskParams, Tracks, inject};
 
 use super::super::receipt::{Failure, Refusal};
 use super::super::revision::{REVISIONS_MAX, Revision};

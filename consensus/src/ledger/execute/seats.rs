@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, Hotkey, ItemId, Rao};
+use ganglion_types::{Coldkey, Hotkey, ItemId, Rao, inject};
 
 use super::super::receipt::{Failure, Outcome};
 use super::Execution;

@@ -1,7 +1,6 @@
 //! Staking and delegation operations. The amounts move at the end of an epoch.
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid};
+use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Role, Uid, inject};
 
 use super::super::receipt::{Failure, Refusal};
 use super::super::stake::{add, sum};

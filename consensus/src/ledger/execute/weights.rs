@@ -1,7 +1,6 @@
 //! Steps 2 and 3: applies plain weight vectors and weight commits, and expires old commits.
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights};
+use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights, inject};
 
 use super::super::commits::{Commit, CommitKey};
 use super::super::contest::Evaluation;

@@ -3,8 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Epoch, Marking, Uid};
+use ganglion_types::{Epoch, Marking, Uid, inject};
 
 use super::super::epoch::Share;
 use super::super::split::split;

@@ -1,7 +1,6 @@
 //! A validator's factor and its reasons, as a part of its result row.
 
-use ganglion_types::internal::inject;
-use ganglion_types::proto;
+use ganglion_types::{inject, proto};
 
 use super::{ONE, fraction};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::{Rules, TrackId, inject};
+use ganglion_types::extensions::Rules;
 use ganglion_types::marking::{Lines, Sample, Selection, TOP_SCORE};
-use ganglion_types::{CutId, Digest, Epoch, Sheet, Uid, seed};
+use ganglion_types::{CutId, Digest, Epoch, Sheet, TrackId, Uid, inject, seed};
 
 use super::super::state::State;
 use super::importance::Importance;

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::inject;
-use ganglion_types::{Role, Uid};
+use ganglion_types::{Role, Uid, inject};
 
 use super::super::state::State;
 use super::total;

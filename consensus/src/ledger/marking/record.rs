@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::UNMEASURED;
-use ganglion_types::internal::{Rules, TrackId};
-use ganglion_types::marking::TOP_SCORE;
-use ganglion_types::{Epoch, Sheet, TaskSpec, Uid, average};
+use ganglion_types::extensions::Rules;
+use ganglion_types::marking::{TOP_SCORE, UNMEASURED};
+use ganglion_types::{Epoch, Sheet, TaskSpec, TrackId, Uid, average};
 
 use super::super::state::State;
 use super::super::tracks::{TrackState, track_weights};

@@ -1,7 +1,7 @@
 //! Which uid is pruned under rules 1 and 2, where immunity yields to a shortage of other uids.
 
-use ganglion_types::Uid;
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Uid, inject};
 
 use super::Candidates;
 use crate::ledger::state::State;

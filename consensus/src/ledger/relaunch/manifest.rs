@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::{GenesisTracks, TrackId, inject};
 use ganglion_types::manifest::{
     AmountKind, CarriedAmount, CarriedMember, CarriedRow, ManifestExtensions, Succession,
 };
 use ganglion_types::{
-    Coldkey, Digest, Epoch, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Rao, Role,
-    TaskSpec, Uid,
+    Coldkey, Digest, Epoch, GenesisParticipant, GenesisTracks, Hotkey, Hyperparameters, Manifest,
+    Rao, Role, TaskSpec, TrackId, Uid, inject,
 };
 
 use super::super::contest::{Lead, Reign, SubmissionStatus, WinningEntry};

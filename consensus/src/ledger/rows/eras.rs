@@ -1,8 +1,7 @@
 //! The rows of the open era and of the closed ones.
 
-use ganglion_types::internal::Accumulator;
-use ganglion_types::internal::history::{EraRow, OpenEraRow};
-use ganglion_types::{Coldkey, Digest, Epoch};
+use ganglion_types::history::{EraRow, OpenEraRow};
+use ganglion_types::{Accumulator, Coldkey, Digest, Epoch};
 use prost::Message as _;
 
 use super::super::eras::{ERA_EPOCHS, Eras, OpenEra};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::{MILLION, RECORD_VALUE_BYTES, is_record_name};
-use ganglion_types::internal::history::EraRow;
+use ganglion_types::history::EraRow;
 use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Uid, limits, proto};
 
 use super::super::contest::outage::Outage;

@@ -10,9 +10,8 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use ganglion_types::internal::Tracks;
-use ganglion_types::internal::history::EraRow;
-use ganglion_types::{Coldkey, Epoch, Hotkey, Parameters, Rao, TaskParams, Uid, ids};
+use ganglion_types::history::EraRow;
+use ganglion_types::{Coldkey, Epoch, Hotkey, Parameters, Rao, TaskParams, Tracks, Uid, ids};
 
 use super::commits::{Commit, CommitKey};
 use super::contest::{Lead, Submission};

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::Tracks;
-use ganglion_types::{Coldkey, Epoch, TaskParams, proto};
+use ganglion_types::{Coldkey, Epoch, TaskParams, Tracks, proto};
 
 use super::super::message;
 use super::super::revocation::Upgrade;

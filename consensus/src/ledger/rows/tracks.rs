@@ -1,7 +1,6 @@
 //! The rows of the chain table that exist only with tracks.
 
-use ganglion_types::internal::{TrackId, Tracks};
-use ganglion_types::{Epoch, proto};
+use ganglion_types::{Epoch, TrackId, Tracks, proto};
 
 use super::super::contest::Lead;
 use super::super::message;

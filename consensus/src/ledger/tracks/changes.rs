@@ -1,8 +1,7 @@
 //! Miners that switch tracks, and revisions of the tracks (`docs/spec/tracks.md`, "Changes").
 
-use ganglion_types::internal::{TrackId, Tracks, inject};
 use ganglion_types::manifest::Violation;
-use ganglion_types::{Manifest, Parameters, Uid};
+use ganglion_types::{Manifest, Parameters, TrackId, Tracks, Uid, inject};
 
 use super::super::contest::SubmissionStatus;
 use super::super::receipt::Refusal;

@@ -9,8 +9,7 @@ mod result;
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Track, TrackFlags, TrackId, Tracks};
-use ganglion_types::{Epoch, Manifest, TaskParams, Uid};
+use ganglion_types::{Epoch, Manifest, TaskParams, Track, TrackFlags, TrackId, Tracks, Uid};
 
 pub use changes::violations;
 pub(super) use pay::divide;

@@ -1,8 +1,7 @@
 //! Divides weights and pay among the tracks (`docs/spec/tracks.md`, "Weights" and "Pay").
 
-use ganglion_types::Uid;
-use ganglion_types::internal::inject;
 use ganglion_types::weights::max_upscale;
+use ganglion_types::{Uid, inject};
 
 use super::super::contest::{self, Evaluations, Standings, TOTAL_INCENTIVE};
 use super::super::epoch::{Share, run_yuma};

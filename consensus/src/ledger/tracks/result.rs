@@ -1,8 +1,8 @@
 //! What the header of an epoch's result says about each track.
 
 use ganglion_types::extensions::is_record_name;
-use ganglion_types::internal::{TRACKS_MAX, root_from_proto, root_to_proto};
-use ganglion_types::{Digest, Rao, proto};
+use ganglion_types::history::{root_from_proto, root_to_proto};
+use ganglion_types::{Digest, Rao, TRACKS_MAX, proto};
 
 use super::super::contest::Standings;
 use super::super::message;

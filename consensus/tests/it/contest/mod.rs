@@ -16,10 +16,9 @@ mod tracks;
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::{
-    EpochResult, Executed, Failure, Outcome, Refusal, Standings, State, SubmissionStatus,
-    admissible, execute,
+    EpochResult, Executed, Failure, Outcome, Refusal, RoundScores, Standings, State,
+    SubmissionStatus, admissible, execute,
 };
 use ganglion_types::weights::max_upscale;
 use ganglion_types::{

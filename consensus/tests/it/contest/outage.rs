@@ -1,7 +1,7 @@
 //! A live leader's outage with cross-marking, where the ledger keeps the averages.
 
 use ganglion_consensus::ledger::{State, Table};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{PayoutRules, Uid, proto};
 use prost::Message as _;
 

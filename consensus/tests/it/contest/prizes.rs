@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{Entrant, PrizeError, Recipient, Settlement, waiting};
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, Lost};
-use ganglion_types::internal::{Rules, TrackId};
-use ganglion_types::{Epoch, Uid};
+use ganglion_consensus::ledger::{Entrant, PrizeError, Recipient, Settlement, waiting};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Epoch, TrackId, Uid};
 
 use super::rules_2::led_by_a;
 use super::tracks::table;

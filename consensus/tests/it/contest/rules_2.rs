@@ -2,7 +2,7 @@
 
 use ganglion_consensus::ledger::SubmissionStatus::{self, Leading, Lost, OnTrial};
 use ganglion_consensus::ledger::admissible;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Operation, Role, Sheet, Uid, WeightReveal};
 
 use super::{A, B, C, Contest, D, competition, payout};

@@ -1,9 +1,8 @@
 //! Trials, pay and releases under `rules = 3`. Scores are thousandths.
 
-use ganglion_consensus::internal::fetch_epochs;
-use ganglion_consensus::ledger::Reign;
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, Lost, OnTrial, Replaced};
-use ganglion_types::internal::Rules;
+use ganglion_consensus::ledger::{Reign, fetch_epochs};
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Competition, Operation, Uid};
 
 use super::rules_2::led_by_a;

@@ -2,7 +2,7 @@
 
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, Lost, OnTrial};
 use ganglion_types::Uid;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::rules_2::led_by_a;
 use super::{A, B, C, Contest, D, competition};

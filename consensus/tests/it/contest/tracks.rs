@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use ganglion_consensus::internal::{TrackState, track_weights};
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, OnTrial, Replaced};
-use ganglion_consensus::ledger::{Failure, Outcome, Refusal, ResultHeader, State, admissible};
-use ganglion_types::internal::{Rules, Track, TrackFlags, TrackId, Tracks};
-use ganglion_types::splitmix;
+use ganglion_consensus::ledger::{
+    Failure, Outcome, Refusal, ResultHeader, State, TrackState, admissible, track_weights,
+};
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Canonical as _, Epoch, Item, Manifest, Operation, Role, Uid};
+use ganglion_types::{Track, TrackFlags, TrackId, Tracks, splitmix};
 
 use super::{A, B, C, Contest, D, failed, payout};
 use crate::fixture::{coldkey, hotkey, model};

@@ -1,6 +1,6 @@
 //! Links with an external registry, where the linked key takes the hotkey's uid, stake and permit.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::link::LINK_EPOCHS;
 use ganglion_types::{Body, Hotkey, Role, Uid, Weights};
 

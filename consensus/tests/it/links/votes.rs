@@ -1,7 +1,8 @@
 //! Revisions that node keys propose and approve in a subnet with an external registry.
 
 use ganglion_consensus::ledger::{Outcome, select};
-use ganglion_types::internal::{Declaration, Rules};
+use ganglion_types::extensions::Rules;
+use ganglion_types::parameters::Declaration;
 use ganglion_types::{Change, Coldkey, Epoch, Hotkey, Item, Operation, Rao, Role};
 
 use super::{Linked, wallet};

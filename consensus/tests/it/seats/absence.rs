@@ -1,7 +1,7 @@
 //! Heartbeats, and the seats that depend on them.
 
 use ganglion_consensus::ledger::{HEARTBEAT_EPOCHS, select};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Item, Role, Uid, limits};
 
 use super::{ABSENCE, Net, UNIT};

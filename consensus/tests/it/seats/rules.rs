@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{Declaration, Rules};
+use ganglion_types::extensions::Rules;
+use ganglion_types::parameters::Declaration;
 use ganglion_types::{Change, Epoch, Hyperparameters, Item, Operation, Rao, Role, Uid};
 
 use super::{Net, UNIT};

@@ -39,6 +39,13 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+#[cfg(feature = "consensus")]
+pub use projection::Duel;
+#[cfg(feature = "consensus")]
+pub use queue::entry_estimate;
+#[cfg(feature = "consensus")]
+pub use rules::TrialRules;
+
 /// A length of time. It displays as `about 5 minutes (13 epochs)`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Period {

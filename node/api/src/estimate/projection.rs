@@ -5,8 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::Judge;
-use ganglion_consensus::ledger::{Submission, Tally};
+use ganglion_consensus::ledger::{Judge, Submission, Tally};
 use ganglion_types::Uid;
 use ganglion_types::extensions::MILLION;
 

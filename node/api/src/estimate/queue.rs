@@ -4,8 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::{Judge, TrackState, fetch_epochs};
-use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
+use ganglion_consensus::ledger::{
+    Judge, State, Submission, SubmissionStatus, TrackState, fetch_epochs,
+};
 use ganglion_types::{Competition, Epoch, Uid};
 
 use super::projection::{self, Duel, Verdict};

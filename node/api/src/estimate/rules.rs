@@ -1,8 +1,7 @@
 //! How long a trial takes that has not begun, from a subnet's parameters alone.
 
-use ganglion_consensus::internal::{Judge, fetch_epochs, longest_sequential_trial};
-use ganglion_consensus::ledger::State;
-use ganglion_types::internal::Rules;
+use ganglion_consensus::ledger::{Judge, State, fetch_epochs, longest_sequential_trial};
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Extensions, Manifest};
 
 use super::projection::{Duel, Verdict, millionths, shortest_trial};

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ganglion_consensus::internal::{RoundScores, TrackState};
-use ganglion_consensus::ledger::{State, Submission, SubmissionStatus, execute};
-use ganglion_types::internal::Rules;
+use ganglion_consensus::ledger::{
+    RoundScores, State, Submission, SubmissionStatus, TrackState, execute,
+};
+use ganglion_types::extensions::Rules;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{
     Body, Coldkey, Competition, CutId, Digest, GenesisParticipant, Hotkey, Hyperparameters, Item,

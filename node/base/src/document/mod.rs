@@ -18,6 +18,7 @@ use toml_edit::{Document, Item, TableLike, Value};
 
 use crate::footprint;
 use misplaced::Places;
+pub use named::named_tables;
 use pieces::Pieces;
 pub use problem::{Problem, Problems};
 

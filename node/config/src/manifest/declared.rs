@@ -1,7 +1,7 @@
 //! Reads and writes the parameters of a manifest file according to their declarations.
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
-use ganglion_types::internal::{DECLARATIONS, Declaration, Unit};
+use ganglion_types::parameters::{DECLARATIONS, Declaration, Unit};
 use ganglion_types::{ConsensusMode, Parameters, Rao};
 
 use crate::parameters::{NO_UID, SHARE_PREFIX, show_value};

@@ -3,7 +3,7 @@
 //! Its fields may be omitted. Their defaults therefore affect subnet ids, and must never change.
 
 use ganglion_base::document::{Field, Notes, Section};
-use ganglion_types::internal::default_parameters;
+use ganglion_types::parameters::default_parameters;
 use ganglion_types::{Marking, Parameters};
 
 use super::declared;

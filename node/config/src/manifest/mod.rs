@@ -19,14 +19,16 @@ pub(crate) mod tracks;
 
 use std::path::Path;
 
+pub use declared::{declared_in, duration_ms, field_of, table_values};
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::Problems;
 use ganglion_base::files;
 use ganglion_base::files::FileError;
 use ganglion_types::Manifest;
-pub use parse::{Genesis, parse, parse_genesis};
+pub use parse::{Genesis, parse, parse_genesis, parse_participants};
 pub use render::{render, render_genesis};
 pub use timetable::{Committee, Moment, timetable};
+pub use tracks::{TRACK, list_shares, read_tracks, render_tracks};
 
 /// Maximum size of a manifest file. One with 4096 participants takes about 1.3 MiB. A successor's
 /// adds about 100 bytes per account and 180 per delegation.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use ganglion_base::document::{Field, Notes, Problems, Section, take};
-use ganglion_types::internal::{GenesisTracks, TrackId, default_parameters};
 use ganglion_types::manifest::CarriedMember;
+use ganglion_types::parameters::default_parameters;
 use ganglion_types::{
-    Coldkey, CutId, Digest, GenesisParticipant, Hotkey, Manifest, Parameters, Rao, RegistrySource,
-    Role, TaskSpec, limits,
+    Coldkey, CutId, Digest, GenesisParticipant, GenesisTracks, Hotkey, Manifest, Parameters, Rao,
+    RegistrySource, Role, TaskSpec, TrackId, limits,
 };
 
 use super::tracks::{TRACK, list_shares, read_tracks};

@@ -5,8 +5,7 @@ use std::fmt::Write as _;
 use ganglion_base::document::{Field, comment};
 use ganglion_base::units;
 use ganglion_types::ids::hex;
-use ganglion_types::internal::{GenesisTracks, TrackId};
-use ganglion_types::{GenesisParticipant, Manifest, Parameters, Role};
+use ganglion_types::{GenesisParticipant, GenesisTracks, Manifest, Parameters, Role, TrackId};
 
 use super::declared::table_values;
 use super::{Committee, Genesis, fields, params, relaunch, timetable};

@@ -2,12 +2,10 @@
 
 use std::fmt::Write as _;
 
-use ganglion_base::document::{Field, Notes, Section, take};
-use ganglion_base::internal::named_tables;
+use ganglion_base::document::{Field, Notes, Section, named_tables, take};
 use ganglion_base::units::show_millionths;
-use ganglion_types::ParamValue;
 use ganglion_types::extensions::is_record_name;
-use ganglion_types::internal::{Track, Tracks};
+use ganglion_types::{ParamValue, Track, Tracks};
 
 use super::relaunch::field;
 use super::{fields, params};

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use ganglion_base::files::{self, Access, FileError};
-use ganglion_base::internal::lock_settings;
+use ganglion_base::lock_settings;
 use ganglion_base::units::now_ms;
 use ganglion_types::Digest;
 use serde::{Deserialize, Serialize};

@@ -12,7 +12,8 @@ use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::document::Problems;
 use ganglion_base::files::FileError;
 use ganglion_types::Digest;
-pub use project::{FILE_NAME, Project};
+pub use project::{FILE_NAME, Project, PythonVersion, SAMPLE_FILE};
+pub use requirements::{NamedIndex, local_paths, named_indexes, names_own_package};
 pub use selection::Selection;
 
 /// Returns the path at which nodes under `home` look for a package's archive before asking peers.

@@ -2,10 +2,9 @@
 
 use std::path::Path;
 
-use ganglion_base::credentials;
 use ganglion_base::files::FileError;
-use ganglion_base::internal::{
-    Patterns, SelectError, is_declared_harmless, list_files, select_files,
+use ganglion_base::{
+    Patterns, SelectError, credentials, is_declared_harmless, list_files, select_files,
 };
 
 use super::project::{self, FILE_NAME, SAMPLE_FILE};

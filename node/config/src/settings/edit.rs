@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use ganglion_base::OutputFile;
 use ganglion_base::document::Notes;
 use ganglion_base::files::{self, Access, FileError, shell_word};
-use ganglion_base::internal::OutputFile;
 use toml_edit::Value;
 
 use super::render;

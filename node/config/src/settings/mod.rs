@@ -32,6 +32,7 @@ pub use anchor::{
 pub use anchor::{contract, genesis};
 pub use args::ConfigArgs;
 pub use competition::CompetitionSettings;
+pub use edit::write_settings;
 pub use explorer::Explorer;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::FileError;
@@ -39,6 +40,8 @@ pub use ganglion_p2p::{Nat, Relay};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_types::Role;
 pub use history::History;
+pub use host_args::HostArgs;
+pub use package::{PackageSettings, is_variable_name};
 pub use relaunched::Relaunched;
 pub use resolve::resolve;
 pub use resolve::split_words;

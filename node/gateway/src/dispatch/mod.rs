@@ -11,8 +11,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use ganglion_openai::Request;
-use ganglion_types::Hotkey;
-use ganglion_types::internal::TrackId;
+use ganglion_types::{Hotkey, TrackId};
 use tokio::time::Instant;
 
 pub use self::answer::Answer;

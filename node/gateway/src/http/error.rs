@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::http::{StatusCode, header};
 use axum::response::Response;
-use ganglion_openai::internal::IMAGES;
+use ganglion_openai::request::IMAGES;
 use ganglion_openai::{Invalid, Request};
 use serde_json::{Value, json};
 

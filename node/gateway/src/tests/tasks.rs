@@ -6,7 +6,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::*;
-use crate::internal::{TaskOutcome, run_task};
+use crate::{TaskOutcome, run_task};
 
 /// The default timeout of a task.
 const LIMIT: Duration = Duration::from_secs(5);

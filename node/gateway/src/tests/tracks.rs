@@ -1,6 +1,6 @@
 //! Tests of subnets in which each track is a model.
 
-use ganglion_types::internal::TrackId;
+use ganglion_types::TrackId;
 
 use super::audit::{AUDITOR, miner, numbered};
 use super::*;
@@ -13,7 +13,7 @@ fn subnet(of_b: Behaviour) -> Fixture {
         let mut subnet = Subnet::clone(&fixture.node.subnet());
         subnet.model = format!("model-{name}");
         subnet.miners.retain(|miner| miner.uid / 2 == u16::from(id));
-        lock(&fixture.node.tracks).push(Arc::new(internal::Track {
+        lock(&fixture.node.tracks).push(Arc::new(Track {
             id: TrackId(id),
             name: Some(name.into()),
             params: Value::Null,

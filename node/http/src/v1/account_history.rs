@@ -9,8 +9,7 @@ use ganglion_api::account_history::{
     AccountHistory, AccountOperation, AccountPayment, Earnings, EarningsSource,
 };
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{ResultRow, State as Ledger};
+use ganglion_consensus::ledger::{ResultRow, State as Ledger, TrackState};
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
 use ganglion_types::{Coldkey, Epoch, EpochBundle, Item, Operation};

@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use ganglion_api::competition::Leaderboard;
-use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::ledger::TrackState;
 use serde::Deserialize;
 use utoipa::IntoParams;
 

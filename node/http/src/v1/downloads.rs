@@ -12,12 +12,11 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, Request, State};
 use axum::http::{HeaderName, Method, header};
 use axum::response::{IntoResponse, Response};
-use ganglion_api::internal::{
+use ganglion_api::package::PackageState;
+use ganglion_api::{
     Download, Downloads, LeaderDownload, PackageDownload, Privacy, leading_submission,
 };
-use ganglion_api::package::PackageState;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{State as Ledger, Submission};
+use ganglion_consensus::ledger::{State as Ledger, Submission, TrackState};
 use ganglion_types::Digest;
 use ganglion_types::package::PackageId;
 

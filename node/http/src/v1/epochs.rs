@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use ganglion_api::TrackOutcome;
 use ganglion_api::history::{EpochCut, EpochGaps};
-use ganglion_api::internal::TrackOutcome;
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
 };

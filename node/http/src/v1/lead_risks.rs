@@ -1,11 +1,9 @@
 //! The parts of `POST /v1/ops/check` and `GET /v1/revisions` that say which leads are at risk.
 
-use ganglion_api::internal::{LeadAtRisk, RevisionRisks, RiskyRevision};
-use ganglion_consensus::internal::{RevisionEffects, TrackState, revision_effects};
-use ganglion_consensus::ledger::State;
-use ganglion_services::internal::prizes::fit;
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Operation, Uid};
+use ganglion_api::{LeadAtRisk, RevisionRisks, RiskyRevision};
+use ganglion_consensus::ledger::{RevisionEffects, State, TrackState, revision_effects};
+use ganglion_services::prizes::fit;
+use ganglion_types::{Operation, TrackId, Uid};
 
 /// Describes the leader and the queue of each of these tracks.
 pub(super) fn describe(state: &State, tracks: Vec<TrackId>) -> Vec<LeadAtRisk> {

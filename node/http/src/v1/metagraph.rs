@@ -6,11 +6,10 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::competition::DisplayName;
-use ganglion_api::internal::{MinerTrack, TrackOutcome};
 use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger};
-use ganglion_services::internal::merit;
+use ganglion_api::{MinerTrack, TrackOutcome};
+use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger, TrackState};
+use ganglion_services::merit;
 use ganglion_services::view::Snapshot;
 use ganglion_types::{Epoch, Uid};
 

@@ -8,9 +8,8 @@ use axum::response::IntoResponse;
 use ganglion_api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpCheck, SubmitOp, SubmittedOp};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::address;
-use ganglion_consensus::internal::{ended_leads, violations};
 use ganglion_consensus::ledger::{
-    self, Failure, Inadmissible, Outcome, Preflight, State as Ledger,
+    self, Failure, Inadmissible, Outcome, Preflight, State as Ledger, ended_leads, violations,
 };
 use ganglion_types::{
     Body as ItemBody, Canonical as _, Epoch, Item, Operation, RegistryOp, limits,

@@ -9,7 +9,7 @@ use std::time::Duration;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
-use ganglion_api::internal::OutcomeKind;
+use ganglion_api::OutcomeKind;
 use ganglion_api::types::OpStatus;
 use ganglion_consensus::ledger::{VALID_AHEAD_MAX, admissible};
 use ganglion_services::audit::{self, AuditError};

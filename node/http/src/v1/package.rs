@@ -6,14 +6,14 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use ganglion_api::internal::PackageReadme;
+use ganglion_api::PackageReadme;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::submissions::Holding;
 use ganglion_api::types::TaskSample;
 use ganglion_types::Digest;
 use ganglion_types::package::{BYTES_MAX, PackageId};
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
-use ganglion_worker::internal::track_input;
+use ganglion_worker::track_input;
 use serde::Deserialize;
 use utoipa::IntoParams;
 

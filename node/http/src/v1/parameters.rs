@@ -2,12 +2,11 @@
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::internal::ParameterDescription;
-use ganglion_api::params_json;
 use ganglion_api::types::{Amount, InForce, ParameterRow};
-use ganglion_config::internal::duration_ms;
+use ganglion_api::{ParameterDescription, params_json};
+use ganglion_config::manifest::duration_ms;
 use ganglion_config::parameters;
-use ganglion_types::internal::{DECLARATIONS, Declaration};
+use ganglion_types::parameters::{DECLARATIONS, Declaration};
 use ganglion_types::{Parameter, Parameters};
 use ganglion_worker::WorkerState;
 use ganglion_worker::protocol::{LIVE_DATA, WEIGH};

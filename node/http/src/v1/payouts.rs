@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
+use ganglion_api::TrackOutcome;
 use ganglion_api::history::Payouts;
-use ganglion_api::internal::TrackOutcome;
 use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_types::Epoch;

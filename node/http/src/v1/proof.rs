@@ -3,11 +3,13 @@
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
-use ganglion_api::internal::ProofCut;
+use ganglion_api::ProofCut;
 use ganglion_base::diagnostics::{Code, Diagnose as _, Fault};
+use ganglion_services::RowsError;
 use ganglion_services::anchors::AnchorStatus;
-use ganglion_services::internal::{BackwardError, Payee, RowsError, forward_remedy};
-use ganglion_services::proof::{BuildError, HeaderProof, ProofFile, build};
+use ganglion_services::proof::{
+    BackwardError, BuildError, HeaderProof, Payee, ProofFile, build, forward_remedy,
+};
 use ganglion_types::{Coldkey, Epoch, Hotkey};
 use serde::Deserialize;
 use serde_json::Value;

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::internal::{HotkeyVoter, LastUpgrade, ProposedTracks, Revocable, track_changes};
-use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
+use ganglion_api::{
+    HotkeyVoter, LastUpgrade, ProposedTracks, Revocable, params_json, track_changes,
+};
 use ganglion_config::parameters;
-use ganglion_consensus::internal::{approves, class_of};
-use ganglion_consensus::ledger::{Participant, Revision, State as Ledger};
+use ganglion_consensus::ledger::{Participant, Revision, State as Ledger, approves, class_of};
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::{Change, Coldkey, Parameter};
 

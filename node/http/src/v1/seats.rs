@@ -4,8 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use ganglion_api::seats::{SeatRow, Seats};
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::unseats;
-use ganglion_consensus::ledger::{Participant, State as Ledger};
+use ganglion_consensus::ledger::{Participant, State as Ledger, unseats};
 use ganglion_types::{Epoch, Role, Uid};
 
 use crate::Shared;

@@ -2,10 +2,9 @@
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::internal::track_result;
 use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, split};
+use ganglion_api::track_result;
+use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, TrackState, split};
 use ganglion_services::view::Snapshot;
 use ganglion_types::extensions::MILLION;
 

@@ -7,11 +7,11 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
-use ganglion_api::internal::{entry_estimate, entry_scores, former_winners};
+use ganglion_api::estimate::entry_estimate;
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
-use ganglion_consensus::internal::TrackState;
+use ganglion_api::{entry_scores, former_winners};
 use ganglion_consensus::ledger::{
-    Inadmissible, Refusal, State as Ledger, Submission, SubmissionStatus,
+    Inadmissible, Refusal, State as Ledger, Submission, SubmissionStatus, TrackState,
 };
 use ganglion_types::{Digest, Uid};
 

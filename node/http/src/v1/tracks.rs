@@ -3,10 +3,9 @@
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::condition::Scoring;
-use ganglion_api::internal::{TrackRow, TracksReport, track_result};
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::EpochResult;
+use ganglion_api::{TrackRow, TracksReport, track_result};
+use ganglion_consensus::ledger::{EpochResult, TrackState};
 use ganglion_types::Uid;
 
 use super::metagraph::last_result;

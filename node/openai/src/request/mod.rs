@@ -23,7 +23,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::generation::Generation;
+pub use self::generation::{Generation, IMAGES};
 pub use self::ignored::Ignored;
 pub use self::message::{Content, Message};
 use crate::{Route, canonical};

@@ -14,8 +14,8 @@ use std::path::Path;
 use std::{env, fs};
 
 use ganglion_base::credentials::url_has_credential;
-use ganglion_config::internal::NamedIndex;
-use ganglion_worker::internal::Confinement;
+use ganglion_config::package::NamedIndex;
+use ganglion_worker::Confinement;
 use tokio::process::Command;
 
 pub(crate) use self::pip::PipSettings;

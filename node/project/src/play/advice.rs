@@ -1,7 +1,7 @@
 //! The warnings of `ganglion dev`. Each names what to change.
 
 use ganglion_base::diagnostics::Code;
-use ganglion_consensus::internal::score_to_exceed;
+use ganglion_consensus::ledger::score_to_exceed;
 use ganglion_packs::{Pack, pack_of};
 
 use super::headroom::Reader;

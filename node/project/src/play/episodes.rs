@@ -4,9 +4,8 @@ use std::io;
 use std::time::Duration;
 
 use ganglion_base::exit::Failure;
-use ganglion_sandbox::internal::{Episodes, Tasks};
-use ganglion_worker::internal::{EPISODES, Environment};
-use ganglion_worker::{MadeTask, WorkerHandle};
+use ganglion_sandbox::{Episodes, Tasks};
+use ganglion_worker::{EPISODES, Environment, MadeTask, WorkerHandle};
 use tokio::time::Instant;
 
 use super::plan::Plan;

@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Mutex;
 
-use ganglion_base::internal::{counted, lock};
-use ganglion_config::internal::local_paths;
-use ganglion_worker::internal::{EPISODES, Enforcement};
+use ganglion_base::lock;
+use ganglion_base::text::counted;
+use ganglion_config::package::local_paths;
 use ganglion_worker::protocol::LIVE_DATA;
-use ganglion_worker::{MadeTask, WorkerHandle};
+use ganglion_worker::{EPISODES, Enforcement, MadeTask, WorkerHandle};
 
 use self::opens::Opens;
 use super::distinct::{DistinctTasks, telling_secret};

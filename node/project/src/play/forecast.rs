@@ -3,12 +3,11 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use ganglion_api::estimate::Period;
-use ganglion_api::internal::{Duel, TrialRules};
-use ganglion_base::internal::counted;
+use ganglion_api::estimate::{Duel, Period, TrialRules};
+use ganglion_base::text::counted;
 use ganglion_base::units::{show_millionths, show_ms};
 use ganglion_config::manifest::round::{RoundTimes, derive_schedule};
-use ganglion_consensus::internal::{fetch_epochs, score_to_exceed};
+use ganglion_consensus::ledger::{fetch_epochs, score_to_exceed};
 use ganglion_types::{Competition, Manifest, PayoutRules, limits};
 use serde_json::{Value, json};
 

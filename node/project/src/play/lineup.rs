@@ -7,8 +7,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_sandbox::Sandbox;
 use ganglion_types::Manifest;
-use ganglion_worker::internal::TestData;
-use ganglion_worker::{Program, Role};
+use ganglion_worker::{Program, Role, TestData};
 
 use super::comparison::{self, Rival};
 use super::evaluating::evaluate;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_worker::internal::MissingValues;
+use ganglion_worker::MissingValues;
 
 use super::standings::Standing;
 

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ganglion_config::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
-use ganglion_subnet::internal::scoring::ScoringRules;
-use ganglion_types::internal::{Track, Tracks};
-use ganglion_types::{Competition, Hyperparameters, Manifest, Phases, Role, TaskSpec};
-use ganglion_worker::Program;
-use ganglion_worker::internal::TestData;
+use ganglion_subnet::scoring::ScoringRules;
+use ganglion_types::{
+    Competition, Hyperparameters, Manifest, Phases, Role, TaskSpec, Track, Tracks,
+};
+use ganglion_worker::{Program, TestData};
 
 use super::exposure::Exposure;
 use super::headroom::Reader;

@@ -7,9 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ganglion_types::marking::TOP_SCORE;
-use ganglion_worker::internal::Assessed;
 use ganglion_worker::protocol::SAMPLING;
-use ganglion_worker::{Answer, MadeTask, SCORE_ONE, WorkerError, WorkerHandle};
+use ganglion_worker::{Answer, Assessed, MadeTask, SCORE_ONE, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use super::plan::Plan;

@@ -4,14 +4,13 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ganglion_api::internal::show_metric;
+use ganglion_api::show_metric;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::units;
-use ganglion_subnet::internal::scoring::MeanScore;
-use ganglion_worker::internal::Means;
+use ganglion_subnet::scoring::MeanScore;
 use ganglion_worker::reasons::Reasons;
-use ganglion_worker::{MadeTask, WorkerInfo};
+use ganglion_worker::{MadeTask, Means, WorkerInfo};
 use serde_json::{Value, json};
 
 use super::headroom::{TimeUse, advised_limit};

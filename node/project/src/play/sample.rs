@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use ganglion_base::files::{self, Access, FileError};
-use ganglion_base::internal::{MediaFiles, describe_media};
+use ganglion_base::{MediaFiles, describe_media};
 use ganglion_worker::printable;
 use ganglion_worker::{MadeTask, SCORE_ONE};
 use serde::Serialize;

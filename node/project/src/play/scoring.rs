@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use ganglion_subnet::Response;
-use ganglion_subnet::internal::scoring::{EqualAnswers, MeanScore, Reply, RoundResult, Tally};
-use ganglion_subnet::internal::triage::BatchResult;
+use ganglion_subnet::scoring::{EqualAnswers, MeanScore, Reply, RoundResult, Tally};
+use ganglion_subnet::triage::BatchResult;
 use ganglion_types::{Digest, Hotkey, Payload, Uid};
-use ganglion_worker::internal::Assessed;
-use ganglion_worker::{Answer, MadeTask, WorkerError, WorkerHandle};
+use ganglion_worker::{Answer, Assessed, MadeTask, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use super::plan::Plan;

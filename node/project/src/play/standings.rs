@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use ganglion_api::internal::MetricColumns;
+use ganglion_api::MetricColumns;
 use ganglion_api::scoreboard::MetricValue;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
-use ganglion_consensus::internal::{relative_weights, steady_pay, weights_in_track};
+use ganglion_consensus::ledger::{relative_weights, steady_pay, weights_in_track};
 use ganglion_types::{Manifest, average};
-use ganglion_worker::internal::Means;
+use ganglion_worker::Means;
 use serde_json::{Value, json};
 
 use super::comparison::Comparison;

@@ -8,8 +8,10 @@ use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::paths::command::expand_home;
-use ganglion_worker::internal::{NO_ANSWER, TrackSetup};
-use ganglion_worker::{Launch, Program, Role, WorkerError, WorkerHandle, WorkerInfo, WorkerState};
+use ganglion_worker::{
+    Launch, NO_ANSWER, Program, Role, TrackSetup, WorkerError, WorkerHandle, WorkerInfo,
+    WorkerState,
+};
 use tokio::time::{Instant, interval_at};
 
 use super::plan::Plan;

@@ -5,17 +5,15 @@ use std::io::{self, Seek as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use ganglion_api::internal::show_metric;
+use ganglion_api::show_metric;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::units::show_bytes;
-use ganglion_sandbox::Evaluation;
 use ganglion_sandbox::archive::{self, ArchiveError};
-use ganglion_sandbox::internal::{Played, Resident};
-use ganglion_subnet::internal::scoring::submission_mean;
-use ganglion_worker::SCORE_ONE;
-use ganglion_worker::internal::{Means, Measure};
+use ganglion_sandbox::{Evaluation, Played, Resident};
+use ganglion_subnet::scoring::submission_mean;
 use ganglion_worker::reasons::Reasons;
+use ganglion_worker::{Means, Measure, SCORE_ONE};
 use serde_json::{Value, json};
 
 use super::headroom::{SpaceUse, TimeUse};

@@ -24,7 +24,7 @@ pub(super) fn check_features(
     let Some(conflict) = feature_conflict(validator, rules) else { return Ok(()) };
     let failure = Failure::check(Code::WORKER_FEATURE, conflict);
     let has_episodes = rules.extensions.competition.is_some_and(|table| table.max_steps > 0);
-    if has_episodes == validator.has_feature(ganglion_worker::internal::EPISODES) {
+    if has_episodes == validator.has_feature(ganglion_worker::EPISODES) {
         return Err(failure);
     }
     Err(failure

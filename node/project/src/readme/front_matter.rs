@@ -1,6 +1,6 @@
 //! Shows the YAML at the start of a README, such as a model card's, as a folded table.
 
-use ganglion_api::internal::ReadmeElement;
+use ganglion_api::ReadmeElement;
 
 use super::tree::Tree;
 use super::{parent, plain, variant};

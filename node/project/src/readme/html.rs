@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_api::internal::ReadmeElement;
+use ganglion_api::ReadmeElement;
 use html5gum::{DefaultEmitter, Error, SpanBound, StartTag, Token, Tokenizer};
 
 use super::losses::Loss;

@@ -1,6 +1,6 @@
 //! Gives elements the shape that the page expects, however loosely the author's HTML was written.
 
-use ganglion_api::internal::ReadmeElement;
+use ganglion_api::ReadmeElement;
 
 use super::losses::{Loss, Losses};
 use super::{element, parent};

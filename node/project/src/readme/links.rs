@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_api::internal::ReadmeElement;
+use ganglion_api::ReadmeElement;
 use ganglion_base::text;
 use percent_encoding::percent_decode_str;
 use url::Url;

@@ -1,6 +1,6 @@
 //! Adds Markdown to the tree, with GitHub's extensions.
 
-use ganglion_api::internal::ReadmeElement;
+use ganglion_api::ReadmeElement;
 use pulldown_cmark::{
     Alignment, BlockQuoteKind, CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd,
     TextMergeStream,

@@ -24,7 +24,7 @@ use std::io::Read as _;
 use std::panic::{UnwindSafe, catch_unwind};
 use std::path::Path;
 
-use ganglion_api::internal::{PackageReadme, ReadmeElement};
+use ganglion_api::{PackageReadme, ReadmeElement};
 use ganglion_base::text;
 
 use self::losses::{Loss, Losses};

@@ -5,8 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use ganglion_base::files;
-use ganglion_base::internal::Media;
+use ganglion_base::{Media, files};
 use html5gum::{Token, Tokenizer};
 use percent_encoding::percent_decode_str;
 

@@ -1,6 +1,6 @@
 //! Finds what GitHub recognises in plain text: bare addresses, and the names of emoji.
 
-use ganglion_api::internal::ReadmeElement;
+use ganglion_api::ReadmeElement;
 
 use super::links::link;
 use super::plain;

@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use ganglion_api::internal::ReadmeElement;
+use ganglion_api::ReadmeElement;
 
 use super::losses::{Loss, Losses};
 use super::pictures::Pictures;

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use ganglion_config::internal::SAMPLE_FILE;
-use ganglion_worker::internal::track_input;
+use ganglion_config::package::SAMPLE_FILE;
+use ganglion_worker::track_input;
 
 use super::{NAMES, parse, read};
 use crate::install::{FILES, sample};

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use ganglion_gateway::Track;
 use ganglion_gateway::audit::{self, Call, Content, Fault, Kind, Outcome, Query, Sample};
-use ganglion_gateway::internal::Track;
 use ganglion_gateway::metrics::call_audited;
 use ganglion_openai::{Route, Server};
 use ganglion_types::Hotkey;

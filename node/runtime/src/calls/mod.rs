@@ -20,7 +20,7 @@ use ganglion_config::settings::{Conduct, Config};
 use ganglion_gateway::{Dispatcher, Gateway, GatewaySettings, Timeouts};
 use ganglion_openai::Server;
 use ganglion_p2p as p2p;
-use ganglion_p2p::internal::idle_pause;
+use ganglion_p2p::idle_pause;
 use ganglion_packs::ServerOptions;
 use tokio::task::JoinHandle;
 

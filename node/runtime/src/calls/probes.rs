@@ -6,10 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use ganglion_gateway::admission::GUARANTEED_STAKE;
-use ganglion_gateway::internal::{Track, parse_failure};
 use ganglion_gateway::metrics::probe_ended;
-use ganglion_gateway::wire::Failure;
-use ganglion_gateway::{CallError, Dispatcher, MINER_HEADER, blames_miner};
+use ganglion_gateway::wire::{Failure, parse_failure};
+use ganglion_gateway::{CallError, Dispatcher, MINER_HEADER, Track, blames_miner};
 use ganglion_openai::{Output, Request, Route, Server, ServerError, ServerErrorKind};
 use ganglion_types::Hotkey;
 use ganglion_worker::protocol::{PROBES, ScoreProbe};

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
 use ganglion_openai::{EMBEDDINGS, Output, Request, Route, Server, ServerError, ServerErrorKind};
-use ganglion_types::internal::TrackId;
+use ganglion_types::TrackId;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::model_server::ModelServer;

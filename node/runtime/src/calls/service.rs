@@ -7,12 +7,10 @@ pub(super) mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{HotkeyChanges, State};
+use ganglion_consensus::ledger::{HotkeyChanges, State, TrackState};
 use ganglion_gateway::Miner;
 use ganglion_gateway::audit::{self, Evidence, Fault, Finding, Kind, Query};
-use ganglion_types::Hotkey;
-use ganglion_types::internal::TrackId;
+use ganglion_types::{Hotkey, TrackId};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
-use ganglion_gateway::internal::{TaskOutcome, TaskReply, least_of_a_peer, run_task};
+use ganglion_api::{NoAnswer, NoAnswerCause};
 use ganglion_gateway::wire::Failure;
-use ganglion_gateway::{Dispatcher, Miner};
+use ganglion_gateway::{Dispatcher, Miner, TaskOutcome, TaskReply, least_of_a_peer, run_task};
 use ganglion_services::tasks::{MINERS_MAX, TaskClient, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
 use tokio::time::Instant;
@@ -230,7 +229,7 @@ mod tests {
         assert!(error.message.contains("ends by itself after 20 times"), "{}", error.message);
         // Programs recognise the failure by its exact text.
         assert_eq!(
-            ganglion_gateway::internal::parse_failure(&error.failures[0].reason),
+            ganglion_gateway::wire::parse_failure(&error.failures[0].reason),
             Some(Failure::Throttled)
         );
 

@@ -3,10 +3,8 @@
 use std::sync::Arc;
 
 use ganglion_api::params_json;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_gateway::Subnet;
-use ganglion_gateway::internal::Track;
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_gateway::{Subnet, Track};
 use ganglion_packs::model_name;
 use ganglion_types::{Hotkey, Uid};
 use serde_json::Value;

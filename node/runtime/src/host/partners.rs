@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
-use ganglion_p2p::internal::{Needs, Neighbours};
-use ganglion_subnet::Input;
-use ganglion_subnet::internal::Routes;
+use ganglion_p2p::{Needs, Neighbours};
+use ganglion_subnet::{Input, Routes};
 use ganglion_types::{Hotkey, Role};
 
 use super::NodeHost;

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 
 use ganglion_http::stranded_text;
 use ganglion_persist::snapshots;
-use ganglion_services::internal::{on_answers_dropped, on_lagged};
 use ganglion_services::rounds;
+use ganglion_services::rounds::{on_answers_dropped, on_lagged};
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
-use ganglion_subnet::internal::SigningState;
+use ganglion_subnet::close::SigningState;
 use ganglion_subnet::{Certified, MinerScore, Phase, Rejection, Report, Spoken, SyncProgress};
 use ganglion_types::{Fork, Hotkey, Role};
 

@@ -7,10 +7,9 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use ganglion_base::units::show_seconds;
-use ganglion_consensus::internal::TrackState;
-use ganglion_types::Digest;
-use ganglion_types::internal::TrackId;
+use ganglion_consensus::ledger::TrackState;
 use ganglion_types::sign::tagged_hash;
+use ganglion_types::{Digest, TrackId};
 use ganglion_worker::WorkerError;
 use tokio::time::{Instant, timeout_at};
 

@@ -18,19 +18,16 @@ use std::time::Duration;
 
 use ganglion_api::worker_params;
 use ganglion_base::diagnostics::Diagnose as _;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{Submission, SubmissionStatus};
+use ganglion_consensus::ledger::{Submission, SubmissionStatus, TrackState};
 use ganglion_sandbox::{Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::scoring::{ScoreRows, submission_mean};
-use ganglion_subnet::internal::{Excuse, RoundEnd, Scheduler};
 use ganglion_subnet::scores::VOID_ROUNDS;
-use ganglion_subnet::{JobId, Response};
-use ganglion_types::internal::{Rules, TrackId};
-use ganglion_types::{Canonical as _, Competition, Uid};
-use ganglion_worker::WorkerHandle;
-use ganglion_worker::internal::Means;
+use ganglion_subnet::scoring::{ScoreRows, submission_mean};
+use ganglion_subnet::{Excuse, JobId, Response, RoundEnd, Scheduler};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Canonical as _, Competition, TrackId, Uid};
 use ganglion_worker::reasons::Reasons;
+use ganglion_worker::{Means, WorkerHandle};
 use tokio::time::Instant;
 
 pub(super) use self::history::History;

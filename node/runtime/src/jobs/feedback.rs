@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures::future::join_all;
-use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::Feedback;
 use ganglion_worker::protocol::{Feedback as WorkerFeedback, FieldRow};
 

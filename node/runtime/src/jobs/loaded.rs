@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::units::show_bytes;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{State, SubmissionStatus};
-use ganglion_sandbox::internal::{Resident, tcp_warning};
-use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
-use ganglion_services::internal::Memory;
+use ganglion_consensus::ledger::{State, SubmissionStatus, TrackState};
+use ganglion_sandbox::{
+    Batch, Evaluation, Limits, MachineFault, Resident, Sandbox, Subnet, tcp_warning,
+};
+use ganglion_services::Memory;
 use ganglion_services::notices::Level;
-use ganglion_subnet::internal::TrackTask;
+use ganglion_subnet::TrackTask;
 use ganglion_types::{Competition, Epoch, Uid};
 
 use super::JobContext;

@@ -1,7 +1,7 @@
 //! A validator's jobs in cross-marking: regenerates another validator's tasks, and scores a sample.
 
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::scoring::RoundResult;
+use ganglion_subnet::scoring::RoundResult;
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::Payload;
 use ganglion_worker::protocol::SAMPLING;

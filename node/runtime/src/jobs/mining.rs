@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use ganglion_base::units::{show_bytes, show_seconds};
-use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::ledger::TrackState;
 use ganglion_services::rounds::{Cause, Outcome};
 use ganglion_subnet::Caller;
 use ganglion_types::{Epoch, Payload};
-use ganglion_worker::internal::{INPUT_LABEL, track_input};
 use ganglion_worker::protocol::Caller as WorkerCaller;
-use ganglion_worker::{WorkerError, WorkerHandle};
+use ganglion_worker::{INPUT_LABEL, WorkerError, WorkerHandle, track_input};
 use tokio::sync::OwnedRwLockReadGuard;
 use tokio::time::{Instant, timeout_at};
 

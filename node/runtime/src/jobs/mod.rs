@@ -22,18 +22,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_p2p::Handle as Network;
-pub use ganglion_project::internal::feature_conflict;
+pub use ganglion_project::feature_conflict;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
-use ganglion_subnet::internal::Backoff;
-use ganglion_subnet::internal::scoring::RoundResult;
-use ganglion_subnet::{Input, Job, JobId, Schedule};
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Epoch, Payload, TaskSpec, Uid};
+use ganglion_subnet::scoring::RoundResult;
+use ganglion_subnet::{Backoff, Input, Job, JobId, Schedule};
+use ganglion_types::{Epoch, Payload, TaskSpec, TrackId, Uid};
 use ganglion_worker::{Launch, WorkerError, WorkerHandle};
+pub use loaded::decide_loading;
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 

@@ -5,8 +5,8 @@
 //! secret.
 
 use ganglion_subnet::Response;
-use ganglion_subnet::internal::scoring::{AnswerOutcome, EqualAnswers, RoundResult, ScoringRules};
-use ganglion_subnet::internal::triage::{Bar, Damage, Fault, Status};
+use ganglion_subnet::scoring::{AnswerOutcome, EqualAnswers, RoundResult, ScoringRules};
+use ganglion_subnet::triage::{Bar, Damage, Fault, Status};
 use ganglion_worker::reasons::Reasons;
 
 use super::JobContext;

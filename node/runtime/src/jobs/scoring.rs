@@ -1,7 +1,7 @@
 //! A validator's last job of a round: has the worker score every answer.
 //!
 //! This module calls the worker and words the round report. What the replies count for is decided
-//! in [`ganglion_subnet::internal::scoring`]. [`batch`] holds one batch's answers and the replies so
+//! in [`ganglion_subnet::scoring`]. [`batch`] holds one batch's answers and the replies so
 //! far. [`queue`] makes the calls for miners' answers, and [`submission`] those of a competition.
 
 mod batch;
@@ -14,13 +14,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
 use ganglion_base::units::show_seconds;
-use ganglion_consensus::internal::TrackState;
-use ganglion_services::internal::Measured;
-use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::scoring::{EqualAnswers, RoundResult, ScoringRules, Weighing};
+use ganglion_consensus::ledger::TrackState;
+use ganglion_services::rounds::{Cause, Measured};
+use ganglion_subnet::scoring::{EqualAnswers, RoundResult, ScoringRules, Weighing};
 use ganglion_subnet::{JobId, Response};
-use ganglion_types::Hotkey;
-use ganglion_types::internal::TrackId;
+use ganglion_types::{Hotkey, TrackId};
 use ganglion_worker::WorkerHandle;
 use ganglion_worker::protocol::{PROBES, SAMPLING};
 use tokio::time::Instant;

@@ -4,15 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use ganglion_base::units::show_seconds;
-use ganglion_consensus::internal::TrackState;
-use ganglion_services::internal::assign_worker;
-use ganglion_services::rounds::{Cause, worker_problem};
+use ganglion_consensus::ledger::TrackState;
+use ganglion_services::rounds::{Cause, assign_worker, worker_problem};
 use ganglion_subnet::{Input, JobId};
-use ganglion_types::internal::TrackId;
 use ganglion_types::marking::AUTHORS;
-use ganglion_types::{Digest, Epoch, Hotkey, Payload, limits};
+use ganglion_types::{Digest, Epoch, Hotkey, Payload, TrackId, limits};
 use ganglion_worker::WorkerError;
-use ganglion_worker::internal::ERROR_CODES;
+use ganglion_worker::protocol::ERROR_CODES;
 use tokio::time::Instant;
 
 use super::drawing::{Draw, Drawn, DrawnTrack, MakeError};

@@ -7,7 +7,7 @@ use ganglion_base::units::show_seconds;
 use ganglion_consensus::ledger::{RowRules, State};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::Response;
-use ganglion_subnet::internal::scoring::{EqualAnswers, RoundResult, ScoringRules, Weighing};
+use ganglion_subnet::scoring::{EqualAnswers, RoundResult, ScoringRules, Weighing};
 use ganglion_types::{Hotkey, Role};
 use ganglion_worker::protocol::{WEIGH, Weigh, WeighedMiner};
 use ganglion_worker::{WorkerError, WorkerHandle};

@@ -9,10 +9,10 @@ use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
-use ganglion_services::anchors::{self, Anchors, Exchange};
-use ganglion_services::internal::{limit_publishers, store_outcomes};
+use ganglion_services::anchors::{self, Anchors, Exchange, limit_publishers};
 use ganglion_services::registry_watcher::{self, RegistryWatcher};
 use ganglion_services::shared_reader::SharedReader;
+use ganglion_services::store_outcomes;
 use ganglion_services::view::View;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 use tokio::sync::oneshot;
@@ -149,7 +149,7 @@ async fn watch_bootnodes(view: View, network: p2p::Handle, chosen: BTreeSet<Hotk
         let mut failures = network.bootnode_failures();
         let has_peers = !failures.is_empty() && network.peers().iter().any(|peer| peer.subscribed);
         failures.retain(|failure| !has_peers || chosen.contains(&failure.hotkey));
-        ganglion_services::internal::report_bootnodes(view.notices(), &failures, has_peers);
+        ganglion_services::condition::report_bootnodes(view.notices(), &failures, has_peers);
     }
 }
 

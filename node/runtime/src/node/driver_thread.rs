@@ -34,17 +34,17 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use ganglion_p2p as p2p;
-use ganglion_persist::internal::{Jump, adopt};
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_persist::snapshots::join::{Jump, adopt};
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Repair, Store, StoreError};
-use ganglion_subnet::internal::SigningState;
+use ganglion_subnet::close::SigningState;
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Participant};
-use ganglion_types::internal::refused::NOT_SERVED;
+use ganglion_types::refused::NOT_SERVED;
 use ganglion_types::{Hotkey, Manifest, SubnetId, proto};
 
 use super::{

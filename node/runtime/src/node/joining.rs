@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::TaskAnswers;
+use ganglion_api::{NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::State;
 use ganglion_http as http;
 use ganglion_http::{SubmitError, WorkerHealth};
@@ -134,7 +134,7 @@ async fn watch_mismatches(view: View, network: &p2p::Handle) {
         let in_contact = network.peers().iter().any(|peer| peer.subscribed);
         ganglion_services::condition::report_mismatches(&view, &network.mismatches(), in_contact);
         let failures = network.bootnode_failures();
-        ganglion_services::internal::report_bootnodes(view.notices(), &failures, in_contact);
+        ganglion_services::condition::report_bootnodes(view.notices(), &failures, in_contact);
     }
 }
 

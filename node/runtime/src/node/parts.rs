@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{Config, Worker};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::Who;
-use ganglion_services::internal::load_outcomes;
+use ganglion_services::load_outcomes;
 use ganglion_services::metrics::DriverMetrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::tasks::TaskClient;
@@ -152,8 +151,7 @@ pub(super) fn workers(
     let role = role.or(config.package_worker());
     let tracks = now.state.tracks();
     let track = now.uid().map(|uid| TrackState::of_miner(&now.state, uid).id);
-    let track = track
-        .or_else(|| tracks.id_of(&ganglion_config::internal::intended_track(&config.data_dir)?));
+    let track = track.or_else(|| tracks.id_of(&ganglion_config::intended_track(&config.data_dir)?));
     let setup =
         Setup { role, hotkey, params, tracks, track, startup_timeout, packages: packages.as_ref() };
 

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use ganglion_p2p::internal::idle_pause;
+use ganglion_p2p::idle_pause;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_subnet::Input;
-use ganglion_subnet::internal::{LOCAL_RESTORED, resume_mark};
+use ganglion_subnet::close::LOCAL_RESTORED;
+use ganglion_subnet::participant::resume_mark;
 
 use crate::driver::{Driver, DriverMessage};
 

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use ganglion_api::LeaderAnswer;
-use ganglion_api::internal::{NoAnswer, NoAnswerCause};
 use ganglion_api::types::TaskAnswers;
+use ganglion_api::{LeaderAnswer, NoAnswer, NoAnswerCause};
 use ganglion_http as http;
 use ganglion_http::SubmitError;
 use ganglion_services::tasks::{INPUT_BYTES, TaskClient};

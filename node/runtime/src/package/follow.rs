@@ -11,7 +11,7 @@ use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
-use ganglion_project::internal::{
+use ganglion_project::{
     NODE_LINKS, Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache,
     unpack, with_links,
 };

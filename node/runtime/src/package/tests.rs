@@ -63,7 +63,7 @@ impl Subnet {
     }
 
     fn of(mut manifest: Manifest, archive: Vec<u8>) -> Self {
-        let id = PackageId::of_index(&ganglion_project::internal::index_of(&archive).unwrap());
+        let id = PackageId::of_index(&ganglion_project::index_of(&archive).unwrap());
         id.put_into(manifest.task.params.get_or_insert_default());
         Self { state: State::genesis(Arc::new(manifest)).unwrap(), archive, addresses: Vec::new() }
     }

@@ -8,8 +8,8 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::State;
-use ganglion_project::internal::{Installed, Plan, check_track, remove_dir};
-use ganglion_services::internal::{Memory, largest_child_bytes};
+use ganglion_project::{Installed, Plan, check_track, remove_dir};
+use ganglion_services::{Memory, largest_child_bytes};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 

@@ -1,8 +1,8 @@
 //! Turns a referee's alerts into notices.
 
-use ganglion_chain::internal::prize::{Account, Alert, show_tokens};
-use ganglion_services::internal::prizes::RefereeSettings;
+use ganglion_chain::prize::{Account, Alert, show_tokens};
 use ganglion_services::notices::{CODES, Level, Notices};
+use ganglion_services::prizes::RefereeSettings;
 
 pub(super) const STALLED: &str = "prize_stalled";
 

@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use ganglion_chain::internal::prize::{Cursor, Owner, Part, Queue, Reading, Slice, Wanted, Win};
+use ganglion_chain::prize::{Cursor, Owner, Part, Queue, Reading, Slice, Wanted, Win};
 use ganglion_config::manifest;
 use ganglion_config::settings::MANIFEST_NAME;
-use ganglion_consensus::internal::{Entrant, TrackState, waiting};
-use ganglion_consensus::ledger::State;
-use ganglion_http::internal::{SlicePart, divide_slice, winners_after};
+use ganglion_consensus::ledger::{Entrant, State, TrackState, waiting};
+use ganglion_http::{SlicePart, divide_slice, winners_after};
 use ganglion_persist::restart;
-use ganglion_storage::internal::parent_dir;
+use ganglion_storage::layout::parent_dir;
 use ganglion_storage::{Reader, Store};
 use ganglion_types::Manifest;
 

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
 use ganglion_p2p::Handle as Network;
-use ganglion_project::internal::blocking;
-use ganglion_services::internal::prizes::{REFEREE_RECORD, RefereeRecord, RefereeSettings};
+use ganglion_project::blocking;
+use ganglion_services::prizes::{REFEREE_RECORD, RefereeRecord, RefereeSettings};
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::submit::Submit;
 use ganglion_services::view::View;
@@ -38,7 +38,7 @@ impl Prizes {
         let this = self.clone();
         blocking(move || {
             if let Err(error) =
-                ganglion_services::internal::prizes::keep_referee_key(&this.data_dir, &this.home)
+                ganglion_services::prizes::keep_referee_key(&this.data_dir, &this.home)
             {
                 tracing::warn!(target: LOG, "cannot keep a copy of the referee's key: {error}");
             }

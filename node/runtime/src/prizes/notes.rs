@@ -4,8 +4,8 @@
 //! them, anyone could replay an old note to referees that had lost their files or started late.
 
 use futures::future::join_all;
-use ganglion_chain::internal::prize::Note;
-use ganglion_services::internal::prizes::{Notes, write_prize_file};
+use ganglion_chain::prize::Note;
+use ganglion_services::prizes::{Notes, write_prize_file};
 use ganglion_services::rounds::VALIDATORS_MAX;
 use ganglion_services::view::View;
 use ganglion_types::{Coldkey, Hotkey, proto};

@@ -4,13 +4,11 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use ganglion_base::files::{self, FileError};
-use ganglion_chain::internal::prize::{
-    Account, Book, Host, Outcome, Reading, Referee, Sponsoring, Wanted,
-};
-use ganglion_services::internal::prizes::{
+use ganglion_chain::prize::{Account, Book, Host, Outcome, Reading, Referee, Sponsoring, Wanted};
+use ganglion_services::notices::Level;
+use ganglion_services::prizes::{
     Offer, REFEREE_RECORD, RefereeRecord, RefereeSettings, Refereed, prize_file, write_prize_file,
 };
-use ganglion_services::notices::Level;
 use ganglion_types::{Body, Canonical as _, Coldkey, Epoch, Item, Operation, RegistryOp};
 use tokio::runtime::Handle;
 

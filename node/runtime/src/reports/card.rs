@@ -7,10 +7,10 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::EntryId;
+use ganglion_api::EntryId;
 use ganglion_api::ranking::ProgressPoint;
 use ganglion_types::{Epoch, Hotkey, Uid};
-use ganglion_worker::internal::{Better, METRICS_MAX, Measure};
+use ganglion_worker::{Better, METRICS_MAX, Measure};
 use serde::{Deserialize, Serialize};
 
 use super::details::{measure, metric_value};

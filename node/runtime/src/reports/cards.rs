@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::{EntryId, Medians, TrackReports};
 use ganglion_api::ranking::{ProgressPoint, ValidatorData};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_api::{EntryId, Medians, TrackReports};
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_types::Hotkey;
 
 use super::card::Card;

@@ -2,8 +2,8 @@
 //! "Reports").
 
 use ganglion_api::scoreboard::MetricValue;
-use ganglion_worker::internal::{Better, METRICS_MAX, Measure};
 use ganglion_worker::reasons::{REASONS_MAX, shortened};
+use ganglion_worker::{Better, METRICS_MAX, Measure};
 use serde::{Deserialize, Serialize};
 
 /// Maximum size of the encoded details, in bytes.

@@ -5,13 +5,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use ganglion_api::internal::{private_epochs, reads_all, reigns};
-use ganglion_base::internal::lock;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
+use ganglion_api::{private_epochs, reads_all, reigns};
+use ganglion_base::lock;
+use ganglion_consensus::ledger::{State, Submission, SubmissionStatus, TrackState};
 use ganglion_types::{Epoch, Hotkey, Role, proto};
-use ganglion_worker::internal::{Means, Measure};
-use ganglion_worker::printable;
+use ganglion_worker::{Means, Measure, printable};
 use serde::{Deserialize, Serialize};
 
 use super::details::{CountedReasons, Details};

@@ -3,12 +3,10 @@
 use std::collections::BTreeMap;
 
 use ganglion_api::params_json;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_services::internal::{Measured, take_measured};
-use ganglion_services::rounds::RoundLog;
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_services::rounds::{Measured, RoundLog, take_measured};
 use ganglion_types::{Hotkey, Uid};
-use ganglion_worker::internal::Means;
+use ganglion_worker::Means;
 use serde::{Deserialize, Serialize};
 
 use super::RECENT_ROUNDS;

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::Medians;
+use ganglion_api::Medians;
 use ganglion_types::proto;
-use ganglion_worker::SCORE_ONE;
-use ganglion_worker::internal::{Better, METRICS_MAX, Measure};
+use ganglion_worker::{Better, METRICS_MAX, Measure, SCORE_ONE};
 
 use super::details::{Details, metric_value};
 

@@ -24,15 +24,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use ganglion_api::internal::{Reported, present_best};
 use ganglion_api::rounds::RoundScore;
-use ganglion_base::internal::lock;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_http::internal::ReportSource;
+use ganglion_api::{Reported, present_best};
+use ganglion_base::lock;
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_http::ReportSource;
 use ganglion_p2p::Handle as Network;
-use ganglion_project::internal::blocking;
-use ganglion_services::internal::own_medians;
+use ganglion_project::blocking;
+use ganglion_services::rounds::own_medians;
 use ganglion_services::view::View;
 use ganglion_types::{Hotkey, proto};
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Mutex;
 
 use ganglion_api::rounds::RoundScore;
-use ganglion_base::internal::lock;
+use ganglion_base::lock;
 use ganglion_types::Epoch;
 
 use super::file;

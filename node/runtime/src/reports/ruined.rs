@@ -6,9 +6,9 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::Reported;
+use ganglion_api::Reported;
 use ganglion_api::scoreboard::MetricValue;
-use ganglion_worker::internal::Measure;
+use ganglion_worker::Measure;
 
 use super::details::measure;
 

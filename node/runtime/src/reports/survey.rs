@@ -14,13 +14,13 @@ use std::time::Duration;
 
 use futures::future::{join, join_all};
 use futures::{StreamExt as _, stream};
-use ganglion_api::internal::{EntryId, Reported, reigns};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{State, SubmissionStatus};
+use ganglion_api::{EntryId, Reported, reigns};
+use ganglion_consensus::ledger::{State, SubmissionStatus, TrackState};
 use ganglion_services::rounds::VALIDATORS_MAX;
-use ganglion_types::internal::TrackId;
-use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
+use ganglion_types::proto::submission_request::Wanted;
+use ganglion_types::proto::submission_response::Content;
 use ganglion_types::{Epoch, Hotkey, Role};
+use ganglion_types::{TrackId, proto};
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::card::Card;

@@ -1,14 +1,13 @@
 //! Tests of cards and the history, with nodes on a loopback network. Each test closes the ledger's
 //! epochs itself.
 
-use ganglion_api::internal::{EntryId, Medians, ranking};
 use ganglion_api::ranking::{ProgressPoint, Ranking};
 use ganglion_api::scoreboard::MetricValue;
+use ganglion_api::{EntryId, Medians, ranking};
 use ganglion_consensus::ledger::{EpochResult, ResultHeader};
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_services::fixture::{self, hotkey, key};
-use ganglion_services::internal::Measured;
-use ganglion_services::rounds::{Round, events};
+use ganglion_services::rounds::{Measured, Round, events};
 use ganglion_subnet::MinerScore;
 use ganglion_types::proto::{request::Request, response::Response};
 use ganglion_types::{
@@ -16,7 +15,7 @@ use ganglion_types::{
     WeightReveal, Weights,
 };
 use ganglion_watchdog::WATCHDOG;
-use ganglion_worker::internal::{Better, Measure};
+use ganglion_worker::{Better, Measure};
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};

@@ -9,8 +9,7 @@ use std::path::Path;
 use ganglion_base::files::{self, Access};
 use ganglion_config::settings::Config;
 use ganglion_persist::snapshots::Checkpoint;
-use ganglion_storage::internal::drop_history;
-use ganglion_storage::{OpenError, Repair};
+use ganglion_storage::{OpenError, Repair, drop_history};
 use ganglion_types::SubnetId;
 
 use super::LOG;

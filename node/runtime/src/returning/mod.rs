@@ -15,17 +15,16 @@ use std::time::Duration;
 use ganglion_config::settings::Config;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
-use ganglion_p2p::internal::idle_pause;
-use ganglion_persist::internal::{
+use ganglion_p2p::idle_pause;
+use ganglion_persist::snapshots::Checkpoint;
+use ganglion_persist::snapshots::join::{
     Action, CatchUp, CatchUpHost, CatchUpState, Jump, Observation, Trust, require_guidance,
 };
-use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::notices::Level;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_subnet::internal::Guidance;
-use ganglion_subnet::{Input, Participant};
+use ganglion_subnet::{Guidance, Input, Participant};
 use ganglion_types::{Canonical as _, Cut, limits};
 use tokio::sync::oneshot;
 

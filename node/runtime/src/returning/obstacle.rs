@@ -5,8 +5,8 @@
 use std::path::Path;
 
 use ganglion_base::files::{self, Access};
-use ganglion_persist::internal::{Conflict, JumpError, OBJECTION_TIME, Setback};
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_persist::snapshots::join::{Conflict, JumpError, OBJECTION_TIME, Setback};
 use ganglion_types::Epoch;
 use serde::{Deserialize, Serialize};
 

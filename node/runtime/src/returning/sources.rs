@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ganglion_p2p as p2p;
-use ganglion_persist::internal::AnchorSource;
-use ganglion_persist::snapshots::join::{ANSWER, Joining, Surroundings};
+use ganglion_persist::snapshots::join::{ANSWER, AnchorSource, Joining, Surroundings};
 use ganglion_services::anchors::Anchors;
 use ganglion_services::view::View;
 use ganglion_types::proto::{self, request::Request};

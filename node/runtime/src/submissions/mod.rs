@@ -21,11 +21,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 pub(crate) use entry::{AppendError, Entry, Unpacked};
-pub(crate) use ganglion_base::internal::lock;
+pub(crate) use ganglion_base::lock;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::Handle as Network;
-pub(crate) use ganglion_project::internal::blocking;
+pub(crate) use ganglion_project::blocking;
 use ganglion_services::view::View;
 use ganglion_types::Hotkey;
 use tokio::sync::{Notify, Semaphore};

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use ganglion_api::internal::{Privacy, former_winners, private_epochs};
 use ganglion_api::rounds::ScoreReason;
 use ganglion_api::submissions::ValidatorReport;
+use ganglion_api::{Privacy, former_winners, private_epochs};
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::RequestError;
 use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ganglion_api::internal::{Privacy, former_winners, reads_all};
+use ganglion_api::{Privacy, former_winners, reads_all};
 use ganglion_base::units::{now_ms, show_bytes};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
-use ganglion_project::internal::RESERVE_BYTES;
+use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrackState};
+use ganglion_project::RESERVE_BYTES;
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, timeout};

@@ -1,8 +1,7 @@
 //! Applies the rules for private submissions to hosting, downloads, evaluation and reports.
 
-use ganglion_api::internal::{Privacy, leading_submission, reigns};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{State, Submission};
+use ganglion_api::{Privacy, leading_submission, reigns};
+use ganglion_consensus::ledger::{State, Submission, TrackState};
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_types::{Uid, proto};
 

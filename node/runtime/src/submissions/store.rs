@@ -16,7 +16,7 @@ use std::{fs, io};
 
 use ganglion_base::files;
 use ganglion_consensus::ledger::Submission;
-use ganglion_sandbox::internal::DIGEST_MARK;
+use ganglion_sandbox::DIGEST_MARK;
 use ganglion_types::Digest;
 use ganglion_types::submission::SubmissionIndex;
 

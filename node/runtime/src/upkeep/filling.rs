@@ -1,8 +1,8 @@
 //! Runs the [`Backfiller`] on the node's network, and shows an archive's gaps.
 
-use ganglion_p2p::internal::idle_pause;
-use ganglion_persist::internal::Backfiller;
-use ganglion_services::internal::history_peers;
+use ganglion_p2p::idle_pause;
+use ganglion_persist::Backfiller;
+use ganglion_services::history_peers;
 use ganglion_services::notices::Level;
 
 use super::{PASS_EPOCHS, Upkeep};

@@ -3,8 +3,7 @@
 
 use ganglion_config::settings::{Config, History};
 use ganglion_persist::history::HISTORY_EPOCHS;
-use ganglion_storage::internal::read_local;
-use ganglion_storage::{Store, StoreError};
+use ganglion_storage::{Store, StoreError, read_local};
 
 /// The local value with the number of epochs that the last process kept.
 const LOCAL_KEPT: &str = "kept";

@@ -15,11 +15,11 @@ use ganglion_consensus::ledger::State;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::history::{HISTORY_EPOCHS, default_history};
-use ganglion_persist::internal::{
+use ganglion_persist::{
     Pruning, Rows, StoreAccess, creation_time, is_created_under_rules_3, keep_pay, maintain_log,
 };
+use ganglion_services::Fetcher;
 use ganglion_services::anchors::Anchors;
-use ganglion_services::internal::Fetcher;
 use ganglion_services::notices::Level;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;

@@ -7,12 +7,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use ganglion_p2p::internal::idle_pause;
-use ganglion_persist::internal::StoreAccess as _;
+use ganglion_p2p::idle_pause;
+use ganglion_persist::StoreAccess as _;
 use ganglion_services::notices::Level;
 use ganglion_storage::certificate_log::SEGMENT_EPOCHS;
-use ganglion_storage::internal::{check_file, checked_files};
-use ganglion_storage::{Reader, StoreError};
+use ganglion_storage::{Reader, StoreError, check_file, checked_files};
 
 use super::Upkeep;
 

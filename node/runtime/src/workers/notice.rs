@@ -1,6 +1,6 @@
 //! Keeps the notice `worker_unhealthy` current.
 
-use ganglion_p2p::internal::idle_pause;
+use ganglion_p2p::idle_pause;
 use ganglion_services::notices::Level;
 use ganglion_services::view::View;
 

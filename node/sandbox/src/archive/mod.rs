@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use ganglion_base::units::show_bytes;
 use ganglion_worker::printable;
 
-pub use pack::{pack, pack_files, packed_size};
+pub use pack::{list_submission, pack, pack_files, packed_size};
 pub use unpack::unpack;
 
 /// Maximum number of files and directories in a submission.

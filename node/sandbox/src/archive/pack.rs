@@ -5,7 +5,7 @@ use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _, Write};
 use std::path::{Path, PathBuf};
 
-use ganglion_base::internal::{Listing, Secret, SelectError, find_secret, select_files, source_of};
+use ganglion_base::{Listing, Secret, SelectError, find_secret, select_files, source_of};
 use tar::{EntryType, Header};
 
 use super::{

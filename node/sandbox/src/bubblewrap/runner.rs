@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use ganglion_worker::internal::{Confinement, bundled_sdk};
+use ganglion_worker::{Confinement, bundled_sdk};
 
 use crate::error::quote;
 

@@ -7,9 +7,8 @@
 use std::io;
 use std::time::Duration;
 
-use ganglion_worker::internal::{Environment, Means, Transition};
 use ganglion_worker::reasons::Reasons;
-use ganglion_worker::{MadeTask, WorkerError};
+use ganglion_worker::{Environment, MadeTask, Means, Transition, WorkerError};
 use tokio::time::Instant;
 
 use crate::{Answer, Batch, Evaluation, Reason};

@@ -32,8 +32,9 @@ use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{AnchorBackend, AnchorConfig, AnchorFees};
 use ganglion_types::{Canonical as _, Cut, CutId, Digest, Epoch, MerkleProof, SubnetId, limits};
 pub use status::{AnchorStatus, FlightSeen};
-pub use task::Task;
+pub use task::{Task, limit_publishers, stored_parked_reason};
 use tokio::sync::mpsc;
+pub use trusted::open_for_reading;
 
 use crate::shared_reader::SharedReader;
 use crate::view::View;

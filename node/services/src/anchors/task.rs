@@ -6,9 +6,9 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use ganglion_base::units::now_ms;
-use ganglion_chain::internal::{Continuity, ResetWatch, parked_reason};
 use ganglion_chain::outbox::{
-    Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, carry_out,
+    Continuity, Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, ResetWatch,
+    carry_out, parked_reason,
 };
 use ganglion_chain::{Anchor, AnchorError, Effort, Medium as _, Publisher, Reason, Survey};
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};

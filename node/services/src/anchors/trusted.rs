@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use ganglion_chain::Anchor;
-use ganglion_chain::internal::Wanted;
+use ganglion_chain::{Anchor, Wanted};
 use ganglion_config::settings::AnchorBackend;
 
 use super::StartError;

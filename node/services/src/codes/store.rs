@@ -3,8 +3,7 @@
 use std::io;
 
 use ganglion_storage::disk::takes_no_writes;
-use ganglion_storage::internal::system_error;
-use ganglion_storage::{OpenError, StoreError};
+use ganglion_storage::{OpenError, StoreError, system_error};
 
 use ganglion_base::diagnostics::Code;
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use ganglion_base::internal::hint_for_exhaustion;
-use ganglion_p2p::internal::BootnodeFailure;
+use ganglion_base::hint_for_exhaustion;
+use ganglion_p2p::BootnodeFailure;
 
 use super::revisions::join_truncated;
 use crate::notices::{Level, Notices};

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::State;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::limits;
 
 use crate::notices::{Level, Notices};

@@ -22,12 +22,13 @@ use ganglion_api::condition::{Presence, Scoring};
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Mismatch;
+use ganglion_subnet::close::SigningState;
 use ganglion_subnet::close::progress::ClosingProgress;
-use ganglion_subnet::internal::{RESTART_WAIT_MS, SigningState};
+use ganglion_subnet::close::voting::RESTART_WAIT_MS;
 use ganglion_subnet::{Certified, Now};
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Epoch, Hotkey, Item, ItemId};
+use ganglion_types::{Epoch, Hotkey, Item, ItemId, TrackId};
 
+pub use self::bootnodes::report_bootnodes;
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
 use self::own_work::OwnWork;
 pub(crate) use self::own_work::scoring_limit_epochs;

@@ -2,7 +2,7 @@
 
 use ganglion_api::condition::Scoring;
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::internal::Freshness;
+use ganglion_subnet::Freshness;
 use ganglion_types::{Epoch, Hotkey, Item, ItemId};
 
 use super::scoring::{idle_epochs, is_half_stopped, scorer, work_since};

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_api::internal::track_changes;
-use ganglion_api::params_json;
+use ganglion_api::{params_json, track_changes};
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_config::parameters;
 use ganglion_consensus::ledger::{Revision, State};

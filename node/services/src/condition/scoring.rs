@@ -9,9 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_api::condition::{Presence, Scoring};
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_subnet::internal::{Freshness, evaluations_expire};
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_subnet::{Freshness, evaluations_expire};
 use ganglion_types::{Body, Epoch, Hotkey, Item, Uid};
 
 use super::LISTED_MAX;

@@ -1,7 +1,6 @@
 //! The notices about this node's own seat on the committee.
 
-use ganglion_consensus::internal::unseats;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, unseats};
 use ganglion_types::{Hotkey, Role};
 
 use crate::notices::{Level, Notices};

@@ -1,7 +1,7 @@
 //! Drives a monitor through healthy epochs, halts and outages.
 
 use ganglion_subnet::Stranded;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
     Body, Change, Digest, Epoch, GenesisParticipant, Item, Manifest, Operation, Parameter,
     RegistryOp, RegistrySource, Role,

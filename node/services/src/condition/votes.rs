@@ -1,7 +1,6 @@
 //! The notices about decisions that await this validator's vote.
 
-use ganglion_consensus::internal::approves;
-use ganglion_consensus::ledger::{Participant, Revision, State};
+use ganglion_consensus::ledger::{Participant, Revision, State, approves};
 use ganglion_types::{Coldkey, Hotkey, Rao, Role, Uid};
 
 use super::revisions::{estimate_start, join_truncated, summary};

@@ -2,10 +2,9 @@
 //!
 //! These must be absent while unknown, so they bypass the recorder, which cannot remove a series.
 
-use ganglion_api::internal::{Reported, ranking};
 use ganglion_api::ranking::{RankedMiner, Ranking};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_api::{Reported, ranking};
+use ganglion_consensus::ledger::{EpochResult, State, TrackState};
 
 use super::table::RANKS;
 use super::text::{Text, label_value};

@@ -25,8 +25,10 @@ use std::time::Duration;
 pub use disk::{suspended, watch_disk};
 pub use driver::{DriverMetrics, UIDS_MAX_DEFAULT};
 pub use http::{Answering, Task, task_ended};
+pub use leaderboard::leaderboard_metrics;
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge};
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
+pub use prizes::prize_metrics;
 pub use tally::Tally;
 
 use self::table::Kind;

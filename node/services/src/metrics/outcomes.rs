@@ -2,7 +2,7 @@
 //!
 //! Most exist only in one role, so they bypass the recorder, which cannot remove a series.
 
-use ganglion_api::internal::IntendedRole;
+use ganglion_api::IntendedRole;
 
 use super::float64;
 use super::text::Text;

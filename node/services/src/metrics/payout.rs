@@ -3,9 +3,8 @@
 //! The gauges must be absent while there is no leader or challenger, so they bypass the recorder,
 //! which cannot remove a series.
 
-use ganglion_api::internal::track_result;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, State, SubmissionStatus};
+use ganglion_api::track_result;
+use ganglion_consensus::ledger::{EpochResult, State, SubmissionStatus, TrackState};
 use ganglion_types::Hotkey;
 use metrics::counter;
 

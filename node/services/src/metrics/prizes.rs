@@ -1,6 +1,6 @@
 //! Metrics of a referee. Like the leaderboard's, they are absent while unknown.
 
-use ganglion_chain::internal::prize::{COIN_DECIMALS, Summary};
+use ganglion_chain::prize::{COIN_DECIMALS, Summary};
 
 use super::text::Text;
 use crate::prizes::Refereed;

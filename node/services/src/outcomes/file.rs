@@ -5,7 +5,7 @@ use std::path::Path;
 use ganglion_base::files::{self, Access};
 use ganglion_config::intended_role;
 use ganglion_config::settings::Config;
-use ganglion_storage::internal::was_exported;
+use ganglion_storage::was_exported;
 use ganglion_types::{Hotkey, Role};
 
 use super::membership::Membership;

@@ -13,8 +13,8 @@ mod tests;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 
-use ganglion_api::internal::{IntendedRole, OwnOutcomes};
-use ganglion_base::internal::lock;
+use ganglion_api::{IntendedRole, OwnOutcomes};
+use ganglion_base::lock;
 use ganglion_base::units::now_ms;
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Epoch, Hotkey, Role};

@@ -2,12 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_consensus::internal::RoundScores;
-use ganglion_consensus::ledger::SubmissionStatus;
+use ganglion_consensus::ledger::{RoundScores, SubmissionStatus};
 use ganglion_subnet::close::progress::ClosingProgress;
-use ganglion_subnet::internal::Draft;
-use ganglion_subnet::{Now, RoundEvent, VoidReason};
-use ganglion_types::internal::Rules;
+use ganglion_subnet::{Draft, Now, RoundEvent, VoidReason};
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
     Body, Coldkey, Competition, Digest, Item, ItemId, Manifest, Operation, PayoutRules, RegistryOp,
     Sheet, Uid, WeightCommit, WeightReveal, Weights, op, proto, sign,

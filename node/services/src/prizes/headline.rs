@@ -59,8 +59,8 @@ pub(super) fn headline(prizes: &[Listed<'_>], state: &State, now: u64) -> Option
 
 #[cfg(test)]
 mod tests {
-    use ganglion_api::internal::PrizeRow;
-    use ganglion_chain::internal::prize::{Account, Holdings, Summary, Terms};
+    use ganglion_api::PrizeRow;
+    use ganglion_chain::prize::{Account, Holdings, Summary, Terms};
 
     use super::super::Refereed;
     use super::super::record::Offer;

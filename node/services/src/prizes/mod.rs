@@ -14,11 +14,19 @@ pub(crate) mod setup;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use ganglion_base::internal::lock;
-use ganglion_chain::internal::prize::{Account, Summary};
+use ganglion_base::lock;
+use ganglion_chain::prize::{Account, Summary};
 
-use self::notes::Notes;
 use crate::view::View;
+
+pub use key::{keep_referee_key, referee_key_copy};
+pub use names::{Token, chain_text, round_tokens};
+pub use notes::Notes;
+pub use pay::{Miner, Stretch, Unsettled, pay_report};
+pub use record::{Offer, REFEREE_RECORD, RefereeRecord};
+pub use report::{default_slice, fit, offer_text, prizes_report, show_span};
+pub use review::{Doubt, can_stop, doubts, gas_budget, short_grace_text, unfit_text, validator_of};
+pub use setup::{Accepted, RefereeSettings, SetupError, prize_file, write_prize_file};
 
 /// What this node's referee last read from the chain.
 #[derive(Clone, Debug, Default)]

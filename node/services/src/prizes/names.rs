@@ -1,6 +1,6 @@
 //! Names chains and tokens, and rounds amounts, for people.
 
-use ganglion_chain::internal::prize::{Account, show_tokens};
+use ganglion_chain::prize::{Account, show_tokens};
 
 /// The longest symbol that is shown.
 const SYMBOL_BYTES_MAX: usize = 32;

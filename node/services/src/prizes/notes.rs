@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use ganglion_base::files;
-use ganglion_chain::internal::prize::Note;
+use ganglion_chain::prize::Note;
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Coldkey, Uid};
 
@@ -131,7 +131,7 @@ impl Notes {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_chain::internal::prize::Account;
+    use ganglion_chain::prize::Account;
     use ganglion_types::{Body, Item, Manifest, Operation, RegistryOp};
 
     use super::*;

@@ -3,12 +3,10 @@
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 
-use ganglion_api::internal::{PayLine, PrizePay, PrizePayReport};
-use ganglion_chain::internal::prize::{Account, Payee, Terms};
-use ganglion_consensus::internal::{TrackState, waiting};
-use ganglion_consensus::ledger::State;
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Coldkey, Role, Uid};
+use ganglion_api::{PayLine, PrizePay, PrizePayReport};
+use ganglion_chain::prize::{Account, Payee, Terms};
+use ganglion_consensus::ledger::{State, TrackState, waiting};
+use ganglion_types::{Coldkey, Role, TrackId, Uid};
 
 use super::headline::headline;
 use super::names::{Token, chain_text};

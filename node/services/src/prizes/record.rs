@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use ganglion_chain::internal::prize::{Account, Summary, Terms};
+use ganglion_chain::prize::{Account, Summary, Terms};
 
 /// The record's name.
 pub const REFEREE_RECORD: &str = "referee";

@@ -3,14 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::private_epochs;
-use ganglion_api::internal::{PrizeFit, PrizeRow, PrizesReport, RefereeRow};
+use ganglion_api::{PrizeFit, PrizeRow, PrizesReport, RefereeRow, private_epochs};
 use ganglion_base::units::{show_ms, show_time};
-use ganglion_chain::internal::prize::{Summary, show_tokens};
-use ganglion_consensus::internal::{TrackState, longest_sequential_trial};
-use ganglion_consensus::ledger::State;
+use ganglion_chain::prize::{Summary, show_tokens};
+use ganglion_consensus::ledger::{State, TrackState, longest_sequential_trial};
 use ganglion_types::PayoutRules;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::Refereed;
 use super::headline::headline;
@@ -296,7 +294,7 @@ pub fn prizes_report(state: &State, own: Option<&Refereed>, now: u64) -> PrizesR
 
 #[cfg(test)]
 pub(super) mod tests {
-    use ganglion_chain::internal::prize::Account;
+    use ganglion_chain::prize::Account;
     use ganglion_types::{Body, Item, Manifest, Operation, RegistryOp};
 
     use super::*;

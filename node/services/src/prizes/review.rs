@@ -1,7 +1,7 @@
 //! Judges a prize's terms against the subnet, for `prize create`, `accept` and `show`.
 
-use ganglion_api::internal::{PrizeFit, PrizesReport, RefereeRow};
-use ganglion_chain::internal::prize::{Account, Terms, report_gas, show_tokens};
+use ganglion_api::{PrizeFit, PrizesReport, RefereeRow};
+use ganglion_chain::prize::{Account, Terms, report_gas, show_tokens};
 use ganglion_types::extensions::MILLION;
 
 use super::report::show_span;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use ganglion_base::files::{self, Access, FileError};
-use ganglion_chain::internal::prize::{Account, Sponsoring};
+use ganglion_chain::prize::{Account, Sponsoring};
 use ganglion_config::keys::read_secret;
 use ganglion_config::settings::{AnchorBackend, EvmConfig};
 use serde::{Deserialize, Serialize};
@@ -154,7 +154,7 @@ fn open_escrows(
     options: Options<'_>,
 ) -> Result<Box<dyn Sponsoring>, SetupError> {
     let evm = crate::anchors::chains::evm(config, options)?;
-    Ok(Box::new(ganglion_chain::internal::prize::EvmEscrows::new(evm)?))
+    Ok(Box::new(ganglion_chain::prize::EvmEscrows::new(evm)?))
 }
 
 #[cfg(not(feature = "evm"))]

@@ -30,9 +30,11 @@ use ganglion_types::{
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 
-pub use build::{BuildError, build};
+pub use backward::build::{BackwardError, Payee};
+pub use backward::{BackwardProof, Claim};
+pub use build::{BuildError, build, forward_remedy};
 pub use fork::{ForkError, fork};
-pub use header::HeaderProof;
+pub use header::{HeaderProof, explains_pay};
 
 /// Schema identifier of the proof format specified in `docs/spec/proofs.md`.
 pub const SCHEMA: &str = "ganglion/proof/1";
@@ -103,7 +105,7 @@ struct File {
     subnet: String,
     checkpoint: Start,
     links: Vec<Link>,
-    claim: Claim,
+    claim: ClaimJson,
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "non_null")]
     header: Option<Header>,
 }
@@ -149,7 +151,7 @@ struct Link {
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Claim {
+struct ClaimJson {
     epoch: u64,
     hotkey: String,
     row: String,
@@ -202,7 +204,7 @@ impl ProofFile {
                 cut: hex(&proof.checkpoint.to_bytes()),
             },
             links: links.collect(),
-            claim: Claim {
+            claim: ClaimJson {
                 epoch: proof.epoch.get(),
                 hotkey: proof.hotkey.to_hex(),
                 row: hex(&proof.row),

@@ -1,13 +1,10 @@
 //! Decides which tracks a node's worker serves, and with which params.
 
 use ganglion_api::worker_params;
-use ganglion_config::internal::intended_track;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_types::internal::{TrackId, Tracks};
-use ganglion_types::{TaskParams, Uid};
-use ganglion_worker::internal::TrackSetup;
-use ganglion_worker::{Role, WorkerHandle};
+use ganglion_config::intended_track;
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_types::{TaskParams, TrackId, Tracks, Uid};
+use ganglion_worker::{Role, TrackSetup, WorkerHandle};
 
 /// Epochs after its registration in which a newcomer's choice of track may still be under way.
 const JOINING_EPOCHS: u64 = 2;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ganglion_base::units::now_ms;
-use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::{Absence, MarkOutcome, MinerScore, RoundEvent, Schedule, VoidReason};
 use ganglion_types::{Epoch, Role, Uid};
 use ganglion_worker as worker;

@@ -14,8 +14,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_consensus::ledger::{EpochResult, State, TrackState};
 use ganglion_subnet::Absence;
 use ganglion_types::{Hotkey, Role, Uid};
 

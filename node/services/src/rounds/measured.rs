@@ -1,7 +1,7 @@
 //! Hands the results of a validator's rounds to the leaderboard.
 
 use ganglion_types::{Epoch, Hotkey};
-use ganglion_worker::internal::Measure;
+use ganglion_worker::Measure;
 
 use super::{Round, RoundLog};
 

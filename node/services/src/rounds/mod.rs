@@ -20,10 +20,16 @@ mod tests;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+pub use assignment::{assign_worker, track_setups};
 pub use cause::{Cause, current_problem, worker_problem};
+pub use dropped::on_answers_dropped;
 use ganglion_api::rounds::{LatestScores, RoundProblem, RoundReport};
 use ganglion_types::{Epoch, Hotkey};
-pub use own_scores::{VALIDATORS_MAX, first_wanted, receive_rows, update_notice, zero_problem};
+pub use lagged::on_lagged;
+pub use measured::{Measured, take_measured};
+pub use own_scores::{
+    VALIDATORS_MAX, first_wanted, own_medians, receive_rows, update_notice, zero_problem,
+};
 pub use round::{Outcome, Round};
 pub use rows::{revealed_epochs, rows_for};
 

@@ -7,8 +7,7 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 
 use ganglion_api::rounds::{LatestScores, RoundProblem, ScoreReason, ValidatorScore};
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_consensus::ledger::{EpochResult, State, TrackState};
 use ganglion_types::{Epoch, Hotkey, Role, TaskSpec, Uid, proto};
 use ganglion_worker::reasons::{REASONS_MAX, shortened};
 

@@ -7,8 +7,7 @@ use ganglion_api::rounds::{
     MinerOutcome, MinerReasons, MinerRound, RoundProblem, RoundReport, ScoreReason, ValidatorRound,
     ValidatorScore,
 };
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_subnet::Absence;
 use ganglion_types::{Epoch, Hotkey, Role};
 use ganglion_worker::reasons::Reasons;
@@ -349,7 +348,7 @@ impl Round {
 fn miner_summary(mined: &MinerRound) -> String {
     let MinerRound { batches, tasks, answered, late, too_large, failed, bundles, fetched_by } =
         mined;
-    let validators = ganglion_base::internal::counted(batches, "validator");
+    let validators = ganglion_base::text::counted(batches, "validator");
     let mut text = format!("{answered} of {tasks} tasks from {validators} answered");
     for (count, what) in [(late, "late"), (too_large, "too large"), (failed, "failed")] {
         if *count > 0 {

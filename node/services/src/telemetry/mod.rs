@@ -15,6 +15,7 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 
 use self::escape::{EscapedFields, EscapedJson};
 use self::journal::WithPriority;
+pub use self::journal::logs_to_journal;
 use self::limit::Limit;
 pub use self::limit::Withheld;
 pub(crate) use self::limit::begin_metrics;

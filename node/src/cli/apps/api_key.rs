@@ -4,13 +4,13 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
+use ganglion_base::diagnostics::Code;
 use ganglion_gateway::keys::{self, ApiKey};
 use serde_json::json;
 
 use crate::cli::common::api::Rows;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::units;
 
 /// Create, list and revoke the API keys of a node's gateway

@@ -5,16 +5,15 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use clap::Args;
-use ganglion_base::text;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::{files, text};
 use ganglion_openai::{Finish, Output, Request, Route, Server, ServerError};
+use ganglion_worker::printable;
 use serde_json::{Value, json};
 
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files;
-use crate::worker::printable;
 
 /// The largest input and output that a subnet can have.
 const TEXT_BYTES: usize = 16 << 20;

@@ -3,6 +3,7 @@
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_api::gateways::Gateways;
+use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::{GATEWAYS_MAX, GATEWAYS_RECORD};
 use ganglion_types::Operation;
 use serde_json::json;
@@ -14,7 +15,6 @@ use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
 use crate::cli::wallet::sending::{SendArgs, Sender, unless_busy};
-use crate::diagnostics::Code;
 use crate::units::show_millionths;
 
 #[derive(Debug, Subcommand)]

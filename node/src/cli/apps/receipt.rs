@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files;
 use ganglion_base::footprint::{self, JsonCosts};
 use ganglion_base::text;
 use ganglion_gateway::receipt::{self, ReceiptError};
@@ -10,8 +12,7 @@ use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::{files, units};
+use crate::units;
 
 /// The largest output, 16 MiB of vectors, written as decimal numbers.
 const FILE_BYTES: u64 = 96 << 20;

@@ -5,8 +5,9 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
-use ganglion_base::internal::{Media, MediaFiles, describe_media};
-use ganglion_base::text;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::FileError;
+use ganglion_base::{Media, MediaFiles, describe_media, text};
 use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
@@ -18,8 +19,6 @@ use crate::cli::common::api::{ApiArgs, Rows, short, with_hint};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::subnet::tracks;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::FileError;
 use crate::models::{self, Pack, Sample};
 use crate::units::{parse_ms, show_bytes};
 

@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files;
 use ganglion_base::footprint::{self, JsonCosts};
-use ganglion_base::internal::{Media, attach};
 use ganglion_base::text;
-use ganglion_openai::internal::compact_json;
+use ganglion_base::{Media, attach};
+use ganglion_openai::compact_json;
+use ganglion_services::tasks::INPUT_BYTES;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
-use crate::files;
-use crate::tasks::INPUT_BYTES;
 
 /// The largest file that is read. It is above the limit of an input, because the file may be
 /// indented.

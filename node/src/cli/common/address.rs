@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_types::{Coldkey, Hotkey};
 
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::cli::keys::find;
-use crate::diagnostics::Code;
 use crate::keys::{KeyError, KeyFile, KeyKind};
 
 /// Resolves an address, a key name or a key file's path to a hotkey.
@@ -117,7 +117,7 @@ pub(crate) fn is_local_hotkey(global: &Global, key: &[u8; 32]) -> bool {
 
 /// Refuses a coldkey that is to receive funds and cannot sign. `what` names it in the message.
 pub(crate) fn require_spendable(what: &str, coldkey: &Coldkey) -> Result<(), Failure> {
-    match crate::address::problem(what, coldkey.as_bytes()) {
+    match ganglion_config::address::problem(what, coldkey.as_bytes()) {
         Some(problem) => Err(Failure::input(Code::ADDRESS_CANNOT_SIGN, problem)),
         None => Ok(()),
     }

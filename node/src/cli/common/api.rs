@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
 use comfy_table::{Attribute, Cell, CellAlignment, ContentArrangement, Table, presets};
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{FileError, shell_word};
 use ganglion_types::Rao;
 
 pub(crate) use super::address::{coldkey, hotkey};
@@ -15,8 +17,6 @@ use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::config::{self, ConfigArgs};
-use crate::diagnostics::Code;
-use crate::files::{FileError, shell_word};
 use crate::http::{self, ApiToken};
 
 /// Flags that select the node to query.

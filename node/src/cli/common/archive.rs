@@ -6,6 +6,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use ganglion_base::exit::Failure;
+use ganglion_base::files::FileError;
 use ganglion_base::text::line;
 use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
@@ -13,7 +14,6 @@ use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 use super::progress::ProgressLine;
 use crate::api::Client;
 use crate::cli::wallet::sending::unless_busy;
-use crate::files::FileError;
 use crate::units::show_bytes;
 
 /// Maximum number of included files, and of excluded files, listed before publishing.

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::path::Path;
 use std::sync::Mutex;
 
-use ganglion_base::internal::lock;
+use ganglion_base::lock;
 
 use crate::keys::{KeyError, KeyFile, KeyKind, KeyPair, PasswordSource};
 

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_storage::{DirectoryLock, Holder};
 
@@ -14,7 +15,6 @@ use crate::cli::exit::Failure;
 use crate::cli::join::nodes::{DEFAULT_NAME, fallback_name};
 use crate::cli::join::terminal;
 use crate::config::Config;
-use crate::diagnostics::Code;
 use crate::{http, manifest};
 
 /// Lists nodes with their subnets, as in "default (wine), subnet-58b5b65f (chess)".

@@ -68,7 +68,7 @@ impl ProgressLine {
     }
 }
 
-impl ganglion_project::internal::Progress for ProgressLine {
+impl ganglion_project::Progress for ProgressLine {
     fn show(&mut self, text: &str) {
         Self::show(self, text);
     }

@@ -44,7 +44,10 @@ impl NodeArgs {
     pub(crate) fn flag(&self) -> String {
         match &self.data_dir {
             Some(dir) => {
-                format!("--data-dir {}", crate::files::shell_word(&dir.display().to_string()))
+                format!(
+                    "--data-dir {}",
+                    ganglion_base::files::shell_word(&dir.display().to_string())
+                )
             }
             None => format!("--node {}", self.node),
         }

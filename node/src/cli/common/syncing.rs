@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::types::Status;
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use serde_json::Value;
 
 use super::progress::ProgressLine;

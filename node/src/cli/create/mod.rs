@@ -5,14 +5,14 @@ mod templates;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_types::internal::Rules;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access, FileError};
+use ganglion_types::extensions::Rules;
 use serde_json::json;
 
 use self::templates::{File, Kind};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::{self, Access, FileError};
 use crate::models;
 
 /// Maximum length of a task name: the limit of 64 characters, minus the scorer's suffix `-scorer`.

@@ -86,7 +86,7 @@ impl Kind {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_types::internal::Rules;
+    use ganglion_types::extensions::Rules;
 
     use super::*;
 

@@ -6,21 +6,21 @@ use std::time::Duration;
 
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::seats::Seats;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::files::shell_word;
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
-use ganglion_project::internal::{
+use ganglion_project::{
     Host, Installed, Lineup, Plan, Workspace, check_data, note_quoted, note_stand_in,
     read_test_data,
 };
-use ganglion_runtime::internal::stored_package;
+use ganglion_runtime::package::stored_package;
 use ganglion_runtime::workers::server_options;
 use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest};
-use ganglion_worker::Program;
-use ganglion_worker::internal::Enforcement;
+use ganglion_worker::{Enforcement, Program};
 
 use crate::api::Client;
 use crate::api::types::Status;
@@ -32,7 +32,6 @@ use crate::cli::join::terminal;
 use crate::cli::subnet::current::Current;
 use crate::cli::{Global, output};
 use crate::config::{Config, Worker};
-use crate::diagnostics::Code;
 
 /// A node of this machine.
 pub(crate) struct Joined {

@@ -5,17 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use comfy_table::Cell;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::FileError;
 use ganglion_base::text::line;
-use ganglion_project::internal::{
+use ganglion_project::{
     Entry, Host, Installed, Lineup, Packed, Reader, Standings, Workspace, front_page_warnings,
     note_stand_in, scratch,
 };
-use ganglion_runtime::internal::stored_package;
-use ganglion_testnet::internal as testnet;
+use ganglion_runtime::package::stored_package;
 use ganglion_testnet::layout::Layout;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Manifest, TaskParams};
-use ganglion_worker::internal::TestData;
+use ganglion_worker::TestData;
 
 use super::joined::{Joined, unusable};
 use super::stderr::Tails;
@@ -25,8 +26,6 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::worker::until_stopped;
-use crate::diagnostics::Code;
-use crate::files::FileError;
 
 /// Runs every track, and shows the workers' output if that fails.
 pub(super) async fn play(lineup: &Lineup<'_>) -> Result<Vec<Standings>, Failure> {
@@ -98,9 +97,10 @@ impl Project {
             return self.play_with_front_page(&lineup).await;
         };
 
-        let _services = testnet::start_services(&mut spec, &Layout::new(&installed.dir)?).await?;
+        let _services =
+            ganglion_testnet::start_services(&mut spec, &Layout::new(&installed.dir)?).await?;
         let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
-        testnet::line_up(&mut lineup, &spec, &self.dir, &ganglion);
+        ganglion_testnet::line_up(&mut lineup, &spec, &self.dir, &ganglion);
         adjust(&mut lineup)?;
         // A contestant who tests an entry cannot change the page.
         if !lineup.is_whole {

@@ -10,14 +10,15 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-use ganglion_config::internal::HostArgs;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::FileError;
 use ganglion_config::package::{FILE_NAME, Project as ProjectFile};
-use ganglion_project::internal::{
+use ganglion_config::settings::HostArgs;
+use ganglion_project::{
     Entry, Host, Installed, Lineup, PLAY_TIME, Packed, Standings, Watched, scratch,
 };
 use ganglion_types::Manifest;
-use ganglion_worker::internal::Enforcement;
-use ganglion_worker::{Program, Role};
+use ganglion_worker::{Enforcement, Program, Role};
 use serde_json::{Value, json};
 
 use self::joined::Joined;
@@ -31,8 +32,6 @@ use crate::cli::launch::public;
 use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::worker::until_stopped;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::FileError;
 
 /// After an edit, no further round begins once the local run has taken this long.
 const EDIT_TIME: Duration = Duration::from_millis(700);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::competition::{LeaderRow, Leaderboard};
-use ganglion_project::internal::{Comparison, Rival, RivalFiles, require_entry, scratch};
+use ganglion_project::{Comparison, Rival, RivalFiles, require_entry, scratch};
 use tempfile::TempDir;
 
 use crate::api::Client;

@@ -9,14 +9,15 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use ganglion_storage::internal::{read_local, write_local};
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_base::files::{self, Access};
+use ganglion_storage::{read_local, write_local};
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_types::{Hotkey, Manifest};
 
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::config::Config;
-use crate::files::{self, Access};
 use crate::node::NodeError;
 
 /// The mark of a key whose file is about to be written. Its line has not been printed yet.

@@ -4,12 +4,12 @@
 //! ganglion-founder:HOTKEY,COLDKEY,SEED_TAIL,CHECKSUM
 //! ```
 
-use ganglion_config::internal::LineForm;
+use ganglion_base::diagnostics::Code;
+use ganglion_config::LineForm;
+use ganglion_config::invitation::InvitationError;
 use ganglion_types::{Digest, GenesisParticipant, Rao, Role};
 
 use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
-use crate::invitation::InvitationError;
 
 const FORM: LineForm = LineForm { prefix: "ganglion-founder:", tag: "ganglion/founder" };
 /// Half the length of a seed tail, so that one is found despite a wrong character.

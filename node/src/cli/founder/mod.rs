@@ -14,6 +14,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_api::package::PackageStatus;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access};
+use ganglion_config::invitation::Invitation;
 use ganglion_config::package::{Consent, Consents};
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
@@ -31,9 +34,6 @@ use crate::cli::join::{keys, nodes, package, summary, terminal};
 use crate::cli::package::declared::consent_of;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
-use crate::diagnostics::Code;
-use crate::files::{self, Access};
-use crate::invitation::Invitation;
 use crate::keys::KeyKind;
 use crate::models;
 

@@ -1,9 +1,11 @@
 //! The summary that each founder confirms. What it says of the subnet comes from the manifest, so
 //! each founder sees the same, and need not trust whoever launches.
 
-use ganglion_config::internal::{address_warning, declared_in, list_shares};
+use ganglion_config::address_warning;
+use ganglion_config::invitation::Invitation;
+use ganglion_config::manifest::{declared_in, list_shares};
 use ganglion_config::package::Consent;
-use ganglion_project::internal::Host;
+use ganglion_project::Host;
 use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{GenesisParticipant, Manifest, Parameter, Parameters, Role};
 
@@ -15,7 +17,6 @@ use crate::cli::model::Model;
 use crate::cli::propose;
 use crate::cli::subnet::{periods, safety};
 use crate::cli::{Global, output};
-use crate::invitation::Invitation;
 use crate::manifest::Committee;
 use crate::units::{now_ms, show_bytes, show_ms, show_time};
 
@@ -195,7 +196,7 @@ fn unusual(manifest: &Manifest) -> impl Iterator<Item = String> {
             ("hyperparameters", _) => value == declared.default_value,
             _ => Some(value) == declared.get(&usual),
         };
-        let text = crate::parameters::show(Parameter::of(declared.number)?, value);
+        let text = ganglion_config::parameters::show(Parameter::of(declared.number)?, value);
         (!is_usual).then(|| format!("{} = {text}", declared.name))
     });
     shown.chain(manifest.registry.as_ref().map(|_| "another chain decides all stakes".into()))

@@ -1,6 +1,6 @@
 //! The runbooks of the Prometheus alerts, for `ganglion explain`.
 
-use ganglion_base::internal::most_similar;
+use ganglion_base::most_similar;
 
 use crate::cli::inspect::epoch::wrapped;
 

@@ -83,7 +83,7 @@ mod tests {
 
     #[test]
     fn every_cause_of_lost_score_is_explained() {
-        let counted = ganglion_services::internal::CAUSE_CODES.iter().copied();
+        let counted = ganglion_services::rounds::CAUSE_CODES.iter().copied();
         // Reports have these two as well, but the metric does not count them.
         let all = counted.chain(["lagging", "scored_zero"]).collect();
 

@@ -7,7 +7,8 @@ use std::fmt::Write as _;
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Args, Command};
-use ganglion_base::internal::most_similar;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::most_similar;
 use serde_json::{Value, json};
 
 use super::alerts::{self, Alert};
@@ -16,7 +17,6 @@ use super::manual::Page;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::epoch::wrapped;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Explain an error, an alert or a term, or print a page of the manual.
 #[derive(Debug, Args)]

@@ -4,16 +4,14 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use clap::Args;
-use ganglion_chain::internal::Wanted;
-use ganglion_chain::{Anchor, AnchorError, Effort, Finality, Found, Publisher, Searched};
-use ganglion_services::internal::open_for_reading;
+use ganglion_base::diagnostics::Code;
+use ganglion_chain::{Anchor, AnchorError, Effort, Finality, Found, Publisher, Searched, Wanted};
+use ganglion_services::anchors::{chains, open_for_reading};
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 
-use crate::anchors::chains;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::config::{self, AnchorBackend, EvmConfig, SubstrateConfig, SubstratePlace};
-use crate::diagnostics::Code;
 
 /// Each search continues the one before. Together they take at most about two minutes. The last one
 /// reads past an overlapping anchor of a second payer, at which the others stop.

@@ -5,8 +5,9 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::estimate::Period;
-use ganglion_api::internal::{TracksReport, show_capped_lead, show_progress};
 use ganglion_api::package::SubnetPackages;
+use ganglion_api::{TracksReport, show_capped_lead, show_progress};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_millionths;
 
 use super::epoch::wrapped;
@@ -20,7 +21,6 @@ use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, prize};
-use crate::diagnostics::Code;
 use crate::units::show_bytes;
 
 /// Maximum rows per table without `--long`.

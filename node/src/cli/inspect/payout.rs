@@ -1,7 +1,7 @@
 //! Shows tracks, leaders, challengers and burned pay in `metagraph`, `epoch show` and `verify`.
 
 use comfy_table::{Cell, Color};
-use ganglion_api::internal::{TrackOutcome, describe_challenger};
+use ganglion_api::{TrackOutcome, describe_challenger};
 
 use crate::api::competition::{PayoutOutcome, Standings};
 use crate::cli::common::api::units;

@@ -6,12 +6,14 @@ use std::num::NonZeroU64;
 
 use clap::Subcommand;
 use comfy_table::Cell;
+use ganglion_base::diagnostics::Code;
 #[cfg(feature = "substrate")]
 use ganglion_chain::AnchorError;
+use ganglion_config::address::can_sign;
+use ganglion_services::registry_watcher::Seen;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 
-use crate::address::can_sign;
 use crate::api::Client;
 use crate::api::types::{RegistryPoint, RegistryView};
 use crate::cli::common::api::{ApiArgs, Rows, hotkey, short};
@@ -21,8 +23,6 @@ use crate::cli::wallet::link;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config;
-use crate::diagnostics::Code;
-use crate::registry_watcher::Seen;
 
 /// Inspect an external participant registry.
 #[derive(Debug, Subcommand)]

@@ -4,12 +4,12 @@ use std::fmt::Write as _;
 
 use comfy_table::Cell;
 use ganglion_api::competition::{Leaderboard, show_percent};
-use ganglion_api::internal::{
+use ganglion_api::ranking::{ProgressPoint, Ranking};
+use ganglion_api::scoreboard::{EntryScores, MetricValue};
+use ganglion_api::{
     METRICS_WITHHELD, MetricColumns, RankingTable, show_marked_score, show_metric, show_score,
     show_true_lead, source_of_figures,
 };
-use ganglion_api::ranking::{ProgressPoint, Ranking};
-use ganglion_api::scoreboard::{EntryScores, MetricValue};
 use ganglion_base::text::line;
 use ganglion_types::extensions::MILLION;
 

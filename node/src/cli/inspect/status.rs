@@ -5,12 +5,13 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::competition::show_percent;
 use ganglion_api::condition::{NoticeLevel, Scoring};
-use ganglion_api::internal::{IntendedRole, OwnOutcomes, OwnTrack};
 use ganglion_api::submissions::SubmissionDetail;
-use ganglion_base::internal::counted;
+use ganglion_api::{IntendedRole, OwnOutcomes, OwnTrack};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
+use ganglion_base::text::counted;
 use ganglion_services::condition::missing_text;
-use ganglion_services::internal::{reached_text, unreachable_text};
+use ganglion_services::{reached_text, unreachable_text};
 use serde_json::json;
 
 use crate::api::Client;
@@ -21,7 +22,6 @@ use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::cli::submission::status::status_text;
 use crate::cli::{Global, output, prize};
-use crate::diagnostics::Code;
 use crate::units::{now_ms, show_ms, show_time};
 
 /// Show the status of a node and its subnet.

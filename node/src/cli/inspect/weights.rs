@@ -2,6 +2,7 @@
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_base::diagnostics::Code;
 use serde_json::json;
 
 use crate::api::types::{EpochDetail, Status, WeightsRow};
@@ -9,7 +10,6 @@ use crate::cli::common::api::{ApiArgs, Rows, share, short, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Show the weights used in an epoch, normalized per validator.
 #[derive(Debug, Args)]

@@ -4,11 +4,11 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use ganglion_base::diagnostics::Code;
 use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::yuma::{self, Report, VectorError};
 
 /// Run or check Yuma test vectors.

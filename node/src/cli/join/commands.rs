@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
+use ganglion_base::diagnostics::Code;
 use ganglion_types::{Coldkey, Rao, Role};
 
 use super::enroll::Enrollment;
@@ -14,7 +15,6 @@ use crate::cli::wallet::payee::{self, Payee};
 use crate::cli::wallet::record::{self, RecordCommand};
 use crate::cli::wallet::{funds, register, set_track};
 use crate::cli::{output, submit};
-use crate::diagnostics::Code;
 use crate::http::ApiToken;
 use crate::keys::{KeyFile, PasswordSource};
 

@@ -4,7 +4,9 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::seats::Seats;
-use ganglion_base::internal::pause;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::shell_word;
+use ganglion_base::pause;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
 
 use super::args::JoinArgs;
@@ -22,8 +24,6 @@ use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::worker::self_test;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::diagnostics::Code;
-use crate::files::shell_word;
 use crate::http::{self, ApiToken};
 use crate::keys::KeyPair;
 use crate::units::{now_ms, show_time};
@@ -254,7 +254,7 @@ impl Enrollment {
     fn check_track(&self, client: &Client) -> Result<(), Failure> {
         let tracks = tracks::in_force(client)?;
         if !tracks.is_empty() {
-            output::note(&ganglion_config::internal::list_shares(&tracks));
+            output::note(&ganglion_config::manifest::list_shares(&tracks));
         }
 
         if self.member(client)?.is_some() {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use ganglion_worker::internal::provide_sdk;
+use ganglion_worker::provide_sdk;
 
 use super::commands::{arguments, flag};
 use super::enroll::Enrollment;

@@ -2,6 +2,7 @@
 
 use ganglion_api::seats::Seats;
 use ganglion_api::submissions::Records;
+use ganglion_base::diagnostics::Code;
 use ganglion_types::{Coldkey, Rao, Role};
 
 use super::enroll::{Enrollment, Step, poll};
@@ -16,7 +17,6 @@ use crate::cli::wallet::payee;
 use crate::cli::wallet::receiver::account;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{output, submit};
-use crate::diagnostics::Code;
 
 impl Enrollment {
     pub(super) fn enter_track(&self, client: &Client) -> Result<(), Failure> {

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access};
 use ganglion_types::{Coldkey, Hotkey};
 
 use super::args::JoinArgs;
@@ -10,8 +12,6 @@ use crate::cli::common::{address, key_cache};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::diagnostics::Code;
-use crate::files::{self, Access};
 use crate::keys::{
     KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, SecretUri, WordCount,
 };

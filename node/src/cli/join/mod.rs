@@ -23,10 +23,14 @@ mod watch;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
-use ganglion_base::internal::lock_settings;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{Access, FileError};
+use ganglion_base::{files, lock_settings};
 use ganglion_config::intended_role;
+use ganglion_config::invitation::{Invitation, InvitationError};
 use ganglion_config::package::Consent;
 use ganglion_runtime::manifests;
+use ganglion_runtime::snapshots::Checkpoint;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Role};
@@ -42,14 +46,10 @@ use crate::cli::operate::{self, init, run};
 use crate::cli::wallet::payee::Payee;
 use crate::cli::{Global, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
-use crate::diagnostics::Code;
-use crate::files::{self, Access, FileError};
-use crate::invitation::{Invitation, InvitationError};
 use crate::keys::{KeyKind, KeyPair};
 use crate::manifest;
 use crate::node::{NodeError, Start};
 use crate::relaunch::{handover, parent};
-use crate::snapshots::Checkpoint;
 
 /// How long the invitation's peers get to accept a connection.
 const CONNECT_TIME: Duration = Duration::from_secs(20);
@@ -251,8 +251,8 @@ fn remember_intent(args: &JoinArgs, config: &Config, role: Option<Role>) -> Resu
     if let Some(role) = role {
         intended_role::write(dir, role)?;
     }
-    ganglion_config::internal::intend_track(dir, args.track.as_deref())?;
-    ganglion_worker::internal::remember_interpreter(dir)?;
+    ganglion_config::intend_track(dir, args.track.as_deref())?;
+    ganglion_worker::remember_interpreter(dir)?;
     crate::service::directory::remember(config)?;
     Ok(())
 }
@@ -398,7 +398,7 @@ fn role(args: &JoinArgs, config: &Config, manifest: &Manifest) -> Result<Option<
         return Err(Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"));
     }
     let is_scorer = matches!(&config.worker, Worker::Builtin(name)
-        if crate::models::builtin(name).is_ok_and(|builtin| builtin.role == crate::worker::Role::Validator));
+        if crate::models::builtin(name).is_ok_and(|builtin| builtin.role == ganglion_worker::Role::Validator));
     let implied =
         has_own_worker(config).then_some(if is_scorer { Role::Validator } else { Role::Miner });
     Ok(match (args.validate, args.mine || args.submit.is_some()) {

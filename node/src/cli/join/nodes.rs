@@ -4,15 +4,15 @@
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use std::ops::Range;
 
-use ganglion_p2p::internal::has_ipv6;
+use ganglion_base::diagnostics::Code;
+use ganglion_config::invitation::{Invitation, Scope};
+use ganglion_p2p::has_ipv6;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 
 use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
-use crate::diagnostics::Code;
-use crate::invitation::{Invitation, Scope};
 
 pub(crate) const DEFAULT_NAME: &str = "default";
 const FALLBACK_PREFIX: &str = "subnet-";

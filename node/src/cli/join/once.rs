@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::files::{self, Access};
+
 use crate::cli::exit::Failure;
-use crate::files::{self, Access};
 
 const FILE: &str = "joined.json";
 /// Marks a file that has recorded every step since the node had no uid.

@@ -4,6 +4,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::package::PackageId;
@@ -18,7 +19,6 @@ use crate::cli::model::Model;
 use crate::cli::output;
 use crate::cli::wallet::sending::unless_busy;
 use crate::config::Config;
-use crate::diagnostics::Code;
 
 /// How long a node that will not run the package waits for its description.
 const DESCRIPTION_WAIT: Duration = Duration::from_secs(15);

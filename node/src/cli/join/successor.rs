@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use ganglion_base::diagnostics::Code;
+use ganglion_config::invitation::Invitation;
 use ganglion_types::Manifest;
 
 use super::args::JoinArgs;
@@ -10,8 +12,6 @@ use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::exit::Failure;
 use crate::cli::subnet::relaunch::switch::Plan;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::invitation::Invitation;
 
 const UNVERIFIED: &str = "\
 WARNING: this node lacks the parent's last epochs, so it cannot check that the successor continues

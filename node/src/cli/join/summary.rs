@@ -5,9 +5,10 @@ use std::cmp::Reverse;
 use ganglion_api::about::SubnetInfo;
 use ganglion_api::competition::Leaderboard;
 use ganglion_api::seats::Seats;
+use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
-use ganglion_types::internal::Tracks;
-use ganglion_types::{Hotkey, Manifest, Rao, Role};
+use ganglion_runtime::snapshots::Checkpoint;
+use ganglion_types::{Hotkey, Manifest, Rao, Role, Tracks};
 use serde_json::json;
 
 use super::args::JoinArgs;
@@ -23,8 +24,6 @@ use crate::cli::subnet::safety::{self, Audience};
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::files::shell_word;
-use crate::snapshots::Checkpoint;
 use crate::units::{show_ms, show_time};
 
 /// Maximum number of validators listed.

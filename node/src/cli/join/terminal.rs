@@ -2,9 +2,10 @@
 
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, StderrLock, Write as _};
 
+use ganglion_base::diagnostics::Code;
+
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 const ANSWER_BYTES_MAX: u64 = 256;
 

@@ -7,7 +7,7 @@ use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use ganglion_base::text::line;
 
 use super::enroll::Enrollment;

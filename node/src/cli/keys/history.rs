@@ -3,10 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use ganglion_persist::internal::{mark_if_new, moved_values, set_unproven, waits_for_peer};
-use ganglion_storage::internal::{LOCAL_LOG, export_log, write_local};
-use ganglion_storage::{AdoptError, SigningHistory, Watermark, inspect};
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files;
+use ganglion_persist::{mark_if_new, moved_values, set_unproven, waits_for_peer};
+use ganglion_storage::{
+    AdoptError, LOCAL_LOG, SigningHistory, Watermark, export_log, inspect, write_local,
+};
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_types::SubnetId;
 use serde_json::json;
 
@@ -14,8 +18,6 @@ use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::diagnostics::Code;
-use crate::files;
 use crate::history::{FILE_BYTES_MAX, HistoryFile, LOG_BYTES_MAX};
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::NodeError;

@@ -9,7 +9,8 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
-use ganglion_base::text;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::{files, text};
 use ganglion_types::Hotkey;
 use serde_json::{Value, json};
 
@@ -17,8 +18,6 @@ use self::history::HistoryCommand;
 use super::common::address;
 use super::exit::Failure;
 use super::{Global, output};
-use crate::diagnostics::Code;
-use crate::files;
 use crate::keys::{
     KeyError, KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, Prompt, SecretUri,
     WordCount, peer_id,

@@ -1,9 +1,9 @@
 //! `ganglion keys history resume`: lets a validator sign in an epoch whose record it has lost.
 
 use clap::Args;
-use ganglion_storage::internal::write_local;
-use ganglion_storage::{SigningStatus, inspect};
-use ganglion_subnet::internal::resume_mark;
+use ganglion_base::diagnostics::Code;
+use ganglion_storage::{SigningStatus, inspect, write_local};
+use ganglion_subnet::participant::resume_mark;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 use serde_json::json;
 
@@ -12,7 +12,6 @@ use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::diagnostics::Code;
 use crate::node::NodeError;
 
 /// Let a waiting validator sign in the open epoch, at the risk of being slashed

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, FileError};
 use ganglion_base::text;
 
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
-use crate::files::{self, FileError};
 use crate::keys::{KeyError, SecretUri, read_secret};
 
 const BITTENSOR_HINT: &str = "Create a key with `ganglion keys new`, and let it act for the wallet's \

@@ -1,7 +1,9 @@
 //! `ganglion keys use`: gives an existing node, and its service, another hotkey.
 
 use clap::Args;
-use ganglion_base::internal::lock_settings;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::Access;
+use ganglion_base::{files, lock_settings};
 use serde_json::json;
 
 use crate::cli::common::address;
@@ -10,8 +12,6 @@ use crate::cli::exit::Failure;
 use crate::cli::operate::{config, init};
 use crate::cli::{Global, output, service};
 use crate::config::{ConfigArgs, FILE_NAME, MANIFEST_NAME};
-use crate::diagnostics::Code;
-use crate::files::{self, Access};
 use crate::keys::{KeyFile, KeyKind, PasswordSource};
 
 /// Make a node use another hotkey from its next start, as after `ganglion rotate`

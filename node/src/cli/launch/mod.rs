@@ -6,9 +6,12 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_p2p::internal::has_ipv6;
-use ganglion_project::internal::{Host, Packed, check_data};
-use ganglion_types::internal::Rules;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access, FileError};
+use ganglion_config::invitation::{Invitation, PeerAddress, Scope};
+use ganglion_p2p::has_ipv6;
+use ganglion_project::{Host, Packed, check_data};
+use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest};
 
@@ -25,9 +28,6 @@ use crate::cli::subnet::tested;
 use crate::cli::subnet::tested::Tested;
 use crate::cli::{Global, output};
 use crate::config::Source;
-use crate::diagnostics::Code;
-use crate::files::{self, Access, FileError};
-use crate::invitation::{Invitation, PeerAddress, Scope};
 use crate::{manifest, models, units};
 
 /// Launch a tested project as a public subnet.

@@ -6,10 +6,11 @@
 
 use std::ffi::OsString;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::document::{Field, Found, Notes, Section, take};
-use ganglion_config::internal::declared_in;
-use ganglion_types::internal::GenesisTracks;
-use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao};
+use ganglion_base::files::{self, FileError};
+use ganglion_config::manifest::declared_in;
+use ganglion_types::{GenesisParticipant, GenesisTracks, Manifest, Parameters, Rao};
 
 use crate::cli::dev::lineup::Project;
 use crate::cli::exit::Failure;
@@ -18,8 +19,6 @@ use crate::cli::subnet::genesis_keys;
 use crate::cli::subnet::new::{self, NewArgs};
 use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::{self, FileError};
 use crate::manifest::{self, Genesis};
 use crate::units::{show_millionths, show_ms};
 

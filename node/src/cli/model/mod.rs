@@ -7,6 +7,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access, FileError, shell_word};
 use ganglion_base::text::line;
 use serde_json::json;
 
@@ -18,8 +20,6 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tracks;
 use crate::cli::{Global, join, output, paths};
-use crate::diagnostics::Code;
-use crate::files::{self, Access, FileError, shell_word};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ModelCommand {

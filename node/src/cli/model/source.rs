@@ -1,16 +1,15 @@
 //! Reads the description of a subnet's language model from its task params, which are untrusted.
 
 use ganglion_api::params_json;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_openai::{CHAT, EMBEDDINGS};
-use ganglion_types::Manifest;
-use ganglion_types::internal::Tracks;
+use ganglion_types::{Manifest, Tracks};
 use serde_json::Value;
 
 use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tracks;
-use crate::diagnostics::Code;
 
 const NAME_CHARS_MAX: usize = 64;
 

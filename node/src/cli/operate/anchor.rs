@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use clap::Subcommand;
 use comfy_table::Cell;
+use ganglion_base::diagnostics::Code;
+use ganglion_services::anchors::{AnchorStatus, DailyCost, FlightSeen};
 
-use crate::anchors::{AnchorStatus, DailyCost, FlightSeen};
 use crate::api::types::{AnchorFound, ForkSeen, WitnessSeen};
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::http::BODY_BYTES_MAX;
 
 /// Request timeout of `anchor find`, above the node's own limit for searching the chain.
@@ -268,7 +268,8 @@ fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
 }
 
 fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(), Failure> {
-    let text = crate::files::read_json_text(proof, BODY_BYTES_MAX.try_into().unwrap_or(u64::MAX))?;
+    let text =
+        ganglion_base::files::read_json_text(proof, BODY_BYTES_MAX.try_into().unwrap_or(u64::MAX))?;
     let raw = serde_json::value::RawValue::from_string(text).map_err(|error| {
         let message = format!("invalid proof file {}: {error}", proof.display());
         Failure::input(Code::PROOF_FORM, message)
@@ -288,7 +289,8 @@ fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(),
 
 #[cfg(feature = "evm")]
 fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
-    use crate::anchors::chains;
+    use ganglion_services::anchors::chains;
+
     use crate::config::AnchorBackend;
     let config = crate::config::EvmConfig {
         rpc: args.rpc.clone(),

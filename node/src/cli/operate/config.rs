@@ -98,7 +98,8 @@ fn redacted(shown: &Shown) -> Shown {
 
     // A command that the file gives as a list is one value.
     if !shown.many && values.len() > 1 {
-        let words: Vec<String> = values.iter().map(|word| crate::files::shell_word(word)).collect();
+        let words: Vec<String> =
+            values.iter().map(|word| ganglion_base::files::shell_word(word)).collect();
         values = vec![words.join(" ")];
     }
     Shown { values, ..shown.clone() }

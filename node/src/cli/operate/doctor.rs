@@ -3,14 +3,14 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_base::internal::counted;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::text::counted;
 use serde_json::json;
 
 use crate::cli::common::local_nodes::shared_hotkey_warning;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
-use crate::diagnostics::Code;
 use crate::doctor::{self, Level, Report};
 
 /// Diagnose node problems and suggest fixes.
@@ -50,12 +50,12 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
         // After a relaunch, skip the parent subnet's bootnodes, which are expected to be gone.
         config.bootnodes = bootnodes;
         if !doctor::is_of_another_user(&config.data_dir) {
-            ganglion_worker::internal::recall_interpreter(&config.data_dir);
+            ganglion_worker::recall_interpreter(&config.data_dir);
         }
     }
 
     let shared = config.as_ref().ok().and_then(|config| shared_hotkey_warning(global, config));
-    let mut report = runtime.block_on(doctor::examine_config(config, !args.offline));
+    let mut report = runtime.block_on(doctor::examine(config, !args.offline));
     runtime.shutdown_background();
     if let Some(warning) = shared {
         report.warning(Code::KEY_SHARED, warning);

@@ -3,9 +3,11 @@
 use std::fs::File;
 
 use clap::Args;
-use ganglion_base::internal::lock_settings;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::Access;
+use ganglion_base::{files, lock_settings};
 use ganglion_config::intended_role;
-use ganglion_config::internal::write_settings;
+use ganglion_config::settings::write_settings;
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
@@ -15,9 +17,7 @@ use crate::cli::exit::Failure;
 use crate::cli::wallet::role::RoleFlag;
 use crate::cli::{Global, output};
 use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source};
-use crate::diagnostics::Code;
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
-use crate::files::{self, Access};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
 use crate::portable::{WORKER_SETTINGS, command_line, portable};
@@ -106,7 +106,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     write_settings(&file, &given)?;
     args.role.map(|role| intended_role::write(&data_dir, role.into())).transpose()?;
-    ganglion_worker::internal::remember_interpreter(&data_dir)?;
+    ganglion_worker::remember_interpreter(&data_dir)?;
     crate::service::directory::remember(&config)?;
 
     // Resolve the settings again without flags, to check that `run` can load them.

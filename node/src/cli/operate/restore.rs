@@ -7,10 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files;
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{is_parent_dir, write_local};
-use ganglion_storage::{DirectoryLock, OpenError, Store};
-use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_storage::layout::is_parent_dir;
+use ganglion_storage::{DirectoryLock, OpenError, Store, write_local};
+use ganglion_subnet::Doubt;
+use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_types::Hotkey;
 use serde_json::json;
 
@@ -25,8 +28,6 @@ use crate::cli::join::terminal;
 use crate::cli::operate::{config, init, recover};
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Source, Worker};
-use crate::diagnostics::Code;
-use crate::files;
 use crate::keys::KeyFile;
 use crate::node::NodeError;
 use crate::units::show_bytes;

@@ -3,12 +3,16 @@
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files;
 use ganglion_config::package::Consent;
-use ganglion_runtime::internal::is_drop_requested;
+use ganglion_runtime::is_drop_requested;
+use ganglion_services::telemetry;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
+use ganglion_testnet::setup::MARKER;
 use ganglion_types::Manifest;
-use ganglion_worker::internal::{provide_sdk, recall_interpreter};
+use ganglion_worker::{provide_sdk, recall_interpreter};
 use serde_json::json;
 
 use crate::cli::common::meter::Meter;
@@ -16,13 +20,10 @@ use crate::cli::exit::Failure;
 use crate::cli::package::declared::{self, Declared, consent_of};
 use crate::cli::{Global, output, signals};
 use crate::config::{Conduct, Config, ConfigArgs};
-use crate::diagnostics::Code;
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
 use crate::relaunch::handover;
-use crate::testnet::setup::MARKER;
-use crate::{files, telemetry};
 
 /// Grace period after a signal, shorter than the stop timeouts of systemd's unit and Docker. Only a
 /// database rebuild at startup takes longer, and it is safe to interrupt.
@@ -87,7 +88,7 @@ fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
 
     let mut config =
         handover::before_run(|| super::config::resolve(global, &settings), &mut Meter::new())?;
-    config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
+    config.serving.conduct = ganglion_testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = super::config::load_manifest(&config)?;
     require_marking(behaviour, &manifest)?;

@@ -5,8 +5,10 @@ use std::sync::Arc;
 
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
-use ganglion_persist::internal::creation_time;
-use ganglion_persist::restart;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access};
+use ganglion_persist::{creation_time, restart};
+use ganglion_runtime::snapshots::{self, BadSnapshot, Checkpoint, Loaded, commit_of};
 use ganglion_storage::{SnapshotFiles, Store, snapshots as file};
 use ganglion_types::{Canonical as _, Snapshot, limits};
 use serde_json::json;
@@ -15,11 +17,8 @@ use crate::cli::common::api::{Rows, short_hash};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
-use crate::diagnostics::Code;
-use crate::files::{self, Access};
 use crate::manifest;
 use crate::node::NodeError;
-use crate::snapshots::{self, BadSnapshot, Checkpoint, Loaded, commit_of};
 
 /// Manage state snapshots.
 #[derive(Debug, Subcommand)]

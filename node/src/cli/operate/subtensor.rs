@@ -7,8 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
-use ganglion_subtensor::internal::{Aliases, Endpoint, Node, Options, serve};
+use ganglion_base::diagnostics::{Code, SUBTENSOR_WARNING_PREFIX};
+use ganglion_base::files;
+use ganglion_subtensor::{Aliases, Endpoint, Node, Options, serve};
 use ganglion_types::{Hotkey, Operation, SubnetId};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -21,8 +22,6 @@ use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::wallet::sending::{SendArgs, Sender, unless_busy};
 use crate::cli::{Global, output, signals};
-use crate::diagnostics::Code;
-use crate::files;
 use crate::keys::KeyKind;
 
 const ALIASES_BYTES_MAX: u64 = 2 << 20;

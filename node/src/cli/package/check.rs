@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_config::internal::HostArgs;
-use ganglion_project::internal::{
+use ganglion_config::settings::HostArgs;
+use ganglion_project::{
     Host, Packed, Plan, Workspace, check_marking, check_track, scratch, with_package_hint,
 };
 use serde_json::json;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_api::package::SubnetPackages;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::Digest;
@@ -11,7 +12,6 @@ use serde_json::json;
 
 use crate::api::{Client, reachable};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Let a node install and run a package.
 #[derive(Debug, Args)]

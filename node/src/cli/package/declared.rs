@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use ganglion_base::diagnostics::Code;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::Digest;
 
 use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
 
 const VARIABLE: &str = "GANGLION_ALLOW_CODE";
 

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_types::package::BYTES_MAX;
@@ -16,7 +17,6 @@ use crate::cli::common::archive::{Parts, exists, save};
 use crate::cli::subnet::tested;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Download a package to read it. Nothing in it is run.
 #[derive(Debug, Args)]

@@ -9,12 +9,12 @@ mod show;
 
 use clap::Subcommand;
 use ganglion_api::package::SubnetPackages;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 
 use crate::api::Client;
 use crate::cli::Global;
 use crate::cli::wallet::sending::unless_busy;
-use crate::diagnostics::Code;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PackageCommand {

@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_api::submissions::Holding;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
-use ganglion_config::internal::HostArgs;
 use ganglion_config::package::FILE_NAME;
-use ganglion_project::internal::Host;
+use ganglion_config::settings::HostArgs;
+use ganglion_project::Host;
 use ganglion_runtime::package::Packed;
 use ganglion_types::TaskSpec;
 use ganglion_types::package::PARAM;
@@ -20,7 +21,6 @@ use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::local_nodes;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Show what a project's package contains, and its digest.
 #[derive(Debug, Args)]

@@ -1,10 +1,11 @@
 //! `ganglion prize accept`: lets a node's referee spend gas on one prize.
 
 use clap::Args;
-use ganglion_api::internal::StatementPage;
-use ganglion_base::internal::lock_settings;
-use ganglion_chain::internal::prize::{Account, COIN_DECIMALS, parse_tokens, show_tokens};
-use ganglion_services::internal::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_budget};
+use ganglion_api::StatementPage;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::lock_settings;
+use ganglion_chain::prize::{Account, COIN_DECIMALS, parse_tokens, show_tokens};
+use ganglion_services::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_budget};
 use serde_json::json;
 
 use super::{Agreement, Own, Prize, chain_failure, columns, describe, setup_failure};
@@ -13,7 +14,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::payee::prizes;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 const ACCEPTED_MAX: usize = 16;
 
@@ -109,7 +109,7 @@ pub(super) fn run(global: &Global, args: &AcceptArgs) -> Result<(), Failure> {
         doubts.extend(missing_history(&client, terms.start));
     }
     let has_parent =
-        ganglion_storage::internal::parent_dir(&own.dir, terms.subnet.as_bytes()).exists();
+        ganglion_storage::layout::parent_dir(&own.dir, terms.subnet.as_bytes()).exists();
     if terms.subnet.to_hex() != report.subnet && !has_parent {
         let text = "this node lacks the data of the subnet in which the prize began".into();
         doubts.push(Doubt { is_grave: true, text });

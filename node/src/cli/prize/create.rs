@@ -1,11 +1,12 @@
 //! `ganglion prize create`: chooses a prize's terms, and asks for the deposit once that is safe.
 
 use clap::Args;
-use ganglion_api::internal::PrizesReport;
-use ganglion_chain::internal::prize::{
+use ganglion_api::PrizesReport;
+use ganglion_base::diagnostics::Code;
+use ganglion_chain::prize::{
     Account, COIN_DECIMALS, SLICES_MAX, Sponsoring, Terms, parse_tokens, show_tokens,
 };
-use ganglion_services::internal::prizes::{Accepted, default_slice, doubts, gas_budget, show_span};
+use ganglion_services::prizes::{Accepted, default_slice, doubts, gas_budget, show_span};
 use ganglion_types::SubnetId;
 
 use super::deploy::Deployment;
@@ -16,7 +17,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::payee::prizes;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::units::{now_ms, parse_ms, parse_time};
 
 const HOUR: u64 = 60 * 60;

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_chain::internal::prize::{
+use ganglion_base::diagnostics::Code;
+use ganglion_chain::prize::{
     Account, COIN_DECIMALS, Call, Sponsoring, Terms, expected_gas, fee_cap_text, show_tokens,
 };
 use ganglion_chain::{AnchorError, Reason};
@@ -11,7 +12,6 @@ use super::chain_failure;
 use super::wait::wait;
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
 
 /// How long a transaction may wait before it is replaced.
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -13,12 +13,13 @@ mod withdraw;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use ganglion_api::internal::{PrizeRow, PrizesReport};
+use ganglion_api::{PrizeRow, PrizesReport};
+use ganglion_base::diagnostics::Code;
 use ganglion_chain::AnchorError;
-use ganglion_chain::internal::prize::{
+use ganglion_chain::prize::{
     Account, Head, Holdings, Sponsoring, Terms, fee_cap_text, show_tokens,
 };
-use ganglion_services::internal::prizes::{
+use ganglion_services::prizes::{
     Doubt, RefereeSettings, SetupError, Token, chain_text, round_tokens, show_span, validator_of,
 };
 
@@ -26,7 +27,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::payee::reminder_of_node;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::units::show_time;
 
 const RISKS: &str = "\
@@ -120,7 +120,7 @@ fn data_dir(global: &Global, api: &ApiArgs) -> Result<PathBuf, Failure> {
         Failure::input(Code::NO_REFEREE, "a referee needs a node on this machine")
             .with_hint("Select one with --node or --data-dir, or create one with `ganglion join`.")
     })?;
-    ganglion_services::internal::prizes::keep_referee_key(&dir, &global.home())?;
+    ganglion_services::prizes::keep_referee_key(&dir, &global.home())?;
     Ok(dir)
 }
 

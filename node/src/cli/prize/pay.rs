@@ -3,9 +3,9 @@
 
 use std::fmt;
 
-use ganglion_api::internal::{PrizePay, PrizePayReport, PrizeRow, PrizesReport};
+use ganglion_api::{PrizePay, PrizePayReport, PrizeRow, PrizesReport};
 use ganglion_base::text::line;
-use ganglion_chain::internal::prize::Account;
+use ganglion_chain::prize::Account;
 use serde_json::{Value, json};
 
 use crate::api::Client;

@@ -1,9 +1,10 @@
 //! `ganglion prize referee`: gives a node a key and a chain.
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
 use ganglion_chain::AnchorError;
-use ganglion_chain::internal::prize::{COIN_DECIMALS, fee_cap_text, show_tokens};
-use ganglion_services::internal::prizes::{
+use ganglion_chain::prize::{COIN_DECIMALS, fee_cap_text, show_tokens};
+use ganglion_services::prizes::{
     RefereeSettings, keep_referee_key, prize_file, referee_key_copy, write_prize_file,
 };
 use serde_json::json;
@@ -13,7 +14,6 @@ use super::{chain_failure, data_dir, setup_failure};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 const FEE_CAP_GWEI: u64 = 100;
 

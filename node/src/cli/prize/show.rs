@@ -1,9 +1,10 @@
 //! `ganglion prize show` and `stop`, which only read.
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
-use ganglion_chain::internal::prize::{Account, Call, Sponsoring};
-use ganglion_services::internal::prizes::{
+use ganglion_chain::prize::{Account, Call, Sponsoring};
+use ganglion_services::prizes::{
     Doubt, Offer, RefereeSettings, Token, can_stop, doubts, offer_text, show_span,
 };
 use ganglion_types::Coldkey;
@@ -18,7 +19,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::payee::{known_notes, prizes};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::units::show_time;
 
 /// The flags that select a chain to read.
@@ -168,7 +168,7 @@ fn own_pay(
 
 fn state_rows(prize: &Prize) -> Vec<(&'static str, String)> {
     let Prize { address, terms, decimals, head, holdings } = prize;
-    let summary = ganglion_chain::internal::prize::Summary {
+    let summary = ganglion_chain::prize::Summary {
         terms: terms.clone(),
         holdings: *holdings,
         ..Default::default()

@@ -1,8 +1,8 @@
 //! What `ganglion prize create` tells a sponsor beyond the doubts that referees and miners see too.
 
-use ganglion_api::internal::PrizeFit;
-use ganglion_chain::internal::prize::{Terms, show_tokens};
-use ganglion_services::internal::prizes::{
+use ganglion_api::PrizeFit;
+use ganglion_chain::prize::{Terms, show_tokens};
+use ganglion_services::prizes::{
     Doubt, can_stop, round_tokens, short_grace_text, show_span, unfit_text,
 };
 

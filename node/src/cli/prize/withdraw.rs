@@ -3,9 +3,10 @@
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_chain::internal::prize::{Account, COIN_DECIMALS, Call, Sponsoring, show_tokens};
+use ganglion_base::diagnostics::Code;
+use ganglion_chain::prize::{Account, COIN_DECIMALS, Call, Sponsoring, show_tokens};
 use ganglion_chain::{AnchorError, Prepared};
-use ganglion_services::internal::prizes::RefereeSettings;
+use ganglion_services::prizes::RefereeSettings;
 use serde_json::json;
 
 use super::wait::wait;
@@ -14,7 +15,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal::confirm;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::units::show_time;
 
 /// How long the command waits for the transfer to be in a block.

@@ -6,16 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use ganglion_types::ParamValue::{self, Table};
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access, FileError};
+use ganglion_types::ParamValue::Table;
 use ganglion_types::TaskParams;
-use ganglion_types::internal::{Track, Tracks};
 use ganglion_types::package::PARAM;
+use ganglion_types::{ParamValue, Track, Tracks};
 use serde::{Deserialize, Serialize};
 
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tracks;
-use crate::diagnostics::Code;
-use crate::files::{self, Access, FileError};
 use crate::manifest::params::render_value;
 
 const FILE: &str = "proposed.json";

@@ -5,12 +5,13 @@ mod merge;
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_config::internal::HostArgs;
+use ganglion_base::diagnostics::Code;
 use ganglion_config::package::{self, Consent};
-use ganglion_project::internal::{Host, Reader};
-use ganglion_types::internal::{Rules, Tracks};
+use ganglion_config::settings::HostArgs;
+use ganglion_project::{Host, Reader};
+use ganglion_types::extensions::Rules;
 use ganglion_types::package::{PARAM, PackageId};
-use ganglion_types::{Epoch, Manifest, Operation, TaskParams};
+use ganglion_types::{Epoch, Manifest, Operation, TaskParams, Tracks};
 
 use self::merge::{Merge, Versions};
 use crate::api::types::RevisionRow;
@@ -24,7 +25,6 @@ use crate::cli::review::diff::{self, Diff};
 use crate::cli::subnet::voter::{Voter, VoterArgs};
 use crate::cli::subnet::{revise, task_params, tracks};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::manifest::params::Assignment;
 use crate::units::show_ms;
 

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use ganglion_api::package::{PackageState, PackageStatus};
+use ganglion_base::files::{FileError, read_bytes};
 use ganglion_base::text::line;
 use ganglion_config::package::{FILE_NAME, Project};
 use ganglion_runtime::package::Packed;
@@ -15,7 +16,6 @@ use similar::{ChangeTag, TextDiff};
 use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::package::download;
-use crate::files::{FileError, read_bytes};
 use crate::units::show_bytes;
 
 /// After this long for one file, the diff is still right, but no longer the shortest.

@@ -7,10 +7,10 @@ use std::mem::take;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::seats::{SeatRow, Seats};
 use ganglion_api::types::{Revisions, Status};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
-use ganglion_types::internal::Tracks;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Digest, Hotkey, TaskParams};
+use ganglion_types::{Digest, Hotkey, TaskParams, Tracks};
 use serde_json::{Value, json};
 
 use super::diff::{self, Diff};
@@ -27,7 +27,6 @@ use crate::cli::subnet::revisions::support;
 use crate::cli::subnet::task_params::from_json;
 use crate::cli::subnet::{revisions, tracks};
 use crate::cli::wallet::lead_warning::revision_text;
-use crate::diagnostics::Code;
 
 const UNCONFINED: &str = "unconfined";
 /// A diff is printed in pieces of this size.

@@ -6,8 +6,9 @@ mod matters;
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_api::internal::LastUpgrade;
+use ganglion_api::LastUpgrade;
 use ganglion_api::types::{Revisions, Status};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent};
 use ganglion_types::Operation;
@@ -26,7 +27,6 @@ use crate::cli::subnet::voter::{Voter, VoterArgs};
 use crate::cli::subnet::{revise, upgrade};
 use crate::cli::wallet::{balances, seats};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// The lines of a diff that are shown unasked.
 const DIFF_LINES: usize = 60;

@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use ganglion_api::competition::Leaderboard;
 use ganglion_api::submissions::{Holding, SubmissionDetail};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
 use ganglion_base::text::line;
 use ganglion_types::extensions::is_record_name;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
@@ -24,7 +25,6 @@ use crate::cli::subnet::tracks::in_force;
 use crate::cli::wallet::sending::unless_busy;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::units::{parse_ms, show_bytes};
 
 /// Download a submission, by default the leader's, and verify it against the ledger.

@@ -5,6 +5,7 @@ pub(crate) mod status;
 
 use clap::Subcommand;
 use ganglion_api::submissions::{SubmissionDetail, SubmissionTerms};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_sandbox::archive::ArchiveError;
 use ganglion_types::submission::SubmissionIndex;
@@ -13,7 +14,6 @@ use ganglion_types::{Digest, Hotkey};
 use crate::api::{ApiError, Client};
 use crate::cli::Global;
 use crate::cli::wallet::sending::unless_busy;
-use crate::diagnostics::Code;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum SubmissionCommand {

@@ -4,11 +4,10 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::internal::{show_capped_lead, show_score, show_true_lead};
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
+use ganglion_api::{show_capped_lead, show_score, show_true_lead};
 use ganglion_base::exit::Failure;
-use ganglion_base::internal::counted;
-use ganglion_base::text::line;
+use ganglion_base::text::{counted, line};
 use serde_json::{Value, json};
 
 use super::{submission_error, terms};

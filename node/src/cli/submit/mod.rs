@@ -11,13 +11,15 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_base::internal::{Listing, pause};
+use ganglion_base::files::FileError;
 use ganglion_base::text::line;
+use ganglion_base::{Listing, pause};
 use ganglion_consensus::ledger::Refusal;
-use ganglion_sandbox::internal::list_submission;
+use ganglion_sandbox::archive::list_submission;
 use ganglion_services::quorum::stake_to_certify;
-use ganglion_types::internal::Declaration;
+use ganglion_types::parameters::Declaration;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
@@ -43,8 +45,6 @@ use crate::cli::wallet::sending::{SendArgs, Sender, unless_busy};
 use crate::cli::wallet::set_track;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::FileError;
 use crate::keys::KeyKind;
 use crate::units::show_bytes;
 

@@ -7,11 +7,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use ganglion_api::package::PackageState;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
-use ganglion_project::internal::Contestant;
+use ganglion_project::Contestant;
 use ganglion_runtime::sandbox::limits_of;
-use ganglion_sandbox::internal::check_bubblewrap;
+use ganglion_sandbox::check_bubblewrap;
 use ganglion_types::Competition;
 
 use crate::api::Client;
@@ -19,8 +21,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::join::{package, terminal};
 use crate::cli::worker::submission::play_one_round;
 use crate::cli::{Global, output, signals};
-use crate::diagnostics::Code;
-use crate::files::shell_word;
 
 /// How long the scorer and the sandbox get to stop after Ctrl-C.
 const STOP_GRACE: Duration = Duration::from_secs(2);

@@ -6,9 +6,10 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use ganglion_base::diagnostics::Diagnose as _;
+use ganglion_base::diagnostics::{Code, Diagnose as _};
 use ganglion_base::exit::Failure;
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
+use ganglion_config::pow::{self, Progress, Search};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{Digest, Operation, RegistryOp};
 
@@ -23,9 +24,7 @@ use crate::cli::wallet::register::progress_text;
 use crate::cli::wallet::sending::{Sender, Signer, unless_busy};
 use crate::cli::wallet::signed::Signed;
 use crate::cli::wallet::tracker::{PAUSE, Resolution, Stall};
-use crate::diagnostics::Code;
 use crate::keys::KeyPair;
-use crate::pow::{self, Progress, Search};
 
 /// How often the difficulty is read again during the search.
 const REFRESH: Duration = Duration::from_secs(1);

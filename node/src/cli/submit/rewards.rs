@@ -1,5 +1,6 @@
 //! Decides where a submission's rewards go: the coldkey, and the account for a sponsor's prize.
 
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::Hotkey;
 
@@ -9,7 +10,6 @@ use crate::cli::join::keys;
 use crate::cli::wallet::payee::{self, Payee};
 use crate::cli::wallet::sending::Sender;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::keys::KeyKind;
 
 /// The coldkey that the node's rewards go, or will go, to.

@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use ganglion_api::submissions::Holding;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_sandbox::archive;
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
@@ -13,7 +14,6 @@ use crate::api::Client;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::submission::archive_failure;
 use crate::cli::wallet::sending::unless_busy;
-use crate::diagnostics::Code;
 use crate::units::show_bytes;
 
 /// Maximum attempts to begin an upload. The node first verifies the parts that it already has,

@@ -2,9 +2,12 @@
 
 use ganglion_api::Client;
 use ganglion_api::seats::Seats;
-use ganglion_project::internal::check_pinned;
-use ganglion_types::internal::{Declaration, Rules, Unit};
+use ganglion_base::diagnostics::Code;
+use ganglion_config::parameters;
+use ganglion_project::check_pinned;
+use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
+use ganglion_types::parameters::{Declaration, Unit};
 use ganglion_types::{Change, Rao};
 
 use super::fields::with_duration;
@@ -14,8 +17,6 @@ use crate::api::types::{InForce, RevisionRow};
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::review::diff;
-use crate::diagnostics::Code;
-use crate::parameters;
 
 const RULES: &Declaration = Declaration::known("rules");
 const EPOCH_LENGTH: &Declaration = Declaration::known("epoch_length");

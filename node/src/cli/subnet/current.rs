@@ -24,7 +24,7 @@ impl Current {
         let client = match api.known_client(global) {
             Some(Err(failure))
                 if api.is_given()
-                    && !failure.has_code(crate::diagnostics::Code::NODE_NOT_STARTED) =>
+                    && !failure.has_code(ganglion_base::diagnostics::Code::NODE_NOT_STARTED) =>
             {
                 return Err(failure);
             }

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 
 use ganglion_base::document::Field;
-use ganglion_config::internal::{declared_in, duration_ms};
-use ganglion_types::internal::DECLARATIONS;
+use ganglion_config::manifest::{declared_in, duration_ms};
+use ganglion_types::parameters::DECLARATIONS;
 use ganglion_types::{Manifest, Parameters};
 use serde_json::Value;
 
@@ -37,7 +37,10 @@ pub(super) fn parameters_json(manifest: &Manifest) -> Value {
     let values = Parameters::of(manifest);
     let all = DECLARATIONS.iter().zip(ganglion_types::Parameter::ALL);
     all.filter_map(|(declaration, parameter)| {
-        Some((declaration.name, crate::parameters::show(parameter, declaration.get(&values)?)))
+        Some((
+            declaration.name,
+            ganglion_config::parameters::show(parameter, declaration.get(&values)?),
+        ))
     })
     .collect()
 }

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_base::diagnostics::Code;
+use ganglion_config::address::problems_in;
 use ganglion_types::{Coldkey, Manifest};
 
-use crate::address::problems_in;
 use crate::cli::common::address::is_local_hotkey;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Rejects a new manifest with keys that cannot sign, and warns about hotkeys used as coldkeys.
 pub(crate) fn require_usable(global: &Global, manifest: &Manifest) -> Result<(), Failure> {

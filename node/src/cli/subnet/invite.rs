@@ -2,16 +2,16 @@
 
 use clap::Args;
 use ganglion_api::invitation::InvitationReport;
-use ganglion_config::internal::address_warning;
+use ganglion_base::diagnostics::Code;
+use ganglion_config::address_warning;
+use ganglion_config::invitation::{Invitation, InvitationError, PeerAddress, Scope};
+use ganglion_runtime::snapshots::Checkpoint;
 use serde_json::json;
 
 use crate::api::types::Status;
 use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::invitation::{Invitation, InvitationError, PeerAddress, Scope};
-use crate::snapshots::Checkpoint;
 
 /// Print an invitation with which others join a running subnet.
 #[derive(Debug, Args)]

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::TrackRule;
+use ganglion_api::TrackRule;
 use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};

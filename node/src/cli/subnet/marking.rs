@@ -2,7 +2,9 @@
 
 use std::fmt::Write as _;
 
-use ganglion_config::internal::table_values;
+use ganglion_base::diagnostics::Code;
+use ganglion_config::manifest::table_values;
+use ganglion_config::parameters;
 use ganglion_types::{Change, Manifest, Marking, Parameter, Parameters};
 use serde_json::{Value, json};
 
@@ -10,9 +12,8 @@ use super::current::Current;
 use crate::api::types::InForce;
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
+use crate::models;
 use crate::safety::marking;
-use crate::{models, parameters};
 
 /// Adds `[marking]` to a new manifest, and lowers the uid limits if a score sheet would exceed its
 /// size limit.

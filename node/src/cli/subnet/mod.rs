@@ -29,6 +29,7 @@ mod win_time;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
+use ganglion_base::diagnostics::Code;
 use ganglion_types::{GenesisParticipant, Hotkey, Rao, Role};
 use serde_json::json;
 
@@ -39,7 +40,6 @@ use super::exit::Failure;
 use super::keys::PasswordArgs;
 use super::wallet::record::checked_name;
 use super::{Global, output};
-use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind};
 use crate::manifest::{self, Genesis};
 

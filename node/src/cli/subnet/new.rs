@@ -4,9 +4,14 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use clap::builder::ArgPredicate;
-use ganglion_config::internal::{TrackChanges, parse_participants};
-use ganglion_types::internal::{GenesisTracks, Rules, Tracks};
-use ganglion_types::{ConsensusMode, Extensions, Hyperparameters, Manifest, Phases, TaskSpec};
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::Access;
+use ganglion_config::TrackChanges;
+use ganglion_config::manifest::parse_participants;
+use ganglion_types::extensions::Rules;
+use ganglion_types::{
+    ConsensusMode, Extensions, GenesisTracks, Hyperparameters, Manifest, Phases, TaskSpec, Tracks,
+};
 use serde_json::json;
 
 use super::tested::{self, Tested};
@@ -14,8 +19,6 @@ use super::{genesis_keys, lifecycle, marking, payout, periods, registry, safety,
 use crate::cli::common::address;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::Access;
 use crate::manifest::round::RoundTimes;
 use crate::manifest::{self, Genesis, ManifestError};
 use crate::{models, units};
@@ -303,7 +306,7 @@ fn report_written(
             output::note(&format!(
                 "  help: Add the tables that `ganglion subnet entry` prints, then check it with \
                  `ganglion subnet show {}`.",
-                crate::files::shell_word(shown)
+                ganglion_base::files::shell_word(shown)
             ));
             // Without participants the manifest is invalid, so it has no id.
             let file = json!({"schema": "ganglion/manifest-file/1", "path": shown, "subnet": null});
@@ -319,7 +322,8 @@ fn report_written(
 /// Reads a participants file. An empty one is rejected, because it usually means that
 /// `subnet entry > FILE` failed.
 fn read_participants(path: &Path, tracks: &mut GenesisTracks) -> Result<Genesis, Failure> {
-    let text = crate::files::read_text(path, manifest::BYTES_MAX).map_err(ManifestError::from)?;
+    let text =
+        ganglion_base::files::read_text(path, manifest::BYTES_MAX).map_err(ManifestError::from)?;
     let genesis = parse_participants(&path.display().to_string(), &text, tracks)?;
     if genesis == Genesis::default() {
         let message = format!("{} contains no participants or accounts", path.display());

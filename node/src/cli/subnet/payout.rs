@@ -4,10 +4,11 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_api::competition::{CompetitionRule, PayoutRule, show_percent};
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, Tracks};
+use ganglion_base::diagnostics::Code;
+use ganglion_config::parameters;
+use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{
-    Change, Competition, Extensions, Hyperparameters, Parameter, PayoutRules, Uid,
+    Change, Competition, Extensions, Hyperparameters, Parameter, PayoutRules, Tracks, Uid,
 };
 use serde_json::{Value, json};
 
@@ -16,9 +17,8 @@ use super::current::Current;
 use crate::api::types::{InForce, ParameterRow};
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
 use crate::safety::cheating;
-use crate::{manifest, parameters, units};
+use crate::{manifest, units};
 
 /// How long the public preset keeps a leading entry private.
 const PUBLIC_PRIVACY_MS: u64 = 86_400_000;

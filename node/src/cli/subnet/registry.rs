@@ -2,7 +2,8 @@
 
 use clap::Args;
 use ganglion_api::types::Revisions;
-use ganglion_types::internal::{Declaration, Rules};
+use ganglion_types::extensions::Rules;
+use ganglion_types::parameters::Declaration;
 use ganglion_types::{Change, Digest, Manifest, RegistrySource};
 
 use crate::cli::output;

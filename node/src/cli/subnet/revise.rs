@@ -5,9 +5,8 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::types::{InForce, Revisions};
 use ganglion_base::text::line;
-use ganglion_config::internal::TrackChanges;
-use ganglion_consensus::internal::closes_registration;
-use ganglion_consensus::ledger::OWNER_DELAY;
+use ganglion_config::{TrackChanges, parameters};
+use ganglion_consensus::ledger::{OWNER_DELAY, closes_registration};
 use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
@@ -22,7 +21,6 @@ use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
 use crate::cli::wallet::sending::Summary;
 use crate::cli::{Global, output};
-use crate::parameters;
 
 /// Maximum number of other voters that a note lists.
 const VOTERS_SHOWN: usize = 8;

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::internal::TrackRule;
+use ganglion_api::TrackRule;
 use ganglion_api::types::Revisions;
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
 //! Prints a manifest's warnings and safety verdict, for every command that writes, shows or joins one.
 //! They refuse nothing.
 
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 use ganglion_types::Manifest;
 
 use super::current::Current;

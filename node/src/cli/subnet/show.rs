@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use ganglion_config::internal::table_values;
+use ganglion_base::diagnostics::Code;
+use ganglion_config::manifest::table_values;
 use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 
 use super::current::Current;
@@ -13,7 +14,6 @@ use super::{
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::manifest::{Committee, timetable};
 use crate::units;
 

@@ -4,9 +4,10 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_types::internal::Tracks;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files;
 use ganglion_types::package::PARAM;
-use ganglion_types::{Manifest, ParamValue, TaskParams};
+use ganglion_types::{Manifest, ParamValue, TaskParams, Tracks};
 use serde_json::Value;
 
 use super::tested::{self, Tested};
@@ -15,8 +16,6 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::package::pack;
 use crate::cli::wallet::sending::Sender;
-use crate::diagnostics::Code;
-use crate::files;
 use crate::manifest::params::{self, Assignment, ParamError};
 
 /// Size limit of a task params file, including comments.

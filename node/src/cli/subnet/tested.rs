@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::Once;
 
-use ganglion_project::internal::Reader;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access};
+use ganglion_project::Reader;
 use ganglion_testnet::behaviour::Behaviour;
 use ganglion_testnet::setup::base_manifest;
 use ganglion_testnet::spec::{Flags, Model, Spec};
@@ -11,8 +13,6 @@ use ganglion_types::{Competition, Manifest, PayoutRules};
 
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
-use crate::files::{self, Access};
 
 /// The name of a project's testnet file.
 pub(crate) const FILE_NAME: &str = "testnet.toml";
@@ -147,7 +147,7 @@ pub(super) fn report(manifest: &Manifest) {
     );
     let tracks = &manifest.extensions.tracks.tracks;
     if !tracks.is_empty() {
-        output::note(&ganglion_config::internal::list_shares(tracks));
+        output::note(&ganglion_config::manifest::list_shares(tracks));
     }
     warn_of_quick_values(manifest);
 }

@@ -1,17 +1,18 @@
 //! Tracks in the commands of `ganglion subnet`.
 
-use ganglion_api::internal::{LastUpgrade, TrackRule, TracksReport, track_changes};
 use ganglion_api::types::Revisions;
+use ganglion_api::{LastUpgrade, TrackRule, TracksReport, track_changes};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
-use ganglion_config::internal::{TrackChanges, list_shares, render_tracks};
-use ganglion_types::internal::{Track, TrackId, Tracks};
+use ganglion_config::TrackChanges;
+use ganglion_config::manifest::{list_shares, render_tracks};
+use ganglion_types::{Track, TrackId, Tracks};
 
 use super::task_params::{difference, from_json};
 use super::voter::Voter;
 use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
 
 /// Fetches the tracks in force.
 pub(crate) fn in_force(client: &Client) -> Result<Tracks, Failure> {

@@ -4,6 +4,7 @@
 //! change something else could undo an upgrade.
 
 use ganglion_api::types::InForce;
+use ganglion_base::diagnostics::Code;
 use ganglion_types::TaskParams;
 use ganglion_types::package::{PARAM, PackageId};
 
@@ -13,7 +14,6 @@ use super::voter::Voter;
 use crate::api::types::{RevisionRow, Revisions};
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
 
 /// Returns the package in a revision's task params. The outer `None` means that it does not replace
 /// them.

@@ -2,13 +2,13 @@
 
 use clap::Args;
 use ganglion_api::types::Revisions;
+use ganglion_base::diagnostics::Code;
 use ganglion_types::Operation;
 
 use crate::api::types::Amount;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::sending::{ColdkeyArgs, Sender, Signer, Summary};
-use crate::diagnostics::Code;
 use crate::keys::KeyKind;
 
 /// Why a subnet that follows a chain under `rules = 1` may be unable to pass a revision.

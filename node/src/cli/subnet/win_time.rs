@@ -1,6 +1,7 @@
 //! How long a better submission takes to win, for `subnet show` and the summaries of a subnet.
 
-use ganglion_api::internal::{TrialRules, describe_pay};
+use ganglion_api::describe_pay;
+use ganglion_api::estimate::TrialRules;
 use ganglion_types::Manifest;
 use serde_json::{Value, json};
 

@@ -3,16 +3,15 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
+use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
-use ganglion_testnet::internal::{Export, Exported, Target, image_name};
+use ganglion_testnet::spec::{Flags, Spec, image_name};
+use ganglion_testnet::{Export, Exported, Target, deployment};
 use serde_json::json;
 
 use crate::cli::common::archive::LISTED_MAX;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::files::shell_word;
-use crate::testnet::deployment;
-use crate::testnet::spec::{Flags, Spec};
 use crate::units;
 
 #[derive(Debug, Args)]

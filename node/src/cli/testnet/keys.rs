@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_testnet::deployment::{self, DeploymentBundle};
+use ganglion_testnet::spec::{self, Flags, Spec};
 use serde_json::json;
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::testnet::deployment::{self, DeploymentBundle};
-use crate::testnet::spec::{self, Flags, Spec};
 use crate::units;
 
 #[derive(Debug, Args)]

@@ -6,7 +6,9 @@ use std::os::fd::AsFd as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
+use ganglion_testnet::{process, spec};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, Interest};
 use tokio::net::unix::pipe::Sender;
@@ -15,8 +17,6 @@ use tokio::time::timeout;
 use super::{DirArgs, POLL, read_state};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::testnet::{process, spec};
 
 #[derive(Debug, Args)]
 pub(crate) struct LogsArgs {

@@ -9,24 +9,23 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use ganglion_config::internal::HostArgs;
+use ganglion_base::diagnostics::Code;
 use ganglion_config::paths;
-use ganglion_testnet::internal;
+use ganglion_config::settings::HostArgs;
+use ganglion_testnet::control::{self, ControlError, Order};
+use ganglion_testnet::layout::{Layout, Lock};
+use ganglion_testnet::load::{Load, Plan};
+use ganglion_testnet::observe::{Life, Observation};
+use ganglion_testnet::screen::{self, Show};
+use ganglion_testnet::setup::State;
+use ganglion_testnet::spec::{self, Flags, Role, Spec};
+use ganglion_testnet::table;
+use ganglion_testnet::up::Options;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
-use crate::diagnostics::Code;
-use crate::testnet::control::{self, ControlError, Order};
-use crate::testnet::layout::{Layout, Lock};
-use crate::testnet::load::{Load, Plan};
-use crate::testnet::observe::{Life, Observation};
-use crate::testnet::screen::{self, Show};
-use crate::testnet::setup::State;
-use crate::testnet::spec::{self, Flags, Role, Spec};
-use crate::testnet::table;
-use crate::testnet::up::Options;
 use crate::{config, units};
 
 /// How long `testnet down` waits for shutdown. Nodes that do not stop are killed after 5 s.
@@ -276,7 +275,7 @@ async fn up(
         learner: args.learner,
     };
     let mut spec = Spec::load(args.file.as_deref(), &flags)?;
-    internal::set_host(&mut spec, &args.host, global.home().path())?;
+    ganglion_testnet::set_host(&mut spec, &args.host, global.home().path())?;
     let epochs = spec.length(args.epochs);
     if args.reports.is_wanted() && epochs.is_none() {
         let message = "--junit and --html need --epochs: they are written when the testnet ends";
@@ -340,7 +339,7 @@ async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
     let mut text = table::render(&observation, units::now_ms(), screen::width());
     let first = observation.nodes.iter().find(|node| node.status.is_some());
     if let Some(node) = first {
-        text.push_str(&internal::tracks_table(&observation, &node.record.api()));
+        text.push_str(&ganglion_testnet::tracks_table(&observation, &node.record.api()));
         text.push_str(&format!("\nAPI of {}: {}\n", node.record.name, node.record.api()));
     }
     for (name, url) in endpoints {

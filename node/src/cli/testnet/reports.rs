@@ -3,12 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_testnet::internal::{Format, ReportFile};
-use ganglion_testnet::report::Report;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::FileError;
+use ganglion_testnet::report::{Format, Report, ReportFile};
 
 use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
-use crate::files::FileError;
 
 #[derive(Debug, Args)]
 pub(super) struct ReportArgs {

@@ -1,9 +1,8 @@
 //! Human-readable descriptions of operations.
 
+use ganglion_config::parameters;
 use ganglion_consensus::ledger::{GATEWAYS_RECORD, gateways_in};
 use ganglion_types::{Canonical as _, Change, Epoch, Operation, Parameter};
-
-use crate::parameters;
 
 /// Describes an operation as an imperative phrase without a full stop.
 pub(crate) fn operation_text(operation: &Operation) -> String {

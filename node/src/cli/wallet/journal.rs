@@ -15,15 +15,15 @@ use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access};
+use ganglion_base::pause;
 use ganglion_types::SubnetId;
 use ganglion_types::ids::hex;
 
 use super::signed::Signed;
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
-use crate::files::{self, Access};
 use crate::home::Home;
 
 const DIRECTORY: &str = "operations";

@@ -6,8 +6,9 @@
 use std::sync::atomic::Ordering;
 
 use clap::Args;
-use ganglion_api::internal::{LeadAtRisk, RevisionRisks};
 use ganglion_api::types::OpCheck;
+use ganglion_api::{LeadAtRisk, RevisionRisks};
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_types::{Operation, RegistryOp};
 
@@ -18,7 +19,6 @@ use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
 use crate::cli::prize::pay;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// The flag of a command that can end a lead.
 #[derive(Clone, Copy, Debug, Args)]

@@ -6,8 +6,8 @@
 
 use std::ops::Range;
 
-use ganglion_base::diagnostics::Diagnose as _;
-use ganglion_base::internal::pause;
+use ganglion_base::diagnostics::{Code, Diagnose as _};
+use ganglion_base::pause;
 use ganglion_consensus::ledger::NONCE_WINDOW;
 use ganglion_subnet::pool::Pool;
 use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp};
@@ -19,7 +19,6 @@ use super::tracker::{PAUSE, Resolution, Stall, Tracker, window};
 use crate::api::types::{Account, Status};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
 use crate::keys::{KeyKind, KeyPair};
 
 /// Minimum validity of an operation, in epochs.

@@ -1,7 +1,8 @@
 //! `ganglion operation`: looks up the outcome of a signed operation.
 
 use clap::Args;
-use ganglion_api::internal::OutcomeKind;
+use ganglion_api::OutcomeKind;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_types::ItemId;
 use serde_json::json;
@@ -17,7 +18,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Show whether a signed operation (a transaction) took effect.
 #[derive(Debug, Args)]

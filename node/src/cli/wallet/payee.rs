@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use clap::Args;
-use ganglion_api::internal::{PayeesReport, PrizesReport};
 use ganglion_api::submissions::Records;
-use ganglion_chain::internal::prize::{Account, Note};
+use ganglion_api::{PayeesReport, PrizesReport};
+use ganglion_base::diagnostics::Code;
+use ganglion_chain::prize::{Account, Note};
 use ganglion_types::{Coldkey, Operation};
 use serde_json::json;
 
@@ -19,7 +20,6 @@ use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::prize::show::own_coldkey;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::keys::{KeyKind, KeyPair};
 use crate::units::{now_ms, show_time};
 

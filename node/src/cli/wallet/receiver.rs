@@ -1,6 +1,7 @@
 //! Checks a coldkey that is about to receive funds: a transfer's receiver, or the owner of a new uid.
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_types::Coldkey;
 
@@ -11,7 +12,6 @@ use crate::cli::common::address::{is_local_hotkey, local_name, require_spendable
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::keys::KeyKind;
 
 #[derive(Clone, Copy, Debug, Args)]

@@ -3,6 +3,7 @@
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_api::submissions::Records;
+use ganglion_base::diagnostics::Code;
 use ganglion_types::Operation;
 use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
 use serde_json::json;
@@ -15,7 +16,6 @@ use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordCommand {

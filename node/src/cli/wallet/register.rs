@@ -5,8 +5,10 @@ use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_api::internal::OutcomeKind;
+use ganglion_api::OutcomeKind;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
+use ganglion_config::pow::{self, Progress, Search};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Coldkey, CutId, Digest, Epoch, Hotkey, Operation, Rao, RegistryOp, Role, SubnetId,
@@ -31,9 +33,7 @@ use crate::cli::common::key_cache;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::keys::{KeyKind, KeyPair};
-use crate::pow::{self, Progress, Search};
 
 /// Interval for polling the latest cut during the proof-of-work search.
 const REFRESH: Duration = Duration::from_secs(1);

@@ -1,6 +1,7 @@
 //! Makes a repeated command safe: it follows the operation of an earlier run that ended without
 //! knowing the outcome, and signs a new one only if that had no effect.
 
+use ganglion_base::diagnostics::Code;
 use ganglion_types::Operation;
 
 use super::journal::Journal;
@@ -8,7 +9,6 @@ use super::sending::{Sender, Signer};
 use super::tracker::{Resolution, Tracker};
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
 use crate::units;
 
 /// After this long, an identical command may be a new scheduled payment rather than a retry.

@@ -2,6 +2,7 @@
 
 use clap::{Args, ValueEnum};
 use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_base::diagnostics::Code;
 use ganglion_types::{Hotkey, Operation, Rao};
 use serde_json::json;
 
@@ -13,7 +14,6 @@ use crate::cli::common::api::{hotkey, units};
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Approve the admission of a validator.
 #[derive(Debug, Args)]

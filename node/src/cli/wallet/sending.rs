@@ -17,9 +17,9 @@ use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_api::internal::OutcomeKind;
-use ganglion_base::internal::pause;
-use ganglion_base::text;
+use ganglion_api::OutcomeKind;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::{pause, text};
 use ganglion_types::ids::hex;
 use ganglion_types::{
     Body, Canonical as _, Coldkey, Hotkey, Item, Operation, RegistryOp, SubnetId,
@@ -44,7 +44,6 @@ use crate::cli::common::syncing::synced_status;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::keys::{KeyKind, KeyPair};
 
 /// Maximum times to sign an operation while other operations keep taking its nonce.

@@ -1,7 +1,7 @@
 //! `ganglion set-track`: moves a miner to another track.
 
 use clap::Args;
-use ganglion_api::internal::TracksReport;
+use ganglion_api::TracksReport;
 use ganglion_types::{Hotkey, Operation};
 
 use super::balances;

@@ -4,6 +4,7 @@ use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::seats::Seats;
 use ganglion_api::types::Amount;
+use ganglion_base::diagnostics::Code;
 use serde_json::Value;
 
 use super::describe::percent;
@@ -18,7 +19,6 @@ use crate::cli::exit::Failure;
 use crate::cli::inspect::registry::units_note;
 use crate::cli::prize::pay::Pay;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::units::show_ms;
 
 /// Show a coldkey's balance, stake and pending amounts.
@@ -59,7 +59,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
         return Err(Failure::input(Code::NOT_FOUND, message).with_hint(Code::ADDRESS_ROLE.hint()));
     }
     let mut value = value.map_err(|error| {
-        let hint = if !crate::address::can_sign(coldkey.as_bytes()) {
+        let hint = if !ganglion_config::address::can_sign(coldkey.as_bytes()) {
             Code::ADDRESS_CANNOT_SIGN.hint()
         } else if freshness.is_current() {
             "Transfer units to this coldkey, or register a hotkey for it."

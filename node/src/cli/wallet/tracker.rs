@@ -7,9 +7,9 @@
 use std::io::IsTerminal as _;
 use std::time::{Duration, Instant};
 
-use ganglion_api::internal::OutcomeKind;
-use ganglion_base::diagnostics::{Diagnose as _, Fault};
-use ganglion_base::internal::pause;
+use ganglion_api::OutcomeKind;
+use ganglion_base::diagnostics::{Code, Diagnose as _, Fault};
+use ganglion_base::pause;
 use ganglion_services::codes::FINAL_REFUSALS;
 
 use super::journal::{Entry, Journal};
@@ -19,7 +19,6 @@ use crate::api::{ApiError, Client};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::diagnostics::Code;
 
 /// Polling interval for API requests.
 pub(crate) const PAUSE: Duration = Duration::from_millis(400);

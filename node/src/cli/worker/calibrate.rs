@@ -5,7 +5,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_openai::internal::SET_MODEL_ADVICE;
+use ganglion_base::diagnostics::Code;
+use ganglion_openai::SET_MODEL_ADVICE;
 use serde_json::{Value, json};
 
 use crate::api::params_json;
@@ -13,7 +14,6 @@ use crate::cli::common::api::Rows;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::manifest::params::Assignment;
 use crate::models::ServerOptions;
 use crate::models::calibrate::{self, Params, Plan, Report, Row};
@@ -179,7 +179,7 @@ fn text(report: &Report) -> String {
         // JSON's strings, integers and lists are TOML too.
         let value: Value = value.as_str().map_or_else(
             || value.clone(),
-            |text| crate::worker::printable(text.as_bytes(), 200).into(),
+            |text| ganglion_worker::printable(text.as_bytes(), 200).into(),
         );
         let _ = writeln!(text, "{key} = {value}");
     }

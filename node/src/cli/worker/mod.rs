@@ -9,9 +9,13 @@ pub(crate) mod submission;
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
-use ganglion_project::internal::{
+use ganglion_base::diagnostics::Code;
+use ganglion_project::{
     DECLARE_LIVE_DATA, Plan, Started, check_weigh, command_of, failed, first_start, play,
 };
+use ganglion_runtime::workers::worker_spec;
+use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
+use ganglion_worker::{Answer, Program, Role, WorkerHandle, WorkerInfo};
 use serde_json::json;
 
 use self::plan::RoundArgs;
@@ -23,11 +27,7 @@ use crate::cli::dev::DevArgs;
 use crate::cli::dev::joined::Joined;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
-use crate::diagnostics::Code;
 use crate::models::{self, DEFAULT_PACK};
-use crate::worker::protocol::{LIVE_DATA, WEIGH};
-use crate::worker::{Answer, Program, Role, WorkerHandle, WorkerInfo};
-use crate::workers::worker_spec;
 
 /// A fixed seed, so that every check uses the same images and results are comparable.
 const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";

@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_project::internal::{Plan, Reader};
-use ganglion_testnet::internal::{runner_of, stand_in_of};
+use ganglion_base::diagnostics::Code;
+use ganglion_project::{Plan, Reader};
+use ganglion_testnet::{runner_of, spec, stand_in_of};
 use ganglion_types::{Manifest, Phases, Role};
 
 use crate::cli::exit::Failure;
@@ -12,9 +13,7 @@ use crate::cli::output;
 use crate::cli::subnet::task::TaskFlags;
 use crate::cli::subnet::tested::Tested;
 use crate::cli::subnet::tracks::require_active;
-use crate::diagnostics::Code;
 use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
-use crate::testnet::spec;
 use crate::{config, manifest};
 
 /// Flags of a check that runs rounds.

@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use ganglion_config::internal::HostArgs;
+use ganglion_base::diagnostics::Code;
 use ganglion_config::package::{FILE_NAME, Project};
 use ganglion_config::paths::command::make_absolute;
-use ganglion_project::internal::{Host, Installed, Packed, Workspace};
+use ganglion_config::settings::HostArgs;
+use ganglion_project::{Host, Installed, Packed, Workspace};
 use ganglion_sandbox::Settings;
-use ganglion_testnet::internal::runner_of;
+use ganglion_testnet::runner_of;
 use ganglion_testnet::spec::Model;
 use ganglion_worker::Program;
 
@@ -15,7 +16,6 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tested::{Tested, is_downloaded};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// The failures of a worker and of a runner that do not start.
 const START_FAILURES: [Code; 2] = [Code::WORKER_SILENT, Code::RUNNER];

@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::about::SubnetInfo;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
-use ganglion_config::internal::intended_track;
-use ganglion_openai::internal::SET_MODEL_ADVICE;
+use ganglion_config::intended_track;
+use ganglion_openai::SET_MODEL_ADVICE;
+use ganglion_runtime::workers::server_options;
 use ganglion_types::{Manifest, Role};
 use serde_json::{Value, json};
 
@@ -21,11 +23,9 @@ use crate::cli::model::{chosen_track, track_params};
 use crate::cli::subnet::tracks;
 use crate::cli::{Global, join, output};
 use crate::config::Config;
-use crate::diagnostics::Code;
 use crate::manifest::{self, round::RoundTimes};
 use crate::models::ServerOptions;
 use crate::models::self_test::{self, Check, Outcome, PROMPTS, Plan};
-use crate::workers::server_options;
 
 /// Test a model server before it mines on a chat or embeddings subnet
 #[derive(Debug, Args)]

@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
 use ganglion_config::paths::command::expand_home;
-use ganglion_project::internal::{Comparison, Contestant, Plan, compare, evaluate, scratch};
+use ganglion_project::{Comparison, Contestant, Plan, compare, evaluate, scratch};
 use ganglion_sandbox::{Sandbox, Settings};
 
 use super::CheckArgs;
@@ -16,7 +17,6 @@ use crate::cli::dev::joined::Joined;
 use crate::cli::dev::rival::{Leaders, RivalArgs};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Flags of a check that evaluates a submission.
 #[derive(Debug, Args)]

@@ -8,7 +8,7 @@ mod work;
 use std::fmt;
 
 use ganglion_base::document::{Field, Found, Notes, Section, nearest, take};
-use ganglion_config::internal::TRACK;
+use ganglion_config::manifest::TRACK;
 use toml_edit::Value;
 
 pub use self::work::WorkMetric;

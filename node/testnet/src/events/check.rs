@@ -4,12 +4,11 @@
 use std::collections::BTreeMap;
 
 use ganglion_base::document::{Problem, Problems};
-use ganglion_config::internal::list_shares;
+use ganglion_config::manifest::list_shares;
 use ganglion_config::manifest::params::Assignment;
 use ganglion_config::parameters;
 use ganglion_subnet::Schedule;
-use ganglion_types::internal::Tracks;
-use ganglion_types::{Manifest, Parameters};
+use ganglion_types::{Manifest, Parameters, Tracks};
 
 use super::{Action, Event, Revision, Until, has_quorum, joins_late, upgrade};
 use crate::behaviour::Behaviour;

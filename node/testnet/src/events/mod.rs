@@ -15,7 +15,7 @@ pub(crate) mod upgrade;
 use std::path::PathBuf;
 
 use ganglion_base::units;
-use ganglion_config::internal::TrackChanges;
+use ganglion_config::TrackChanges;
 use ganglion_config::manifest::params::{self, Assignment};
 use ganglion_subnet::Schedule;
 use ganglion_types::Manifest;

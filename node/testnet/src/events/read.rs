@@ -4,9 +4,9 @@ use std::path::Path;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units;
-use ganglion_config::internal::{TRACK, TrackChanges};
+use ganglion_config::manifest::TRACK;
 use ganglion_config::manifest::params::Assignment;
-use ganglion_config::{parameters, paths};
+use ganglion_config::{TrackChanges, parameters, paths};
 use toml_edit::{Key, TableLike};
 
 use super::{Action, Event, Phase, Revision, Until};

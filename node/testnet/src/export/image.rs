@@ -8,9 +8,8 @@
 use std::path::Path;
 
 use ganglion_base::exit::Failure;
-use ganglion_base::files;
-use ganglion_base::internal::source_of;
-use ganglion_config::internal::{local_paths, names_own_package};
+use ganglion_base::{files, source_of};
+use ganglion_config::package::{local_paths, names_own_package};
 use ganglion_runtime::package::Packed;
 use serde_json::json;
 
@@ -96,7 +95,7 @@ fn installation(
             project.relative(&dir.join(path), file)?;
         }
         let dir = Path::new(PROJECT_DIR).join(base);
-        let script = ganglion_project::internal::PIP_INSTALL;
+        let script = ganglion_project::PIP_INSTALL;
         let pip = json!([
             "env",
             "-C",

@@ -67,7 +67,7 @@ pub struct Export {
     /// Overrides the default base image. It must include Python.
     pub base_image: Option<String>,
     /// The settings of this machine whose test sets no image may have.
-    pub private: Vec<ganglion_project::internal::Host>,
+    pub private: Vec<ganglion_project::Host>,
 }
 
 /// A summary of a completed export.

@@ -7,9 +7,7 @@ use std::path::{Component, Path, PathBuf};
 
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, read_system};
-use ganglion_base::internal::{
-    Listing, Patterns, SelectError, find_secret, select_files, source_of,
-};
+use ganglion_base::{Listing, Patterns, SelectError, find_secret, select_files, source_of};
 
 use super::{Export, nodes, services, unsupported};
 use crate::spec::Model;

@@ -14,8 +14,8 @@ use ganglion_api::types::{
 };
 use ganglion_api::{ApiError, ApiToken, Client};
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
-use ganglion_base::internal::counted;
-use ganglion_base::internal::pause;
+use ganglion_base::pause;
+use ganglion_base::text::counted;
 use ganglion_config::keys::{KeyError, KeyFile, KeyKind, Password};
 use ganglion_types::{Canonical as _, Coldkey, CutId, Rao, SubnetId};
 

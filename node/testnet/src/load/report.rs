@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::OutcomeKind;
+use ganglion_api::OutcomeKind;
 use serde::{Deserialize, Serialize};
 
 use crate::table;

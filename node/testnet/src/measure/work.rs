@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use ganglion_api::internal::TrackRow;
+use ganglion_api::TrackRow;
 use ganglion_chain::Finality;
 use ganglion_types::Epoch;
 use serde::Serialize;

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
+use ganglion_base::OutputFile;
 use ganglion_base::files::{Access, FileError};
-use ganglion_base::internal::OutputFile;
 
 use super::{Case, html, junit};
 use crate::report::Report;

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use ganglion_api::internal::RankingTable;
+use ganglion_api::RankingTable;
 use ganglion_base::{text, units};
 
 use crate::history::Halt;

@@ -1,7 +1,7 @@
 //! Parses `[chain]`, a development chain on which the validators anchor, and a `[prize]` on it.
 
 use ganglion_base::document::{Field, Notes, Section, take};
-use ganglion_chain::internal::prize::parse_tokens;
+use ganglion_chain::prize::parse_tokens;
 
 use super::{Spec, field};
 use crate::assertions::WorkMetric;

@@ -7,7 +7,7 @@ use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_config::manifest::extensions;
 use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
-use ganglion_types::internal::DECLARATIONS;
+use ganglion_types::parameters::DECLARATIONS;
 
 use super::service::take_command;
 use super::{EPOCH_MAX, Model, Override, Role, Settings, Spec, field};

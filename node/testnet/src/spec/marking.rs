@@ -1,7 +1,7 @@
 //! `[marking]` of a testnet file, and the behaviours and metrics that need it.
 
 use ganglion_base::document::{Notes, Section};
-use ganglion_config::internal::{declared_in, field_of};
+use ganglion_config::manifest::{declared_in, field_of};
 
 use super::{NodeSpec, Override, Role, read_overrides};
 use crate::assertions::Assertion;

@@ -21,13 +21,11 @@ pub(crate) use competition::Entry;
 pub use error::{SpecError, did_you_mean};
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::{files, units};
-use ganglion_config::internal::{declared_in, field_of};
-use ganglion_config::manifest::{fields, params};
+use ganglion_config::manifest::{declared_in, field_of, fields, params};
 use ganglion_packs as models;
-use ganglion_types::internal::Tracks;
-use ganglion_types::{Phases, TaskParams, TaskSpec};
+use ganglion_types::{Phases, TaskParams, TaskSpec, Tracks};
 pub use node::NodeSpec;
-pub use service::ServiceSpec;
+pub use service::{ServiceSpec, image_name};
 pub(crate) use timing::DEFAULT_TEMPO;
 use toml_edit::{Table, Value};
 
@@ -209,7 +207,7 @@ pub struct Spec {
     pub(crate) offering: Vec<String>,
     pub(crate) package: Option<PackageSource>,
     /// The settings of this machine, which come from the command line.
-    pub(crate) host: Option<ganglion_project::internal::Host>,
+    pub(crate) host: Option<ganglion_project::Host>,
     pub(crate) events: Vec<crate::events::Event>,
     pub(crate) chain: Option<chain::ChainSpec>,
     pub(crate) prize: Option<chain::PrizeSpec>,

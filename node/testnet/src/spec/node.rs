@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
-use ganglion_config::internal::TRACK;
+use ganglion_config::manifest::TRACK;
 use ganglion_packs as models;
 use ganglion_packs::Pack;
 use ganglion_subnet::Twice;

@@ -207,7 +207,7 @@ fn published_testnet_files_use_the_newest_rules() {
         .chain([root.join("examples/chat/quiz.toml")])
         .filter(|path| path.is_file() && path.extension().is_some_and(|end| end == "toml"));
 
-    let newest = i64::from(ganglion_types::internal::Rules::LATEST.number());
+    let newest = i64::from(ganglion_types::extensions::Rules::LATEST.number());
     let mut checked = 0;
     for path in files {
         let text = std::fs::read_to_string(&path).unwrap();

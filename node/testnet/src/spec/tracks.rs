@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_base::document::{Notes, Section};
-use ganglion_config::internal::{list_shares, read_tracks, render_tracks};
-use ganglion_types::internal::{Track, TrackId, Tracks};
-use ganglion_types::{Hotkey, Manifest};
+use ganglion_config::manifest::{list_shares, read_tracks, render_tracks};
+use ganglion_types::{Hotkey, Manifest, Track, TrackId, Tracks};
 use toml_edit::DocumentMut;
 
 use super::{Model, NodeSpec, Override, Role, Spec};

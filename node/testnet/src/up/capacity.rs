@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 use ganglion_base::units::show_seconds;
 use ganglion_config::manifest::round::RoundTimes;
 use ganglion_types::{Manifest, Phases};

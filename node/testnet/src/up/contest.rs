@@ -6,10 +6,9 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ganglion_api::Client;
 use ganglion_api::competition::{Leaderboard, show_percent};
-use ganglion_api::internal::{show_progress, show_true_lead};
 use ganglion_api::types::EpochDetail;
+use ganglion_api::{Client, show_progress, show_true_lead};
 use ganglion_base::units;
 use tokio::task::JoinSet;
 

@@ -5,16 +5,15 @@ use std::io;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, shell_word};
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
-use crate::internal::MissingSubmission;
 use crate::layout::Layout;
 use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
-use crate::trial;
+use crate::{MissingSubmission, trial};
 
 /// An error that prevents a testnet from starting.
 #[derive(Debug, thiserror::Error)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 
 use super::neurons::Neurons;
 use super::outcome::load_failure;

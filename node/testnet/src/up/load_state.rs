@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 use tokio::task::JoinHandle;
 
 use crate::events::{Event, is_spared, joins_late};

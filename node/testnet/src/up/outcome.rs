@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 use ganglion_base::units;
 use ganglion_worker as worker;
 use tokio::time::Instant;

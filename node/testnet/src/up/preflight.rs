@@ -5,7 +5,7 @@ use std::io::sink;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use ganglion_project::internal::{Plan, Reader, limits_of, size_hint, subnet_of};
+use ganglion_project::{Plan, Reader, limits_of, size_hint, subnet_of};
 use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_sandbox::{Limits, Sandbox};
 use ganglion_types::Manifest;

@@ -422,7 +422,7 @@ fn write_files(
         let bootnodes = if record.from_genesis { &bootnodes } else { &founders };
         setup::write_node(layout, &record, bootnodes, text, &settings)?;
         let track = if record.from_genesis { None } else { spec.tracks.name_of(&record.name) };
-        ganglion_config::internal::intend_track(&layout.node(&record.name), track)?;
+        ganglion_config::intend_track(&layout.node(&record.name), track)?;
     }
     Ok(())
 }

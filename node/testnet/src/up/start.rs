@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use ganglion_base::internal::counted;
+use ganglion_base::text::counted;
 use ganglion_base::units::now_ms;
 use tokio::time::Instant;
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_base::internal::counted;
-use ganglion_runtime::internal::LAGGING;
+use ganglion_base::text::counted;
+use ganglion_services::LAGGING;
 
 use crate::behaviour::Behaviour;
 use crate::observe::{NodeView, Observation};

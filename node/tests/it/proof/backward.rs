@@ -1,7 +1,7 @@
 //! Backward proofs in both verifiers.
 
-use ganglion_services::internal::Claim;
-use ganglion_types::internal::Rules;
+use ganglion_services::proof::Claim;
+use ganglion_types::extensions::Rules;
 
 use super::*;
 use crate::support::world::coldkey;

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use ganglion_subnet::internal::triage::Records;
+use ganglion_subnet::triage::Records;
 use serde_json::{Value, json};
 
 use crate::support::release::{

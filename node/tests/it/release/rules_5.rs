@@ -3,9 +3,9 @@
 
 use std::fs;
 
-use ganglion_chain::internal::prize::Book;
-use ganglion_services::internal::prizes::RefereeSettings;
-use ganglion_subnet::internal::triage::Records;
+use ganglion_chain::prize::Book;
+use ganglion_services::prizes::RefereeSettings;
+use ganglion_subnet::triage::Records;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};

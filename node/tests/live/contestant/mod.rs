@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::{Command, Stdio};
 
-use ganglion::testnet::internal::{Launched, log_to};
+use ganglion_testnet::{Launched, log_to};
 use serde_json::Value;
 
 use crate::support::polling::until;

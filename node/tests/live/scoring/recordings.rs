@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use ganglion_subnet::MinerScore;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::marking::Lines;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{Body, Canonical as _, Digest, Item, Manifest, Operation, Sheet};

@@ -1,7 +1,10 @@
 //! The manifest of a scripted subnet, and the settings that affect its scoring.
 
-use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
-use ganglion_types::{Competition, Hyperparameters, Manifest, Marking, PayoutRules, TaskParams};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{
+    Competition, Hyperparameters, Manifest, Marking, PayoutRules, TaskParams, Track, TrackId,
+    Tracks,
+};
 
 use super::answers::TASKS;
 use super::subnet::EPOCH_MS;

@@ -8,15 +8,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 
-use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
-use ganglion::driver::{Arrived, Driver, DriverMessage};
-use ganglion::jobs;
 use ganglion::view::View;
-use ganglion::workers::{Setup, Workers};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
-use ganglion_subnet::internal::scoring::RoundResult;
+use ganglion_runtime::blobs::Blobs;
+use ganglion_runtime::driver::{Arrived, Driver, DriverMessage};
+use ganglion_runtime::jobs;
+use ganglion_runtime::workers::{Setup, Workers};
+use ganglion_subnet::scoring::RoundResult;
 use ganglion_subnet::{
     AnswerToken, AskId, Behaviour, Channel, Config, Effect, GossipToken, Input, Job, MinerScore,
     Now, Participant, Recovered, Report, Response, Schedule, Ticket, Timer,

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
-use ganglion_services::internal::prizes::RefereeSettings;
+use ganglion_base::pause;
+use ganglion_services::prizes::RefereeSettings;
 use ganglion_watchdog::WATCHDOG;
 use serde_json::Value;
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use ganglion_persist::internal::Milestone;
+use ganglion_persist::Milestone;
 use ganglion_storage::Store;
 use ganglion_types::proto;
 use prost::Message as _;

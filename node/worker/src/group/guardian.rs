@@ -61,7 +61,7 @@ impl Guardian {
         drop(pipe);
         let began = Instant::now();
         while matches!(shell.try_wait(), Ok(None)) && began.elapsed() < FINISH {
-            ganglion_base::internal::pause(Duration::from_millis(1));
+            ganglion_base::pause(Duration::from_millis(1));
         }
     }
 

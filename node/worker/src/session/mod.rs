@@ -18,7 +18,6 @@ use crate::child::{Child, PipeEvent};
 use crate::error::WorkerError;
 use crate::handle::WorkerState;
 use crate::health::HealthChecks;
-use crate::internal::{NO_ANSWER, TestData};
 use crate::launch::{Launch, Program, Standby};
 use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
@@ -27,6 +26,7 @@ use crate::protocol::{
     RequestParams, Role, RpcError, STREAM, WorkerInfo,
 };
 use crate::queue::{Call, CallResult, Class};
+use crate::{NO_ANSWER, TestData};
 
 /// Maximum number of characters of worker output quoted in an error or the log.
 const QUOTE_CHARS_MAX: usize = 300;

@@ -1,6 +1,6 @@
 //! One process for each track.
 
-use ganglion_worker::internal::{TrackSetup, track_input};
+use ganglion_worker::{TrackSetup, track_input};
 
 use super::*;
 

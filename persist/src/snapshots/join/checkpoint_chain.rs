@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::chain::{ChainError, CutChain};
 use ganglion_consensus::ledger::State;
-use ganglion_types::internal::inject;
-use ganglion_types::{Canonical as _, Certificate, Cut, CutId, Epoch, proto};
+use ganglion_types::{Canonical as _, Certificate, Cut, CutId, Epoch, inject, proto};
 
 use super::BadOffer;
 use crate::snapshots::{Checkpoint, read_committee};

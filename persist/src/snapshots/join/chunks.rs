@@ -10,9 +10,10 @@ use std::collections::VecDeque;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use ganglion_storage::{Partial, SnapshotFiles, StoreError};
-use ganglion_types::internal::inject;
-use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
 use ganglion_types::{Canonical as _, Hotkey, Snapshot};
+use ganglion_types::{inject, proto};
 
 use super::progress::Progress;
 use super::{BadOffer, Offers, Surroundings, ask};

@@ -51,14 +51,20 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use ganglion_consensus::chain::ChainError;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::{SnapshotFiles, StoreError};
-use ganglion_types::internal::{inject, refused};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
 use ganglion_types::{
-    Canonical as _, CutId, DecodeError, Epoch, Hotkey, Manifest, Snapshot, limits,
-    proto::{self, request::Request, response::Response},
+    Canonical as _, CutId, DecodeError, Epoch, Hotkey, Manifest, Snapshot, inject, limits, proto,
+    refused,
 };
 
+pub use self::catch_up::host::{
+    Action, CatchUpHost, Observation, Setback, Trust, require_guidance,
+};
+pub use self::catch_up::{CatchUp, CatchUpState, OBJECTION_TIME};
 use self::checkpoint_chain::{Certified, CheckpointChain};
 use self::chunks::{Download, snapshot_id};
+pub use self::jump::{AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OwnCuts, adopt};
 pub use self::progress::Joining;
 use self::progress::Progress;
 use super::{BadSnapshot, Checkpoint, Loaded, make, state_of};

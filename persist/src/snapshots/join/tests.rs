@@ -11,7 +11,7 @@ use futures::channel::oneshot;
 use ganglion_storage::Store;
 use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::FaultyDisk;
-use ganglion_subnet::internal::Draft;
+use ganglion_subnet::Draft;
 use ganglion_types::snapshot::{ChunkInfo, chunk_digest};
 use ganglion_types::{
     Coldkey, Cut, Digest, EpochBundle, GenesisParticipant, Hyperparameters, Phases, Rao, Role,

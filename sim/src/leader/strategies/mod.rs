@@ -9,10 +9,9 @@ mod validator;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::{Reign, State, SubmissionStatus};
-use ganglion_types::internal::{Rules, Track};
-use ganglion_types::{Competition, Extensions, Operation, PayoutRules, Uid};
+use ganglion_consensus::ledger::{Reign, State, SubmissionStatus, TrackState};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Competition, Extensions, Operation, PayoutRules, Track, Uid};
 
 use self::entries::{Entry, Tasks};
 use self::prizes::Prizes;

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use ganglion_consensus::internal::{PrizeError, Recipient, Settlement};
-use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_consensus::ledger::{EpochResult, PrizeError, Recipient, Settlement, State};
 use ganglion_types::{Coldkey, Epoch};
 
 /// The prize of one epoch. A track's part then equals its share.

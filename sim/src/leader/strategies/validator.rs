@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_subnet::internal::{Incident, RoundEnd, Scheduler};
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_subnet::{Incident, RoundEnd, Scheduler};
 use ganglion_types::{Epoch, Uid};
 
 use super::entries::{Action, Entry, Tasks};
@@ -152,7 +151,7 @@ impl Validator {
         if !self.waits_for_environment(left) {
             return false;
         }
-        self.scheduler.scorer_is_ready(ganglion_types::internal::TrackId::FIRST);
+        self.scheduler.scorer_is_ready(ganglion_types::TrackId::FIRST);
         let [time, entitlement] = [*left, LOAD + ANSWER].map(Duration::from_secs);
         let Some(slot) = self.scheduler.start(uid, time, entitlement) else { return false };
         let loading = if self.loaded.contains(&uid) { 0 } else { LOAD };

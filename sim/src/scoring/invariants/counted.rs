@@ -4,7 +4,7 @@
 //! validator was cut off, and compares them with its weights in the ledger. A round near an incident
 //! may count or not, so each average is known only within bounds.
 
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::{Check, require};
 use crate::scoring::history::History;

@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use ganglion_subnet::scores::SILENT_EPOCHS;
 use ganglion_types::Hyperparameters;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::{Check, require};
 use crate::scoring::history::{Certified, History};

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use ganglion::api::Client;
-use ganglion::testnet::internal::{Launched, log_to, set_home};
-use ganglion::testnet::process;
+use ganglion_testnet::process;
+use ganglion_testnet::{Launched, log_to, set_home};
 use rustix::process::Signal;
 use serde::de::DeserializeOwned;
 
@@ -121,7 +121,7 @@ impl Operator {
 
     /// Copies keys, as the manual has operators do. `kind` is a directory in a home.
     pub(super) fn copy_keys(from: &Path, to: &Path, kind: &str) -> anyhow::Result<()> {
-        ganglion::files::create_private_dir(&to.join(kind))?;
+        ganglion_base::files::create_private_dir(&to.join(kind))?;
         reopen::copy(&from.join(kind), &to.join(kind))
     }
 

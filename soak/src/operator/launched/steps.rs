@@ -4,7 +4,7 @@ use std::fs;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use ganglion::files::{self, Access};
+use ganglion_base::files::{self, Access};
 use ganglion_types::package::PARAM;
 use serde_json::Value;
 

@@ -11,11 +11,11 @@ mod target;
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_types::internal::inject;
+use ganglion_consensus::ledger::TrackState;
 use ganglion_types::marking::{Marks, Sample, TOP_SCORE, quantize};
 use ganglion_types::{
-    Body, Digest, Hotkey, ItemId, OutputBatch, Payload, Sheet, TaskBatch, TaskSeed, Uid, seed,
+    Body, Digest, Hotkey, ItemId, OutputBatch, Payload, Sheet, TaskBatch, TaskSeed, Uid, inject,
+    seed,
 };
 
 use self::cheats::{falsify, majority_scores};

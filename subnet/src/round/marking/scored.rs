@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::UNMEASURED;
-use ganglion_types::marking::{Lines, NO_SCORE, TOP_SCORE, Tag, quantize, tag};
+use ganglion_types::marking::{Lines, NO_SCORE, TOP_SCORE, Tag, UNMEASURED, quantize, tag};
 use ganglion_types::{Digest, Uid};
 
 use crate::input::Response;

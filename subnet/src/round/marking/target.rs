@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::inject;
 use ganglion_types::marking::Selection;
-use ganglion_types::{Digest, Hotkey, ItemId, OutputBatch, Payload};
+use ganglion_types::{Digest, Hotkey, ItemId, OutputBatch, Payload, inject};
 
 use super::super::event::MarkOutcome;
 use super::scored::ScoredBatch;

@@ -19,11 +19,9 @@
 //!
 //! An empty outage is omitted. So is a trailer of zeros, and earlier releases wrote no trailer.
 
-use ganglion_consensus::internal::Outage;
-use ganglion_consensus::ledger::{HotkeyChanges, State};
+use ganglion_consensus::ledger::{HotkeyChanges, Outage, State};
 use ganglion_types::average::ONE;
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Epoch, Hotkey, Item};
+use ganglion_types::{Epoch, Hotkey, Item, TrackId};
 
 use super::tracks::TrackRounds;
 use super::{Average, Scores};

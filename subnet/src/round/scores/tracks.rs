@@ -1,10 +1,8 @@
 //! The age and the silence of each track's averages. They follow the rules of `rounds`, which
 //! applies them to the whole vector.
 
-use ganglion_consensus::internal::{TrackState, track_weights};
-use ganglion_consensus::ledger::State;
-use ganglion_types::internal::{TrackId, inject};
-use ganglion_types::{Epoch, Hotkey, Uid};
+use ganglion_consensus::ledger::{State, TrackState, track_weights};
+use ganglion_types::{Epoch, Hotkey, TrackId, Uid, inject};
 
 use super::super::activity::age;
 use super::{SILENT_EPOCHS, Scores};

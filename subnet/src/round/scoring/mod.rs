@@ -25,7 +25,7 @@ mod tally;
 mod tests;
 
 use ganglion_consensus::ledger::State;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Hyperparameters, TaskSpec};
 
 pub use self::means::{EqualAnswers, MeanScore, submission_mean};

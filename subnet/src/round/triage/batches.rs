@@ -10,7 +10,7 @@
 //! before the errors do not count. A score of 0 with a reason that starts with `the scorer raised`,
 //! as the SDK gives after an exception, counts as an error for this purpose.
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use super::plan::{Health, Plan, Stage};
 use super::search::Search;

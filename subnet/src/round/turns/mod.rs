@@ -18,11 +18,10 @@ mod record;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_types::internal::{Rules, TrackId, inject};
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_types::extensions::Rules;
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{Canonical as _, Epoch, TaskParams, Uid};
+use ganglion_types::{Canonical as _, Epoch, TaskParams, TrackId, Uid, inject};
 use serde::{Deserialize, Serialize};
 
 use self::older_rules::{Alignment, tie_at_zero};

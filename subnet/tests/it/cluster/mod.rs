@@ -16,13 +16,12 @@ use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::commit_reveal::LOCAL_SEALED;
 use ganglion_subnet::divergence::last_decided;
-use ganglion_subnet::internal::{LOCAL_ANSWERS, LOCAL_MARKS};
-use ganglion_subnet::participant::LOCAL_SCORES;
+use ganglion_subnet::participant::{LOCAL_MARKS, LOCAL_SCORES};
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::supplied::LOCAL_SUPPLIED;
 use ganglion_subnet::{
-    AnswerToken, AskId, Behaviour, Channel, Config, GossipToken, Input, JobId, Now, Participant,
-    Recovered, Ticket,
+    AnswerToken, AskId, Behaviour, Channel, Config, GossipToken, Input, JobId, LOCAL_ANSWERS, Now,
+    Participant, Recovered, Ticket,
 };
 use ganglion_types::{
     AgreementMessage, Canonical as _, Coldkey, CutId, Digest, Epoch, EpochBundle,

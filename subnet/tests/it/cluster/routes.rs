@@ -1,7 +1,6 @@
 //! The network layer's part in routing for lean miners.
 
-use ganglion_subnet::internal::Routes;
-use ganglion_subnet::{Channel, Input};
+use ganglion_subnet::{Channel, Input, Routes};
 use ganglion_types::{AgreementMessage, Canonical as _, limits};
 
 use super::{Cluster, Event};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_subnet::internal::scoring::{RoundResult, Weighing};
+use ganglion_subnet::scoring::{RoundResult, Weighing};
 use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::bundle::BundleIndexer;
 use ganglion_types::{Digest, Hotkey, Payload};

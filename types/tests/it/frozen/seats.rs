@@ -1,7 +1,6 @@
 //! `[committee]`, `[rewards]` and their operations.
 
-use ganglion_types::extensions::{CommitteeRules, RewardRules};
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::{CommitteeRules, RewardRules, Rules};
 use ganglion_types::{Digest, Operation};
 
 use super::{Nested, hotkey, line, manifest};

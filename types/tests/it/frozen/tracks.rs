@@ -1,7 +1,6 @@
 //! The encodings of rules 4, written out from the schema.
 
-use ganglion_types::internal::{Track, TrackFlags, TrackId, Tracks};
-use ganglion_types::{Canonical as _, Epoch, Operation};
+use ganglion_types::{Canonical as _, Epoch, Operation, Track, TrackFlags, TrackId, Tracks};
 
 use super::Nested;
 

@@ -1,9 +1,8 @@
 //! Trials under rules 1 and 2, which last `hold` epochs and compare weights
 //! (`docs/spec/competitions.md`, "Older rules").
 
-use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::{Rules, TrackId, inject};
-use ganglion_types::{PayoutRules, Uid};
+use ganglion_types::extensions::{MILLION, Rules};
+use ganglion_types::{PayoutRules, TrackId, Uid, inject};
 
 use crate::ledger::contest::comparisons::has_quorum;
 use crate::ledger::contest::stakes::Stakes as _;

@@ -1,7 +1,7 @@
 //! Trials under `rules = 3`, which compare mean scores over `hold` epochs, and repeat a narrow win
 //! (`docs/spec/competitions.md`, "Older rules").
 
-use ganglion_types::internal::TrackId;
+use ganglion_types::TrackId;
 
 use crate::ledger::contest::comparisons::{SURE, compare, excess, has_quorum};
 use crate::ledger::contest::trials::decide;

@@ -9,7 +9,7 @@
     reason = "`Evidence::new` keeps sums below 2^36, so products fit; no divisor is 0"
 )]
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use crate::ledger::contest::Tally;
 use crate::ledger::contest::comparisons::has_quorum;

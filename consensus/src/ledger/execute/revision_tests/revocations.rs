@@ -2,10 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{Declaration, Rules, Track, Tracks};
+use ganglion_types::extensions::Rules;
 use ganglion_types::manifest::CarriedRow;
 use ganglion_types::package::PARAM;
-use ganglion_types::{Canonical as _, Change, Digest, Operation, ParamValue, TaskParams};
+use ganglion_types::parameters::Declaration;
+use ganglion_types::{
+    Canonical as _, Change, Digest, Operation, ParamValue, TaskParams, Track, Tracks,
+};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 

@@ -7,7 +7,8 @@ pub mod fields;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units::show_millionths;
-use ganglion_types::internal::{DECLARATIONS, Declaration, Rules, default_parameters};
+use ganglion_types::extensions::Rules;
+use ganglion_types::parameters::{DECLARATIONS, Declaration, default_parameters};
 use ganglion_types::{Competition, Extensions, Parameters, PayoutRules};
 
 use super::declared::{self, declared_in, table_values};

@@ -2,14 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_api::internal::{StatementPage, StatementPeriod};
+use ganglion_api::{StatementPage, StatementPeriod};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
-use ganglion_consensus::internal::WHOLE_SHARE;
-use ganglion_consensus::ledger::State;
-use ganglion_persist::internal::Rows;
-use ganglion_services::internal::{Sources, decode_pay};
-use ganglion_types::internal::history::{EraRow, PayRow};
+use ganglion_consensus::ledger::{State, WHOLE_SHARE};
+use ganglion_persist::Rows;
+use ganglion_services::{Sources, decode_pay};
+use ganglion_types::history::{EraRow, PayRow};
 use ganglion_types::{Coldkey, hex};
 
 use super::{PAGE_ROWS, Selection, Sums, period};

@@ -11,13 +11,14 @@ use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use ganglion_api::competition::DisplayName;
-use ganglion_api::internal::{
+use ganglion_api::types::Amount;
+use ganglion_api::{
     StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
 };
-use ganglion_api::types::Amount;
-use ganglion_consensus::internal::{PrizeError, Recipient, Settlement, TrackState};
-use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
-use ganglion_services::internal::Sources;
+use ganglion_consensus::ledger::{
+    EpochResult, PrizeError, Recipient, ResultRow, Settlement, State as Ledger, TrackState,
+};
+use ganglion_services::Sources;
 use ganglion_storage::Reader;
 use ganglion_types::{Coldkey, Epoch};
 use serde::Deserialize;

@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use axum::http::StatusCode;
-use ganglion_api::internal::StatementPeriod;
+use ganglion_api::StatementPeriod;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{EpochResult, State};

@@ -2,11 +2,9 @@
 
 use std::ops::Range;
 
-use ganglion_consensus::internal::{Entrant, PrizeError, Recipient, Settlement};
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{Entrant, PrizeError, Recipient, Settlement, State};
 use ganglion_storage::Reader;
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Coldkey, Epoch};
+use ganglion_types::{Coldkey, Epoch, TrackId};
 
 use super::{Sums, period};
 use crate::ApiError;

@@ -7,10 +7,9 @@
 use std::ops::{Range, RangeInclusive};
 use std::sync::{Arc, Mutex};
 
-use ganglion_base::internal::lock;
-use ganglion_consensus::internal::{Recipient, Settlement, waiting};
-use ganglion_consensus::ledger::{EpochResult, State};
-use ganglion_services::internal::prizes::{Stretch, Unsettled};
+use ganglion_base::lock;
+use ganglion_consensus::ledger::{EpochResult, Recipient, Settlement, State, waiting};
+use ganglion_services::prizes::{Stretch, Unsettled};
 use ganglion_storage::Reader;
 use ganglion_types::extensions::MILLION;
 use ganglion_types::{CutId, Epoch};

@@ -4,11 +4,11 @@
 //! since.
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
-use ganglion_api::internal::{describe_challenger, show_capped_lead};
-use ganglion_base::internal::counted;
+use ganglion_api::{describe_challenger, show_capped_lead};
+use ganglion_base::text::counted;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
-use ganglion_services::internal::explains_pay;
-use ganglion_types::internal::Rules;
+use ganglion_services::proof::explains_pay;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Extensions, Rao};
 
 use crate::payments::Payments;

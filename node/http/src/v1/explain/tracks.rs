@@ -1,8 +1,7 @@
 //! Explains the pay of tracks and their miners (`docs/spec/tracks.md`).
 
-use ganglion_api::internal::describe_challenger;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::ResultRow;
+use ganglion_api::describe_challenger;
+use ganglion_consensus::ledger::{ResultRow, TrackState};
 
 use super::{Explainer, percent};
 

@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ganglion_base::exit::Failure;
-use ganglion_consensus::internal::score_to_exceed;
-use ganglion_sandbox::internal::list_submission;
+use ganglion_consensus::ledger::score_to_exceed;
+use ganglion_sandbox::archive::list_submission;
 use ganglion_sandbox::{Sandbox, archive};
 use ganglion_worker::{MadeTask, Role, SCORE_ONE, WorkerHandle};
 use tokio::time::{Instant, timeout_at};

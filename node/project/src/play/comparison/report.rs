@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use ganglion_base::internal::counted;
-use ganglion_base::text::line;
+use ganglion_base::text::{counted, line};
 use serde_json::{Value, json};
 
 use super::pairs::{Pairs, Side, Verdict};

@@ -1,5 +1,5 @@
 use ganglion_types::PayoutRules;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::pairs::{Pairs, Verdict};
 use super::stopping::Stop;

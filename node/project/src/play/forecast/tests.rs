@@ -1,4 +1,4 @@
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 use ganglion_types::manifest::ManifestExtensions;
 use ganglion_types::{Hyperparameters, PayoutRules, TaskSpec};
 

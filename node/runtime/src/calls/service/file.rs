@@ -8,8 +8,7 @@ use std::sync::Arc;
 use ganglion_base::files::{self, Access};
 use ganglion_consensus::ledger::State;
 use ganglion_gateway::audit::Evidence;
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Hotkey, Uid};
+use ganglion_types::{Hotkey, TrackId, Uid};
 use serde::{Deserialize, Serialize};
 
 use super::{FACTOR_MIN, ProbeFailure, Record, Service, Source, tracks};

@@ -1,6 +1,8 @@
 use ganglion_services::fixture::{close, genesis, hotkey, key};
-use ganglion_types::internal::{Rules, Track, Tracks};
-use ganglion_types::{Body, Coldkey, Epoch, Item, Manifest, Operation, Rao, RegistryOp, op, sign};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{
+    Body, Coldkey, Epoch, Item, Manifest, Operation, Rao, RegistryOp, Track, Tracks, op, sign,
+};
 
 use super::*;
 

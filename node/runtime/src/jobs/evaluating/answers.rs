@@ -7,8 +7,7 @@ use std::time::Duration;
 
 use ganglion_sandbox::{Answer, Batch};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::Backoff;
-use ganglion_subnet::internal::{Incident, Slot};
+use ganglion_subnet::{Backoff, Incident, Slot};
 use ganglion_types::Uid;
 use ganglion_worker::protocol::SAMPLING;
 use tokio::time::Instant;

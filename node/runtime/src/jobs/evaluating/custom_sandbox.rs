@@ -5,7 +5,7 @@
 //! excuses. A loss that is found before its turn uses none, so an outage of any length costs one.
 
 use ganglion_sandbox::{Failure, MachineFault};
-use ganglion_subnet::internal::Incident;
+use ganglion_subnet::Incident;
 use tokio::time::timeout_at;
 
 use super::{Entry, Round, Stop};

@@ -5,11 +5,10 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ganglion_sandbox::internal::{Episodes, Tasks};
+use ganglion_sandbox::{Episodes, Tasks};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::{Incident, Slot};
-use ganglion_worker::MadeTask;
-use ganglion_worker::internal::Environment;
+use ganglion_subnet::{Incident, Slot};
+use ganglion_worker::{Environment, MadeTask};
 use tokio::time::{Instant, timeout_at};
 
 use super::{Entry, Problem, Round, Stop, VoidRound};

@@ -4,10 +4,9 @@
 use std::collections::BTreeSet;
 use std::sync::{MutexGuard, PoisonError};
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_subnet::Input;
-use ganglion_subnet::internal::evaluations_expire;
-use ganglion_types::internal::TrackId;
+use ganglion_consensus::ledger::TrackState;
+use ganglion_subnet::{Input, evaluations_expire};
+use ganglion_types::TrackId;
 use ganglion_worker::{Launch, WorkerError, WorkerState};
 
 use crate::jobs::JobContext;

@@ -6,10 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::files::{self, Access};
-use ganglion_subnet::internal::Scheduler;
-use ganglion_types::internal::TrackId;
+use ganglion_subnet::Scheduler;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Epoch, Uid};
+use ganglion_types::{Epoch, TrackId, Uid};
 
 use super::Entry;
 use crate::jobs::validating::RoundTasks;

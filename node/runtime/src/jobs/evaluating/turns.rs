@@ -5,12 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::units::show_bytes;
-use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::ledger::TrackState;
 use ganglion_sandbox::{Batch, Evaluation, Sandbox};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::Response;
-use ganglion_subnet::internal::{Excuse, Incident, Scheduler, Slot};
 use ganglion_subnet::scores::VOID_ROUNDS;
+use ganglion_subnet::{Excuse, Incident, Response, Scheduler, Slot};
 use ganglion_types::Uid;
 use tokio::time::{Instant, timeout_at};
 

@@ -4,18 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ganglion_project::internal::{disqualification_text, record_call};
-use ganglion_services::internal::Measured;
-use ganglion_services::rounds::{Cause, Round};
+use ganglion_project::{disqualification_text, record_call};
+use ganglion_services::rounds::{Cause, Measured, Round};
 use ganglion_subnet::Response;
-use ganglion_subnet::internal::scoring::{Reply, RoundResult, ScoringRules, Tally};
-use ganglion_subnet::internal::triage::{BatchResult, FRAME_BYTES, Status};
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Hotkey, Payload};
-use ganglion_worker::internal::{Assessed, Means};
+use ganglion_subnet::scoring::{Reply, RoundResult, ScoringRules, Tally};
+use ganglion_subnet::triage::{BatchResult, FRAME_BYTES, Status};
+use ganglion_types::{Hotkey, Payload, TrackId};
 use ganglion_worker::protocol::SAMPLING;
 use ganglion_worker::reasons::Reasons;
-use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
+use ganglion_worker::{Answer, Assessed, MadeTask, Means, Scored, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use crate::bundles::Bundle;

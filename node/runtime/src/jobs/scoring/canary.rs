@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
-use ganglion_project::internal::replies_of;
-use ganglion_subnet::internal::scoring::Reply;
-use ganglion_subnet::internal::triage::{Fault, Outcome};
-use ganglion_worker::internal::Assessed;
-use ganglion_worker::{Answer, MadeTask, WorkerError, WorkerHandle};
+use ganglion_project::replies_of;
+use ganglion_subnet::scoring::Reply;
+use ganglion_subnet::triage::{Fault, Outcome};
+use ganglion_worker::{Answer, Assessed, MadeTask, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use super::batch::OpenBatch;

@@ -16,19 +16,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use ganglion_consensus::internal::TrackState;
-use ganglion_project::internal::replies_of;
+use ganglion_consensus::ledger::TrackState;
+use ganglion_project::replies_of;
 use ganglion_services::rounds::Cause;
 use ganglion_services::view::View;
-use ganglion_subnet::internal::triage::{
+use ganglion_subnet::triage::{
     Action, Bar, Batch, BatchResult, Call, Clock, Damage, DrawOutcome, Entrant, Fault, Outcome,
     Triage,
 };
 use ganglion_subnet::{Input, Schedule};
-use ganglion_types::internal::TrackId;
+use ganglion_types::TrackId;
 use ganglion_types::marking::AUTHORS;
-use ganglion_worker::internal::Assessed;
-use ganglion_worker::{WorkerError, WorkerHandle};
+use ganglion_worker::{Assessed, WorkerError, WorkerHandle};
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep_until};

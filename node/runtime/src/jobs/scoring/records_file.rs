@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::files::{self, Access};
-use ganglion_subnet::internal::triage::Records;
+use ganglion_subnet::triage::Records;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 

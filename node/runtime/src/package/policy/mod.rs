@@ -8,12 +8,11 @@ use std::sync::Arc;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_ms;
 use ganglion_config::package::{Consents, Project};
-use ganglion_project::internal::{DataError, Installed, check_data, check_marking};
+use ganglion_project::{DataError, Installed, check_data, check_marking};
 use ganglion_services::notices::Level;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Hyperparameters, Role};
-use ganglion_worker::internal::{Enforcement, TestData};
-use ganglion_worker::{Launch, Program};
+use ganglion_worker::{Enforcement, Launch, Program, TestData};
 
 use super::schedule::Schedule;
 

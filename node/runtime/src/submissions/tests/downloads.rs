@@ -3,7 +3,7 @@
 use std::os::unix::fs::FileExt as _;
 
 use ganglion_config::settings::Explorer;
-use ganglion_types::internal::Rules;
+use ganglion_types::extensions::Rules;
 
 use super::privacy::private_subnet;
 use super::tracks::two_tracks;
@@ -31,7 +31,7 @@ impl Subnet {
 
     fn release_leader(&mut self) {
         let since = self.state.leader().unwrap().since.get();
-        let release = since + u64::from(ganglion_api::internal::private_epochs(&self.state));
+        let release = since + u64::from(ganglion_api::private_epochs(&self.state));
         self.close_until(|state| state.next_epoch().get() >= release);
     }
 }

@@ -1,9 +1,8 @@
 //! Tests of private submissions. Validator 1 has enough stake to decide trials alone.
 
-use ganglion_api::internal::{Privacy, reads_all};
-use ganglion_consensus::internal::RoundScores;
-use ganglion_consensus::ledger::SubmissionStatus;
-use ganglion_types::internal::Rules;
+use ganglion_api::{Privacy, reads_all};
+use ganglion_consensus::ledger::{RoundScores, SubmissionStatus};
+use ganglion_types::extensions::Rules;
 use ganglion_types::marking::Sheet;
 use ganglion_types::op::consent_hash;
 use ganglion_types::{Change, Coldkey, Parameter, Role, Uid, WeightCommit, WeightReveal, sign};

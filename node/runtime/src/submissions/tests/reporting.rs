@@ -3,12 +3,12 @@
 
 use std::assert_matches;
 
-use ganglion_api::internal::EntryId;
+use ganglion_api::EntryId;
 use ganglion_consensus::ledger::SubmissionStatus;
-use ganglion_http::internal::ReportSource as _;
+use ganglion_http::ReportSource as _;
 use ganglion_types::op::consent_hash;
 use ganglion_types::{Coldkey, Uid, WeightCommit, WeightReveal, sign};
-use ganglion_worker::internal::{Better, Measure};
+use ganglion_worker::{Better, Measure};
 
 use super::*;
 use crate::reports::Reports;

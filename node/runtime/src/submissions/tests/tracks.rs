@@ -1,11 +1,12 @@
 //! Tests of competitions with tracks. Miners 3 and 4 are on track `a`, and 5 and 6 on `b`.
 
-use ganglion_api::internal::{Privacy, entry_estimate};
+use ganglion_api::Privacy;
+use ganglion_api::estimate::entry_estimate;
 use ganglion_api::submissions::SubmissionDetail;
-use ganglion_consensus::internal::TrackState;
-use ganglion_subnet::internal::{Excuse, Incident, RoundEnd, Scheduler};
-use ganglion_types::internal::{Rules, Track, TrackId, Tracks};
-use ganglion_types::{Epoch, ParamValue, Uid};
+use ganglion_consensus::ledger::TrackState;
+use ganglion_subnet::{Excuse, Incident, RoundEnd, Scheduler};
+use ganglion_types::extensions::Rules;
+use ganglion_types::{Epoch, ParamValue, Track, TrackId, Tracks, Uid};
 
 use super::*;
 

@@ -3,10 +3,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_api::condition::Scoring;
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
-use ganglion_types::internal::TrackId;
-use ganglion_types::{Body, Hotkey, Item};
+use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_types::{Body, Hotkey, Item, TrackId};
 
 use super::{ScoringTracker, idle_epochs, names, scorer};
 use crate::condition::revisions::join_truncated;

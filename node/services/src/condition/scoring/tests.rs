@@ -1,10 +1,10 @@
 use std::sync::Arc;
 
 use ganglion_api::condition::MissingValidator;
-use ganglion_types::internal::{TrackFlags, TrackId};
 use ganglion_types::weights::score_root;
 use ganglion_types::{
-    Competition, Digest, Manifest, Operation, PayoutRules, RegistryOp, WeightReveal,
+    Competition, Digest, Manifest, Operation, PayoutRules, RegistryOp, TrackFlags, TrackId,
+    WeightReveal,
 };
 
 use super::by_track::TrackScorers;

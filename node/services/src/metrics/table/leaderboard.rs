@@ -1,7 +1,7 @@
 //! Metrics for the quality of the best models.
 
-use ganglion_types::internal::TRACKS_MAX;
-use ganglion_worker::internal::METRICS_MAX;
+use ganglion_types::TRACKS_MAX;
+use ganglion_worker::METRICS_MAX;
 
 use super::{Label, Metric, Section, Since, Unit, at_most, gauge, words};
 

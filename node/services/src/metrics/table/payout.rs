@@ -1,6 +1,6 @@
 //! Metrics for burned pay, the leader rule and tracks.
 
-use ganglion_types::internal::TRACKS_MAX;
+use ganglion_types::TRACKS_MAX;
 
 use super::{Label, Metric, Section, Since, Unit, at_most, counter, gauge};
 

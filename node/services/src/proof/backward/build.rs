@@ -3,8 +3,8 @@
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_consensus::ledger::{ResultHeader, State};
 use ganglion_consensus::proof::{Checkpoint, row_owner};
-use ganglion_persist::internal::{Rows, stored_cut};
-use ganglion_types::internal::history::{EpochRow, EraRow, PayRow};
+use ganglion_persist::{Rows, stored_cut};
+use ganglion_types::history::{EpochRow, EraRow, PayRow};
 use ganglion_types::{Coldkey, Hotkey, merkle};
 use prost::Message;
 

@@ -4,8 +4,7 @@
 pub(crate) mod build;
 
 use ganglion_consensus::proof::{Checkpoint, ProofError, row_owner};
-use ganglion_types::internal::history::{EpochRow, EraRow, PayRow};
-use ganglion_types::internal::root_from_proto;
+use ganglion_types::history::{EpochRow, EraRow, PayRow, root_from_proto};
 use ganglion_types::proof::ROW_BYTES_MAX;
 use ganglion_types::{
     Canonical as _, Coldkey, Cut, CutId, DecodeError, Digest, Epoch, Hotkey, MerkleProof, SubnetId,

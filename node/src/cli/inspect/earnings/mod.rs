@@ -6,6 +6,7 @@ mod statement;
 mod time;
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
 use ganglion_types::Rao;
 
@@ -16,7 +17,6 @@ use super::epoch::audit::SourceArgs;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 
 /// Total a period's pay by coldkey, and divide a sponsor's prize.
 #[derive(Debug, Args)]

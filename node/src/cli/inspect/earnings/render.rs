@@ -1,10 +1,10 @@
 //! Renders an earnings statement as text, CSV or JSON, always with exact amounts.
 
 use comfy_table::Cell;
-use ganglion_api::internal::{StatementRow, UnsettledEpochs};
+use ganglion_api::{StatementRow, UnsettledEpochs};
 use ganglion_base::text;
 use ganglion_base::units::show_time;
-use ganglion_chain::internal::prize::Note;
+use ganglion_chain::prize::Note;
 use ganglion_types::Rao;
 use serde_json::{Value, json};
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use ganglion_api::internal::StatementPage;
-use ganglion_chain::internal::prize::Note;
+use ganglion_api::StatementPage;
+use ganglion_chain::prize::Note;
 use ganglion_consensus::ledger::State;
-use ganglion_http::internal::{StatementSelection, read_stopped};
+use ganglion_http::{StatementSelection, read_stopped};
 use ganglion_persist::restart::stored_state;
-use ganglion_services::internal::prizes::Notes;
-use ganglion_storage::internal::is_parent_dir;
+use ganglion_services::prizes::Notes;
+use ganglion_storage::layout::is_parent_dir;
 use ganglion_types::{Coldkey, Rao};
 
 use super::EarningsArgs;

@@ -3,10 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use ganglion_api::internal::{
+use ganglion_api::{
     StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
 };
-use ganglion_chain::internal::prize::Note;
+use ganglion_base::diagnostics::{Code, Diagnose as _};
+use ganglion_chain::prize::Note;
 use ganglion_types::{Coldkey, Rao};
 use serde::Serialize;
 
@@ -17,7 +18,6 @@ use crate::api::types::Amount;
 use crate::cli::common::api::with_hint;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::diagnostics::{Code, Diagnose as _};
 
 const COLDKEYS_MAX: usize = 100_000;
 /// A track has one range of unsettled epochs, unless it settles or its emission stops meanwhile.

@@ -8,23 +8,23 @@ use std::time::Duration;
 
 use clap::Args;
 use comfy_table::{Cell, Color};
-use ganglion_base::text;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::{files, text};
 use ganglion_consensus::ledger::stages::{Stage, stages};
+use ganglion_services::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Cut, Epoch, Manifest};
 use serde_json::{Value, json};
 
 use crate::api::Client;
 use crate::api::types::{ReplayReport, RowReport};
-use crate::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
 use crate::cli::common::api::{ApiArgs, Rows, short_hash, with_hint};
 use crate::cli::common::stopped_node::open_store;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::MANIFEST_NAME;
-use crate::diagnostics::Code;
+use crate::manifest;
 use crate::node::NodeError;
-use crate::{files, manifest};
 
 /// Timeout for audit requests, slightly above the node's own.
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(65);

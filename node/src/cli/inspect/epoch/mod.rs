@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
+use ganglion_services::audit::ASK_AN_ARCHIVE;
 
 use super::{marking, payout};
 use crate::api::Explanation;
@@ -14,7 +15,6 @@ use crate::api::about::NodeInfo;
 use crate::api::competition::PayoutOutcome;
 use crate::api::history::EpochCut;
 use crate::api::types::{Amount, EpochDetail, EpochSummary, Status};
-use crate::audit::ASK_AN_ARCHIVE;
 use crate::cli::common::api::{
     ApiArgs, Rows, share, short, short_hash, short_units, units, with_hint,
 };

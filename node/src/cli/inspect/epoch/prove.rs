@@ -1,25 +1,27 @@
 //! `ganglion epoch prove`: writes a forward or backward proof.
 
 use clap::Args;
-use ganglion_api::internal::ProofCut;
+use ganglion_api::ProofCut;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_chain::Found;
 use ganglion_persist::restart::stored_state;
-use ganglion_services::internal::{BackwardError, Payee, Sources, forward_remedy};
+use ganglion_services::Sources;
+use ganglion_services::anchors::AnchorStatus;
+use ganglion_services::proof::{
+    BackwardError, BuildError, FILE_BYTES_MAX, HeaderProof, Payee, ProofFile, build, forward_remedy,
+};
 use ganglion_types::{Epoch, SubnetId};
 use serde_json::Value;
 
 use super::audit::{REQUEST_TIMEOUT, SourceArgs, StoppedNode, TIMEOUT_HINT};
-use crate::anchors::AnchorStatus;
 use crate::api::types::Status;
 use crate::cli::common::address::{coldkey, hotkey};
 use crate::cli::common::api::with_hint;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::anchor_chain::{ChainArgs, block_on, chain_failure};
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::node::NodeError;
-use crate::proof::{BuildError, FILE_BYTES_MAX, HeaderProof, ProofFile, build};
 
 #[derive(Debug, Args)]
 pub(crate) struct ProveArgs {

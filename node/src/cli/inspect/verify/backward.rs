@@ -2,13 +2,12 @@
 
 use ganglion_consensus::ledger::ResultExtensions;
 use ganglion_consensus::proof::Checkpoint;
-use ganglion_services::internal::{BackwardProof, Claim};
+use ganglion_services::proof::{BackwardProof, Claim, Refusal};
 use ganglion_types::Rao;
 use serde_json::json;
 
 use super::{NOT_CHECKED, Verified, row_json};
 use crate::cli::output;
-use crate::proof::Refusal;
 
 /// Verifies a backward proof. Without a trusted cut, the caller must check its anchor.
 pub(super) fn verify(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verified, Refusal> {

@@ -8,13 +8,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use ganglion_api::internal::TrackOutcome;
+use ganglion_api::TrackOutcome;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::footprint;
-use ganglion_base::internal::quoting_bytes;
+use ganglion_base::footprint::quoting_bytes;
 use ganglion_base::text;
 use ganglion_consensus::ledger::{ResultExtensions, ResultRow, State};
 use ganglion_consensus::proof::{Checkpoint, ProofError, Proven};
-use ganglion_services::internal::BackwardProof;
+use ganglion_services::proof::{BackwardProof, FILE_BYTES_MAX, ProofFile, Refusal, check};
 use ganglion_types::{CutId, Epoch, EpochProof, SubnetId};
 use serde_json::{Value, json};
 
@@ -22,9 +23,7 @@ use crate::api::competition::PayoutOutcome;
 use crate::api::types::MarkingReport;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
 use crate::manifest;
-use crate::proof::{FILE_BYTES_MAX, ProofFile, Refusal, check};
 
 /// Properties that a proof cannot establish, listed in every report.
 const NOT_CHECKED: [&str; 4] = [

@@ -6,9 +6,11 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_base::text;
-use ganglion_runtime::internal::least_history;
-use ganglion_storage::internal::{Expected, held_epochs};
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::Access;
+use ganglion_base::{files, text};
+use ganglion_runtime::least_history;
+use ganglion_storage::{Expected, held_epochs};
 use serde::Serialize;
 use serde_json::json;
 
@@ -23,8 +25,6 @@ use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::{self, Access};
 use crate::keys::KeyFile;
 use crate::units::show_bytes;
 

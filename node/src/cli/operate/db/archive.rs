@@ -6,7 +6,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{Access, FileError};
 use ganglion_persist::archive::{self, ArchiveError, Moved, cut_in};
+use ganglion_runtime::snapshots::Checkpoint;
 use ganglion_storage::OpenError;
 use ganglion_types::Manifest;
 use serde_json::json;
@@ -15,10 +18,7 @@ use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::{Access, FileError};
 use crate::node::NodeError;
-use crate::snapshots::Checkpoint;
 use crate::units::show_bytes;
 
 #[derive(Debug, Args)]

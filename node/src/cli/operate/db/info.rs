@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_persist::internal::waits_for_peer;
-use ganglion_storage::internal::inspect_gaps;
+use ganglion_persist::waits_for_peer;
 use ganglion_storage::{
-    Contents, Holder, OpenError, SCHEMA, SigningStatus, certificate_log, inspect, look,
+    Contents, Holder, OpenError, SCHEMA, SigningStatus, certificate_log, inspect, inspect_gaps,
+    look,
 };
 use ganglion_types::Hotkey;
 use serde_json::{Value, json};

@@ -3,7 +3,8 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_base::internal::counted;
+use ganglion_base::diagnostics::{Code, Diagnostic};
+use ganglion_base::text::counted;
 use ganglion_persist::verify::{Verified, Walk, verify};
 use ganglion_storage::{OpenError, Recovered, SigningStatus};
 use serde_json::json;
@@ -13,7 +14,6 @@ use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::{Code, Diagnostic};
 use crate::node::NodeError;
 use crate::recover::damaged_files;
 use crate::relaunch::handover;

@@ -5,6 +5,7 @@ use std::fmt;
 use std::path::Path;
 
 use ganglion_api::own_weights::SetWeights;
+use ganglion_base::diagnostics::Code;
 use ganglion_base::{files, text};
 use serde::Deserialize;
 use serde::de::{Deserializer as _, MapAccess, Visitor};
@@ -12,7 +13,6 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
 use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
 
 /// Size limit of the input, enough for a vector of 4,096 hotkeys.
 const FILE_BYTES: u64 = 1 << 20;

@@ -8,6 +8,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::files::{self, Access, shell_word};
 use ganglion_consensus::ledger::{RelaunchError, State};
 use ganglion_types::{Hotkey, Uid};
 use serde_json::json;
@@ -18,8 +20,6 @@ use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::diagnostics::Code;
-use crate::files::{self, Access, shell_word};
 use crate::relaunch::parent::Parent;
 use crate::relaunch::{load, verify};
 use crate::{manifest, units};

@@ -3,8 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use ganglion_consensus::internal::TrackState;
-use ganglion_consensus::ledger::State;
+use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_types::manifest::Succession;
 use ganglion_types::{Hotkey, Manifest, Rao};
 use serde_json::{Value, json};

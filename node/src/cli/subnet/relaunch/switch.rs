@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_base::internal::pause;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::pause;
 use ganglion_types::{Manifest, Role};
 use serde_json::json;
 
@@ -17,7 +18,6 @@ use crate::cli::exit::Failure;
 use crate::cli::operate::run;
 use crate::cli::{Global, output};
 use crate::config::{Config, Relaunched};
-use crate::diagnostics::Code;
 use crate::relaunch::handover::{self, Request};
 use crate::relaunch::parent::{self, Parent};
 

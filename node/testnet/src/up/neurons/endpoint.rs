@@ -5,7 +5,7 @@ use std::io::{self, Read as _, Seek as _};
 use std::process::{ExitStatus, Stdio};
 
 use ganglion_api::ApiToken;
-use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
+use ganglion_base::diagnostics::SUBTENSOR_WARNING_PREFIX;
 use tokio::process::Child;
 
 use crate::fleet::Fleet;

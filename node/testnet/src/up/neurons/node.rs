@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use ganglion_api::ApiToken;
-use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
+use ganglion_base::diagnostics::SUBTENSOR_WARNING_PREFIX;
 use ganglion_worker::{Group, printable};
 use tokio::process::Child;
 

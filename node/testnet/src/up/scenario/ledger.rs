@@ -4,11 +4,10 @@
 use std::process::Stdio;
 
 use futures::future::try_join_all;
-use ganglion_api::internal::TracksReport;
+use ganglion_api::TracksReport;
 use ganglion_api::types::{InForce, MetagraphRow, RevisionRow, Revisions};
 use ganglion_base::diagnostics::Code;
-use ganglion_config::internal::intended_track;
-use ganglion_config::parameters;
+use ganglion_config::{intended_track, parameters};
 use ganglion_subnet::Schedule;
 use ganglion_types::Rao;
 use serde_json::Value;

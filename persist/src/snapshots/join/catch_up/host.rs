@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use ganglion_consensus::ledger::State;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_subnet::Participant;
-use ganglion_subnet::internal::Guidance;
+use ganglion_subnet::{Guidance, Participant};
 use ganglion_types::{CutId, Epoch, Hotkey};
 
 use super::CatchUpState;
@@ -86,7 +85,7 @@ impl Setback {
 pub enum Action {
     /// Pass this guidance to the participant.
     Guide(Guidance),
-    /// Stop the participant, [adopt](crate::internal::adopt) the snapshot, and start it again.
+    /// Stop the participant, [adopt](crate::snapshots::join::adopt) the snapshot, and start it again.
     Jump(Box<Jump>),
     /// Record why the node cannot continue after this epoch, and tell the operator.
     ReportFailure(JumpError, Epoch),

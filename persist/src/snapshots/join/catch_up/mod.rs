@@ -42,7 +42,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::select;
-use ganglion_subnet::internal::Guidance;
+use ganglion_subnet::Guidance;
 use ganglion_types::{Epoch, Hotkey};
 
 use self::host::{Action, CatchUpHost, Observation, Setback, Trust};

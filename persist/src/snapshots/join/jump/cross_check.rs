@@ -14,8 +14,7 @@ use std::time::Duration;
 
 use futures::future::{Either, join_all, select};
 use ganglion_consensus::certificate::Committee;
-use ganglion_types::internal::inject;
-use ganglion_types::{Epoch, Hotkey};
+use ganglion_types::{Epoch, Hotkey, inject};
 
 use super::history::{History, fetch};
 use super::{Ahead, AnchorSource, JumpError};

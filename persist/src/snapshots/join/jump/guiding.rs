@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use futures::future::join_all;
 use ganglion_consensus::certificate::Committee;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_subnet::internal::Guidance;
+use ganglion_subnet::Guidance;
 use ganglion_types::{Canonical as _, Cut, CutId, Epoch, Hotkey, limits, proto};
 
 use super::cross_check::{CrossCheck, PROOFS_MAX};

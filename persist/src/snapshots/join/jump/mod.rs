@@ -31,9 +31,10 @@ use futures::future::join_all;
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::{Reader, SnapshotFiles, StoreError};
-use ganglion_types::internal::inject;
-use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
 use ganglion_types::{CutId, Epoch, Hotkey};
+use ganglion_types::{inject, proto};
 
 use self::cross_check::CrossCheck;
 use self::history::History;

@@ -9,7 +9,7 @@
 //! Gets its error again | None: the error is its own. Another miner's error may be checked next
 //! Keeps passing | Pair
 
-use ganglion_types::internal::inject;
+use ganglion_types::inject;
 
 use super::suspects::{Suspect, Symptom};
 use super::{Context, Ending, Phase, STALL_FACTOR, Search, Trigger};

@@ -7,9 +7,10 @@ use std::time::Duration;
 use futures::future::{join_all, select};
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::ledger::State;
-use ganglion_types::internal::inject;
-use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
 use ganglion_types::{Certificate, CutId, Epoch, Hotkey, limits};
+use ganglion_types::{inject, proto};
 
 use super::super::JumpError;
 use super::super::cross_check::PROOFS_MAX;
