@@ -235,7 +235,7 @@ step_operators() {
     need caddy caddy
     need bwrap bubblewrap
     need shellcheck shellcheck
-    run shellcheck .ci/run .ci/rustdoc .ci/timed .ci/rustc-1.94 .ci/*.sh examples/run_competition.sh examples/agent/run
+    run shellcheck .ci/run .ci/rustdoc .ci/timed .ci/*.sh examples/run_competition.sh examples/agent/run
     run shellcheck scripts/build-dist.sh scripts/publish/*.sh
     need_binary
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
@@ -424,20 +424,25 @@ step_package() {
     python_subnet "$scratch/tarball"
 }
 
+# has_target TARGET: whether this Rust has the target's standard library, or rustup can install it.
+# If not, the step is skipped, because an older Rust cannot compile our code.
+has_target() {
+    [[ -d $(rustc --print target-libdir --target "$1") ]] || rustup target add "$1" || {
+        skip "the step $current" "install the standard library of $1 for $(rustc --version)"
+        return 1
+    }
+}
+
 # An ARM64 build computes the same bits as this machine's, under emulation.
 step_arm64() {
-    local PATH=$PATH arm64=${GANGLION_ARM64:-} target=aarch64-unknown-linux-gnu
+    local arm64=${GANGLION_ARM64:-}
+    [[ -n $arm64 ]] || has_target aarch64-unknown-linux-gnu || return 0
     need_binary
     need qemu-aarch64 qemu-user
     need /usr/aarch64-linux-gnu/lib/libc.so.6 libc6-arm64-cross
     if [[ -z $arm64 ]]; then
-        if [[ ! -d $(rustc --print target-libdir --target "$target") ]]; then
-            # conda-forge's newest build of that target.
-            from_conda rustc rust=1.94 "rust-std-$target=1.94"
-            local -x RUSTC_WRAPPER=$PWD/.ci/rustc-1.94
-        fi
-        arm64=$(CARGO_TARGET_DIR="$OUT/target-arm64" GANGLION_PROFILE=quick GANGLION_FEATURES='' \
-            scripts/build-dist.sh aarch64 --ignore-rust-version)
+        arm64=$(CARGO_TARGET_DIR="$OUT/target-arm64" GANGLION_PROFILE=release GANGLION_FEATURES='' \
+            scripts/build-dist.sh aarch64)
     fi
     limited 900 python3 tests/platforms/arm64.py "$binary" "$arm64"
 }
@@ -445,17 +450,13 @@ step_arm64() {
 # Type-checks everything for Apple silicon. Linking would need Apple's SDK.
 step_macos() {
     local PATH=$PATH target=aarch64-apple-darwin
-    if [[ ! -d $(rustc --print target-libdir --target "$target") ]]; then
-        from_conda rustc-macos rust=1.96 "rust-std-$target=1.96"
-    fi
+    has_target "$target" || return 0
     # Zig compiles the dependencies' C code.
     venv "$OUT/zigbuild"
     run "$OUT/zigbuild/bin/pip" install --quiet cargo-zigbuild==0.24.1 ziglang==0.15.2
     PATH=$OUT/zigbuild/bin:$PATH
 
     local check=(cargo-zigbuild check --locked --workspace --keep-going --target "$target" --target-dir "$OUT/target-macos")
-    # conda-forge has no newer build of that target, so its compiler is older than we require.
-    check+=(--ignore-rust-version)
     run "${check[@]}" "${FEATURES[@]}" --all-targets
     run "${check[@]}" "${FEATURES[@]}" --test live --test slow
 }

@@ -15,7 +15,7 @@ Installs cargo-zigbuild and Zig from PyPI into the target directory.
 
 Environment:
   GANGLION_FEATURES cargo features (default: chains); empty for a build without chain support
-  GANGLION_PROFILE  cargo profile: dist (the default, stripped), release or quick
+  GANGLION_PROFILE  cargo profile: dist (the default, stripped) or release
   CARGO_TARGET_DIR  cargo's target directory
   PYTHON            the interpreter (default: python3)
 END
