@@ -153,7 +153,7 @@ mod tests {
         Cut {
             subnet: SUBNET,
             epoch: last.map_or(Epoch::new(7), |last| last.epoch.next()),
-            prev: last.map_or_else(CutId::default, Cut::id),
+            prev: last.map_or_default(Cut::id),
             lists: Vec::new(),
             items: Vec::new(),
             time: 1,

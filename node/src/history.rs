@@ -149,9 +149,7 @@ impl HistoryFile {
     /// Hashes every field except the checksum and the signature, each with a length prefix.
     fn digest(&self) -> Digest {
         let value = |value: &Option<Value>| {
-            value
-                .as_ref()
-                .map_or_else(String::new, |value| format!("{} {}", value.round, value.cut))
+            value.as_ref().map_or_default(|value| format!("{} {}", value.round, value.cut))
         };
         let local = self.local.iter().map(|(name, value)| format!("{name} {value}"));
         let fields = [

@@ -65,7 +65,7 @@ impl MismatchKind {
 
 /// Reads the name of Ganglion's identify protocol. Returns `None` for any other name.
 fn version_and_subnet(protocol: &str) -> Option<(u32, SubnetId)> {
-    let names = protocol.strip_prefix("/ganglion/")?.strip_suffix("/id")?;
+    let names = protocol.strip_circumfix("/ganglion/", "/id")?;
     let (version, subnet) = names.split_once('/')?;
     Some((version.parse().ok()?, SubnetId::from_hex(subnet)?))
 }

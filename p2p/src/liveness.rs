@@ -194,7 +194,7 @@ impl Service {
             || self.responses.is_sending_to(id)
             || self.uploads.is_serving(id);
         if !is_in_use {
-            for connection in self.connected_mut(id).map(take_duplicates).unwrap_or_default() {
+            for connection in self.connected_mut(id).map_or_default(take_duplicates) {
                 self.swarm.close_connection(connection);
             }
         }

@@ -116,7 +116,7 @@ impl Service {
     /// Returns the addresses of a peer that can give this node a slot. A node that is not known to
     /// be behind NAT takes only relays on the internet, and none with few slots.
     fn usable_bases(&self, relay: &PeerId) -> Vec<Multiaddr> {
-        let bases = self.peers.get(relay).map(relay_bases).unwrap_or_default();
+        let bases = self.peers.get(relay).map_or_default(relay_bases);
         let is_usable = self.nat.reach() == Reach::Behind || self.has_spare_slots(relay);
         if is_usable { bases } else { Vec::new() }
     }

@@ -59,8 +59,7 @@ impl Service {
             Command::OpenChannel { peer, reply } => {
                 if let Some(id) = identity::peer_of(&peer) {
                     let entry = self.peers.get(&id);
-                    let addresses =
-                        entry.map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
+                    let addresses = entry.map_or_default(|entry| entry.addresses(self.loopback));
                     if addresses.is_empty() {
                         self.exchange_soon(now);
                     }
@@ -303,7 +302,7 @@ impl Service {
         }
 
         let entry = self.peers.get(&peer);
-        let mut addresses = entry.map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
+        let mut addresses = entry.map_or_default(|entry| entry.addresses(self.loopback));
         // Each circuit costs this node's allowance at the relay, even if the peer then refuses it.
         let is_needed = self.peers.is_partner(&peer)
             || self.preferred.contains(&peer)

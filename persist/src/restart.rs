@@ -120,7 +120,7 @@ pub fn recover(
                 key,
                 value: Some(value),
             });
-            let cut = genesis.genesis_cut().map(|cut| cut.to_bytes()).unwrap_or_default();
+            let cut = genesis.genesis_cut().map_or_default(|cut| cut.to_bytes());
             store.commit_genesis(cut, rows.collect())?;
             genesis
         }
@@ -149,7 +149,7 @@ fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
         let Some(loaded) = logged_snapshot(&reader, genesis.manifest(), epoch)? else { continue };
 
         if first == 1 {
-            let cut = genesis.genesis_cut().map(|cut| cut.to_bytes()).unwrap_or_default();
+            let cut = genesis.genesis_cut().map_or_default(|cut| cut.to_bytes());
             store.restore_cut(0, cut, Vec::new(), None)?;
         }
         for epoch in first..=epoch {

@@ -44,7 +44,7 @@ impl StoredResult {
         let mut rows = reader.results(epoch.get())?.unwrap_or_default();
         let header = rows.pop_if(|(uid, _)| *uid == HEADER).map(|(_, header)| header);
         let tables = rows.pop_if(|(uid, _)| *uid == STAGES).map(|(_, tables)| tables);
-        let tables = tables.as_deref().map(decode_tables).unwrap_or_default();
+        let tables = tables.as_deref().map_or_default(decode_tables);
         rows.pop_if(|(uid, _)| *uid == WEIGHTS);
         Ok(Self { header, rows, tables })
     }

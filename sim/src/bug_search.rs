@@ -3,7 +3,9 @@
 use std::process::ExitCode;
 use std::time::Instant;
 
-use ganglion_sim::injected::{Bug, Hunt, Seeds, hunt, json, known_seeds, named, show};
+use ganglion_sim::injected::{
+    Bug, Hunt, Seeds, choose, hunt, json, known_seeds, named, origin, show,
+};
 
 use crate::Arguments;
 
@@ -23,7 +25,7 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
     if arguments.trace
         && let [bug] = bugs.as_slice()
     {
-        choose(Some(bug));
+        choose(Some(*bug));
         return crate::trace(arguments);
     }
     // Silence the panic hook, since panics are reported as violations.

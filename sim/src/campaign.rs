@@ -224,8 +224,7 @@ impl Run<'_> {
         let epochs = self.arguments.epochs;
         let absences = if self.arguments.long_absences { " --long-absences" } else { "" };
         let format = self.arguments.format.and_then(|format| format.to_possible_value());
-        let format =
-            format.map(|format| format!(" --format {}", format.get_name())).unwrap_or_default();
+        let format = format.map_or_default(|format| format!(" --format {}", format.get_name()));
         format!(
             "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode} --rules {rules}{format}{absences}"
         )

@@ -286,7 +286,7 @@ impl Host for SimHost {
         let gossip = at.map(|at| self.seen.remove(at).1);
         match (verdict, gossip) {
             (Verdict::Reject, gossip) => {
-                let bytes = gossip.map(|gossip| gossip.bytes).unwrap_or_default();
+                let bytes = gossip.map_or_default(|gossip| gossip.bytes);
                 self.notes.push(Note::Refused(token.0, bytes));
             }
             (Verdict::Accept, Some(gossip)) if gossip.is_selective || gossip.is_byzantine => {

@@ -121,6 +121,6 @@ impl Simulation {
     }
 
     pub(crate) fn scoring_rules(&self, at: usize) -> ScoringRules {
-        self.state_of(at).map(ScoringRules::of).unwrap_or_default()
+        self.state_of(at).map_or_default(ScoringRules::of)
     }
 }

@@ -81,7 +81,7 @@ fn identity(of: &[u8; 40]) -> Identity<'_> {
 /// The epoch of the agreement log at `path`; `None` for any other file.
 pub(crate) fn epoch_of(path: &Path) -> Option<u64> {
     let name = path.file_name()?.to_str()?;
-    name.strip_prefix("agreement-")?.strip_suffix(".log")?.parse().ok()
+    name.strip_circumfix("agreement-", ".log")?.parse().ok()
 }
 
 /// The epochs that have a log in `dir`, in ascending order.

@@ -68,7 +68,7 @@ impl<'a> Parts<'a> {
 
 /// The item ids that an encoded cut lists.
 pub(crate) fn item_ids(cut: &[u8]) -> Vec<[u8; 32]> {
-    let ids = proto::Cut::decode(cut).map(|cut| cut.items).unwrap_or_default();
+    let ids = proto::Cut::decode(cut).map_or_default(|cut| cut.items);
     ids.into_iter().map_while(|id| id.try_into().ok()).collect()
 }
 

@@ -60,7 +60,7 @@ pub(crate) fn count_held(
     epoch: u64,
     records: &[Record<'_>],
 ) -> Result<Option<usize>, OpenError> {
-    let entries = open(paths, epoch)?.map(|(_, entries)| entries).unwrap_or_default();
+    let entries = open(paths, epoch)?.map_or_default(|(_, entries)| entries);
     let held: Vec<Record<'_>> =
         entries.iter().map(|entry| (entry.kind, &entry.bytes[..])).collect();
     Ok(records.starts_with(&held).then_some(held.len()))

@@ -108,7 +108,7 @@ pub enum OpenError {
     /// Another process holds the directory's lock.
     #[error(
         "{} is in use{}; stop that node or choose another directory", dir.display(),
-        pid.map(|pid| format!(" by process {pid}")).unwrap_or_default()
+        pid.map_or_default(|pid| format!(" by process {pid}"))
     )]
     Locked {
         /// The data directory.
@@ -279,7 +279,7 @@ pub enum StoreError {
         step: u8,
     },
     /// The node must not sign, because its record of what it already signed is incomplete.
-    #[error("this node is mute: it cannot know what it signed{}", epoch.map(|e| format!(" up to epoch {e}")).unwrap_or_default())]
+    #[error("this node is mute: it cannot know what it signed{}", epoch.map_or_default(|e| format!(" up to epoch {e}")))]
     Mute {
         /// The last epoch at which the node must not sign; may be `None` if the watermark is lost.
         epoch: Option<u64>,

@@ -149,7 +149,7 @@ impl Part {
 
 fn matches(pattern: &str, name: &str) -> bool {
     let Some((prefix, suffix)) = pattern.split_once(['#', '*']) else { return pattern == name };
-    let middle = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(suffix));
+    let middle = name.strip_circumfix(prefix, suffix);
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
     middle.is_some_and(|middle| pattern.contains('*') || is_number(middle))
 }

@@ -107,6 +107,6 @@ impl Reader {
         if self.complete_from().is_none_or(|from| epoch < from) {
             return Ok(Vec::new());
         }
-        Ok(self.cut(epoch)?.as_deref().map(item_ids).unwrap_or_default())
+        Ok(self.cut(epoch)?.as_deref().map_or_default(item_ids))
     }
 }

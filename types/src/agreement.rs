@@ -77,7 +77,7 @@ fn vote_body(
         r#type: vote_type.number(),
         epoch: epoch.get(),
         round: round.get(),
-        cut: cut.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
+        cut: cut.map_or_default(|id| id.as_bytes().to_vec()),
     }
 }
 

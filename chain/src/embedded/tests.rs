@@ -49,7 +49,7 @@ fn entries_are_chained_signed_and_found_by_epoch() {
     }
     let log = open(&file, 1).unwrap();
     let entries = log.reader().entries(0, 10).unwrap();
-    assert!(entries.windows(2).all(|pair| pair[1].follows(&pair[0])));
+    assert!(entries.array_windows().all(|[a, b]| b.follows(a)));
     let find = |first, last| {
         let found = ready(log.find(SUBNET, Epoch::new(first)..=Epoch::new(last))).unwrap();
         found.iter().map(|found| found.payload.last().get()).collect::<Vec<_>>()
@@ -237,7 +237,7 @@ fn a_pruned_log_keeps_its_numbers_and_its_chain() {
     let log = open(&file, 1).unwrap();
     put(&log, test_payload(51, 51)).unwrap();
     let entries = log.reader().entries(0, 100).unwrap();
-    assert!(entries.len() > 8 && entries.windows(2).all(|pair| pair[1].follows(&pair[0])));
+    assert!(entries.len() > 8 && entries.array_windows().all(|[a, b]| b.follows(a)));
     assert_eq!((entries.last().unwrap().number, log.reader().count()), (50, 51));
     let find =
         |epoch| ready(log.find(SUBNET, Epoch::new(epoch)..=Epoch::new(epoch))).unwrap().len();

@@ -298,7 +298,7 @@ impl EvmEscrows {
 
 impl Escrows for EvmEscrows {
     fn account(&self) -> Account {
-        Account(self.evm.key().map(key::EvmKey::address).unwrap_or_default())
+        Account(self.evm.key().map_or_default(key::EvmKey::address))
     }
 
     fn head(&self) -> Result<Head, AnchorError> {

@@ -93,7 +93,7 @@ pub(super) fn refusal(error: &TransportError) -> Option<String> {
         TransportError::ErrorResp(rpc_error) if rpc_error.code != -32_601 => Some(format!(
             "{} {}",
             rpc_error.message,
-            rpc_error.data.as_ref().map_or("", |data| data.get())
+            rpc_error.data.as_ref().map_or_default(|data| data.get())
         )),
         TransportError::Transport(kind) => {
             let error = kind.as_http_error()?;

@@ -93,8 +93,7 @@ impl Book {
         head: &Head,
         job: &Job,
     ) -> Result<(), Setback> {
-        let replaced =
-            self.pending.as_ref().map(PendingTransaction::last_attempt_bytes).unwrap_or_default();
+        let replaced = self.pending.as_ref().map_or_default(PendingTransaction::last_attempt_bytes);
         let bid_max = chain.fee()?.saturating_mul(BID_FACTOR);
         let spent = self.prizes.get(&job.prize).map_or(0, |sums| sums.spent);
 

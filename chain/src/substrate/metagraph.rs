@@ -126,7 +126,7 @@ impl RegistryReader {
         let finalized = chain.finalized().await?;
         if height > finalized.height {
             let text = format!("block {height} is above the finalized block, {}", finalized.height);
-            return Err(AnchorError::Refused(Reason::new(text)).into());
+            return Err(AnchorError::Refused(Reason::new(text)));
         }
         let hash = chain.hash_at(height).await?.ok_or_else(|| {
             AnchorError::Unreachable(Reason::new(format!("the node has no block {height}")))
@@ -140,7 +140,7 @@ impl RegistryReader {
             .call_raw(&format!("{API}_{METHOD}"), Some(argument.as_slice()))
             .await
             .map_err(|error| unreachable(&error))?;
-        Ok(registry(&bytes, at.metadata_ref(), (self.genesis, height, hash), self.netuid)?)
+        registry(&bytes, at.metadata_ref(), (self.genesis, height, hash), self.netuid)
     }
 }
 

@@ -51,7 +51,7 @@ pub(super) enum Refusal {
 impl Refusal {
     /// Classifies a node's error response.
     pub(super) fn of(error: &UserError) -> Self {
-        let data = error.data.as_ref().map_or("", |data| data.get());
+        let data = error.data.as_ref().map_or_default(|data| data.get());
         match error.code {
             1013 => Self::Known,
             1014 => Self::Underpriced,

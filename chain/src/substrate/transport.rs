@@ -132,7 +132,7 @@ impl Transport {
         method: &str,
         params: Option<Box<RawValue>>,
     ) -> Result<Box<RawValue>, Error> {
-        let key = params.as_ref().map_or("", |params| params.get()).to_owned();
+        let key = params.as_ref().map_or_default(|params| params.get()).to_owned();
         let calls = |name: &str| method == "state_call" && key.starts_with(&format!("[\"{name}\""));
         let immutable =
             calls("Core_version") || (method == "chain_getHeader" && key.contains("0x"));

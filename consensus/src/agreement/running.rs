@@ -1,7 +1,5 @@
 //! The engine's state for the epoch in progress.
 
-use std::convert::Infallible;
-
 use arc_malachitebft_core_consensus::{
     Error as CoreError, Input, LocallyProposedValue, MisbehaviorEvidence, Params, ProposedValue,
     RecordKind, State, process,
@@ -369,7 +367,7 @@ impl RunningEpoch {
             input: input,
             state: state,
             metrics: &(),
-            with: effect => Ok::<_, Infallible>(handler.handle(effect))
+            with: effect => Ok::<_, !>(handler.handle(effect))
         );
         result.map_err(|error| engine_error(self.handler.epoch, &error))?;
         self.handler.fault.take().map_or(Ok(()), Err)

@@ -311,7 +311,7 @@ impl Payment {
     fn of(state: &State, share: &Share, paid: u64) -> Self {
         let uid = share.uid;
         let participant = state.participant(uid);
-        let owner = participant.map(|participant| participant.coldkey).unwrap_or_default();
+        let owner = participant.map_or_default(|participant| participant.coldkey);
         let total = Rao::new(paid);
         let (coldkeys, stakes): (Vec<Coldkey>, Vec<Rao>) = state.delegations(uid).unzip();
         if coldkeys.is_empty() {

@@ -27,7 +27,7 @@ impl State {
     #[must_use]
     pub fn gateways(&self, uid: Uid) -> Vec<Hotkey> {
         let record = self.records(uid).find(|(name, _)| *name == GATEWAYS_RECORD);
-        record.map_or_else(Vec::new, |(_, record)| gateways_in(&record.value))
+        record.map_or_default(|(_, record)| gateways_in(&record.value))
     }
 
     /// Maps each hotkey whose calls miners serve to the validator that authorises it; `None` if

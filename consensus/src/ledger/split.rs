@@ -106,7 +106,7 @@ mod tests {
             let parts = split(amount, &shares);
             let mut pairs: Vec<_> = shares.iter().zip(&parts).collect();
             pairs.sort_unstable();
-            prop_assert!(pairs.windows(2).all(|pair| pair[0].0 == pair[1].0 || pair[0].1 <= pair[1].1));
+            prop_assert!(pairs.array_windows().all(|[a, b]| a.0 == b.0 || a.1 <= b.1));
         }
 
         #[test]

@@ -118,7 +118,7 @@ fn naive_time(stakes: &[u64], lists: &[List], cited: &[ItemId]) -> u64 {
 fn is_valid(case: &Case) -> bool {
     let Case { stakes, lists, cut, excused } = case;
     let total: u64 = stakes.iter().sum();
-    let rising = |ids: &[ItemId]| ids.windows(2).all(|pair| pair[0] < pair[1]);
+    let rising = |ids: &[ItemId]| ids.array_windows().all(|[a, b]| a < b);
     if !rising(&cut.lists) || !rising(&cut.items) {
         return false;
     }

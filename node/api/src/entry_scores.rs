@@ -118,7 +118,7 @@ pub(crate) fn task(state: &State, track: TrackState<'_>) -> CompetitionTask {
     let task = &state.manifest().task;
     CompetitionTask {
         name: task.task_type.clone(),
-        params: track.params().as_ref().map(worker_params).unwrap_or_default(),
+        params: track.params().as_ref().map_or_default(worker_params),
         batch_size: task.batch_size,
         score_power: task.score_power,
     }

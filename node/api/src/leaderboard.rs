@@ -115,7 +115,7 @@ impl Leaderboard {
             burned_pay_rao: Amount(outcome.burned_pay.get()),
             leader,
             challengers,
-            queue: extensions.competition.map(|table| builder.queue(&table)).unwrap_or_default(),
+            queue: extensions.competition.map_or_default(|table| builder.queue(&table)),
             decided: builder.decided(),
             former_leaders,
             task: extensions.competition.map(|_| task(state, track)),
@@ -166,7 +166,7 @@ impl RowBuilder<'_> {
     }
 
     fn hotkey(&self, uid: Uid) -> String {
-        self.state.participant(uid).map(|miner| miner.hotkey.to_string()).unwrap_or_default()
+        self.state.participant(uid).map_or_default(|miner| miner.hotkey.to_string())
     }
 
     fn name(&self, uid: Uid) -> Option<String> {

@@ -1,4 +1,4 @@
-//! Converts the `outcome` of an operation, which released types carry only as text.
+//! Converts the `outcome` of an operation, which the API's JSON carries as text.
 
 use crate::types::{OUTCOME_GAP, OUTCOME_SUPERSEDED};
 

@@ -101,7 +101,7 @@ fn present(
         reporting_stake_ppm: first.reporting_stake_ppm,
         hotkey: Some(first.hotkey.clone()),
         metrics: first.metrics.clone(),
-        task_version: reports.map(|reports| reports.task_version.clone()).unwrap_or_default(),
+        task_version: reports.map_or_default(|reports| reports.task_version.clone()),
         ..ProgressPoint::default()
     })
 }

@@ -645,7 +645,7 @@ pub struct ErrorBody {
     /// The ledger rule that rejected the request, if any; as in [`OpCheck`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rule: Option<String>,
-    /// Hint on how to fix the error. Older nodes omit it.
+    /// Hint on how to fix the error.
     #[serde(default)]
     pub cure: Option<String>,
 }

@@ -172,7 +172,7 @@ pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, FileError> {
 #[must_use]
 pub fn read_system(path: impl AsRef<Path>) -> Option<String> {
     let bytes = read_bytes(path.as_ref(), 16 << 20).ok()?;
-    Some(String::from_utf8_lossy(&bytes).into_owned())
+    Some(String::from_utf8_lossy_owned(bytes))
 }
 
 fn read_limited(path: &Path, file: impl io::Read, limit: u64) -> Result<Vec<u8>, FileError> {

@@ -80,7 +80,7 @@ impl Diagnose for ChangeError {
 /// Returns the unit that the manifest gives a parameter.
 #[must_use]
 pub fn unit(parameter: &Parameter) -> &'static str {
-    Declaration::of(parameter.number).map_or("", |declared| declared.unit.name())
+    Declaration::of(parameter.number).map_or_default(|declared| declared.unit.name())
 }
 
 /// Formats a value in manifest notation, without quotes.
@@ -142,7 +142,7 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
 /// Reads `0.8,0.2` or `[0.8, 0.2]` as changes of all four shares.
 fn parse_shares(value: &str) -> Result<Vec<Change>, ChangeError> {
     let value = value.trim().trim_matches('"');
-    let list = value.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(value);
+    let list = value.strip_circumfix('[', ']').unwrap_or(value);
     let list: Option<Vec<u32>> =
         list.split(',').map(|share| units::parse_millionths(share).ok()).collect();
     let Field { unit, bounds, .. } = extensions::fields::SHARES;

@@ -3,7 +3,6 @@
 //! Each download has a slot and a task. The task reads one part at a time, once the connection has
 //! taken the previous one and the shared rate allows another.
 
-use std::convert::Infallible;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -134,7 +133,7 @@ impl DownloadSlot {
         });
 
         Body::from_stream(futures::stream::poll_fn(move |context| {
-            receiver.poll_recv(context).map(|bytes| bytes.map(Ok::<_, Infallible>))
+            receiver.poll_recv(context).map(|bytes| bytes.map(Ok::<_, !>))
         }))
     }
 

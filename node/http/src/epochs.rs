@@ -352,7 +352,7 @@ impl WeightSearch {
         }
         for (uid, mut rows) in plain {
             rows.sort_by_key(|row| std::cmp::Reverse(row.seq));
-            let equivocated = rows.windows(2).any(|pair| pair[0].seq == pair[1].seq);
+            let equivocated = rows.array_windows().any(|[a, b]| a.seq == b.seq);
             let Some(newest) = rows.first() else { continue };
             let entries = if equivocated { Vec::new() } else { newest.entries.clone() };
             self.keep_newest(uid, cut.get(), cut, entries, equivocated);

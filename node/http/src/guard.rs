@@ -218,7 +218,7 @@ async fn as_json(response: Response) -> Response {
     }
     let (parts, body) = response.into_parts();
     let text = axum::body::to_bytes(body, TEXT_BYTES_MAX).await.unwrap_or_default();
-    let text = match String::from_utf8_lossy(&text).into_owned() {
+    let text = match String::from_utf8_lossy_owned(text.into()) {
         empty if empty.is_empty() => status.canonical_reason().unwrap_or("refused").to_lowercase(),
         text => text,
     };

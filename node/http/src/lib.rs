@@ -323,7 +323,7 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
         let quality = reported.map(|reported| leaderboard_metrics(&view.state(), &reported));
         ganglion_services::metrics::scrape_view(&app.context.metrics, view, ready, &network)
             + &quality.unwrap_or_default()
-            + &view.refereed().as_ref().map(prize_metrics).unwrap_or_default()
+            + &view.refereed().as_ref().map_or_default(prize_metrics)
     };
     ([(header::CONTENT_TYPE, kind)], app.metrics_renderer.get(scrape).await)
 }

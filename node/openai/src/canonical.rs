@@ -117,7 +117,7 @@ pub fn parse_response(body: &[u8]) -> Result<Received, String> {
 }
 
 fn items(value: &Value) -> std::slice::Iter<'_, Value> {
-    value.as_array().map(|items| items.iter()).unwrap_or_default()
+    value.as_array().map_or_default(|items| items.iter())
 }
 
 /// Returns `value` unless it is an array or object. This avoids cloning large trees that an

@@ -270,7 +270,7 @@ impl Output {
         let mut delta = Delta {
             index,
             content: either(message.content, choice.text),
-            logprobs: choice.logprobs.map(|logprobs| logprobs.into_list()).unwrap_or_default(),
+            logprobs: choice.logprobs.map_or_default(|logprobs| logprobs.into_list()),
             ..Delta::default()
         };
 

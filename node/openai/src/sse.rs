@@ -141,7 +141,7 @@ pub fn write_json(out: &mut Vec<u8>, value: &impl Serialize) {
     serde_json::to_writer(&mut *out, value).expect("events are plain data");
     if !out[start..].is_ascii() {
         // JSON allows these unescaped, but some clients split lines at them.
-        let text = String::from_utf8_lossy(&out.split_off(start)).into_owned();
+        let text = String::from_utf8_lossy_owned(out.split_off(start));
         let text = text.replace('\u{85}', "\\u0085").replace('\u{2028}', "\\u2028");
         out.extend_from_slice(text.replace('\u{2029}', "\\u2029").as_bytes());
     }

@@ -324,7 +324,7 @@ impl<'a> Installer<'a> {
         }
 
         let limit = if self.confinement.is_some() { kernel_limit() } else { None };
-        let note = limit.map(|limit| format!(" ({limit})")).unwrap_or_default();
+        let note = limit.map_or_default(|limit| format!(" ({limit})"));
         let what = format!("cannot install {requirements}{}{note}", self.why_alone(uv));
         let installed = run(&what, self.install_command(requirements, uv), &self.last_line).await;
         installed.map_err(|text| InstallError { text, is_kernel_limited: limit.is_some() })

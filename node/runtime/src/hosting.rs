@@ -278,7 +278,7 @@ fn no_output(code: Option<i64>, why: &str, note: Option<&str>) -> NoAnswer {
         NoAnswerCause::InvalidInput => "the leader refused the input",
         _ => "the leader gave no answer",
     };
-    let note = note.map(|note| format!(". {note}")).unwrap_or_default();
+    let note = note.map_or_default(|note| format!(". {note}"));
     NoAnswer::new(cause, format!("{summary}: {why}{note}"))
 }
 

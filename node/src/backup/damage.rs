@@ -236,7 +236,7 @@ fn set_aside(
 
 /// The epoch after which a results file is named.
 fn first_result(name: &Path) -> Option<u64> {
-    name.to_str()?.strip_prefix("results/")?.strip_suffix(".log")?.parse().ok()
+    name.to_str()?.strip_circumfix("results/", ".log")?.parse().ok()
 }
 
 #[cfg(test)]

@@ -296,7 +296,7 @@ fn with_node_of_subnet(matches: &clap::ArgMatches) -> Option<Vec<std::ffi::OsStr
     if let Some(word) = words.iter_mut().find(|word| **word == *joined) {
         *word = format!("--node={name}").into();
     } else {
-        let at = words.windows(2).position(|pair| pair[0] == "--node" && pair[1] == **given)?;
+        let at = words.array_windows().position(|[a, b]| a == "--node" && *b == **given)?;
         words[at + 1] = name.into();
     }
     Some(words)

@@ -125,8 +125,7 @@ async fn program(target: &Target, command: &[String], report: &mut Report) {
     let reason = match settled {
         Ok(Ok(state)) => match &*state {
             WorkerState::Ready(info) => {
-                let on =
-                    handle.track().map_or_else(String::new, |name| format!(" on track {name}"));
+                let on = handle.track().map_or_default(|name| format!(" on track {name}"));
                 let name = format!("{} {}", info.name, info.version);
                 report.good("worker", format!("{} answers{on}", name.trim_end()));
                 None
@@ -164,7 +163,7 @@ async fn program(target: &Target, command: &[String], report: &mut Report) {
 async fn health(handle: &WorkerHandle, report: &mut Report) {
     let is_ready = matches!(*handle.state().borrow(), WorkerState::Ready(_));
     if is_ready && let Some(health) = handle.health().await.ok().filter(|health| !health.ok) {
-        let detail = health.message.map_or(String::new(), |text| format!(": {text:.300}"));
+        let detail = health.message.map_or_default(|text| format!(": {text:.300}"));
         report.warning_with_hint(
             Code::WORKER_FAILED,
             format!("the worker's health check fails{}", ganglion_base::text::line(&detail)),

@@ -1,18 +1,17 @@
 //! The HTTP side of a download: proxies, redirects, and the headers for ranges and rate limits.
 
-use std::sync::mpsc::sync_channel;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use ganglion_chain::{environment_proxy, proxy_address};
+use percent_encoding::{CONTROLS, percent_encode};
 use ureq::http::{HeaderMap, Response, Uri};
 use ureq::tls::{RootCerts, TlsConfig};
 use ureq::{Body, Error, Proxy, ProxyProtocol};
-
-use crate::units::parse_time;
+use url::Url;
 
 const HUB: &str = "https://huggingface.co/";
-/// Timeout for connecting, for the response headers, and between chunks of the body.
-pub(super) const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout for resolving, for connecting, and for each read and write.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 const REDIRECTS_MAX: u32 = 20;
 /// A larger number of seconds in a header is a Unix time.
 const DELAY_SECONDS_MAX: u64 = 1_000_000_000;
@@ -63,7 +62,10 @@ fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<B
 
     let agent: ureq::Agent = ureq::Agent::config_builder()
         .tls_config(tls)
+        .timeout_resolve(Some(IDLE_TIMEOUT))
         .timeout_connect(Some(IDLE_TIMEOUT))
+        .timeout_per_read(Some(IDLE_TIMEOUT))
+        .timeout_per_write(Some(IDLE_TIMEOUT))
         .proxy(environment_proxy(uri))
         .max_redirects(0)
         .http_status_as_error(false)
@@ -76,9 +78,7 @@ fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<B
     if let Some(range) = range {
         request = request.header("range", range);
     }
-    let (sender, response) = sync_channel(1);
-    std::thread::spawn(move || sender.send(request.call()).is_ok());
-    response.recv_timeout(IDLE_TIMEOUT).unwrap_or(Err(Error::Timeout(ureq::Timeout::RecvResponse)))
+    request.call()
 }
 
 /// Describes a failed request, and the proxy settings that may have caused it.
@@ -91,31 +91,10 @@ pub(super) fn describe(error: &Error) -> String {
     error.to_string()
 }
 
-/// Resolves a `Location` header against the URL that sent it (RFC 3986, section 5.2).
+/// Resolves a `Location` header against the URL that sent it.
 fn resolve(base: &Uri, location: &[u8]) -> Option<Uri> {
-    let escape = |&byte: &u8| {
-        if byte.is_ascii_graphic() { char::from(byte).into() } else { format!("%{byte:02X}") }
-    };
-    let location: String = location.iter().map(escape).collect();
-    let (path, query) = location.split_at(location.find(['?', '#']).unwrap_or(location.len()));
-    let scheme = base.scheme_str()?;
-    if path.split('/').next()?.ends_with(':') {
-        return location.parse().ok();
-    }
-    if path.starts_with("//") {
-        return format!("{scheme}:{location}").parse().ok();
-    }
-    let path = if path.is_empty() { base.path() } else { path };
-    let mut resolved =
-        if path.starts_with('/') { "" } else { base.path().rsplit_once('/')?.0 }.to_owned();
-    for name in path.strip_prefix('/').unwrap_or(path).split('/') {
-        match name {
-            "." => {}
-            ".." => resolved.truncate(resolved.rfind('/').unwrap_or(0)),
-            _ => resolved.extend(["/", name]),
-        }
-    }
-    format!("{scheme}://{}{resolved}{query}", base.authority()?).parse().ok()
+    let location = percent_encode(location, CONTROLS).to_string();
+    Url::parse(&base.to_string()).ok()?.join(&location).ok()?.as_str().parse().ok()
 }
 
 pub(super) fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
@@ -151,10 +130,7 @@ pub(super) fn requested_wait(headers: &HeaderMap, now: u64) -> Option<u64> {
 
 /// Parses `Wed, 21 Oct 2026 07:28:00 GMT` as Unix seconds.
 fn http_date(text: &str) -> Option<u64> {
-    let words: Vec<&str> = text.split(' ').collect();
-    let [_, day, month, year, time, _] = words[..] else { return None };
-    let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
-    Some(parse_time(&format!("{year}-{month:02}-{day}T{time}Z")).ok()? / 1_000)
+    Some(httpdate::parse_http_date(text).ok()?.duration_since(UNIX_EPOCH).ok()?.as_secs())
 }
 
 #[cfg(test)]

@@ -5,7 +5,6 @@ mod http;
 use std::fs::{self, File};
 use std::io::{self, Read, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
 use digest_io::IoWrapper;
@@ -18,7 +17,6 @@ use sha2::{Digest as _, Sha256};
 use ureq::Body;
 use ureq::http::Response;
 
-use self::http::IDLE_TIMEOUT;
 use crate::units::{now_ms, show_bytes, show_ms};
 
 /// Maximum consecutive attempts without progress.
@@ -323,14 +321,14 @@ impl Download<'_> {
             _ => "",
         };
 
-        let chunks = read_ahead(response.into_body().into_reader());
+        let mut body = response.into_body().into_reader();
+        let mut buffer = vec![0; CHUNK_BYTES];
         let began = Instant::now();
         let mut shown = began;
         loop {
-            let chunk = chunks
-                .recv_timeout(IDLE_TIMEOUT)
-                .unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
-            let chunk = chunk.map_err(|error| AttemptError::Network(error.to_string()))?;
+            let count =
+                body.read(&mut buffer).map_err(|error| AttemptError::Network(error.to_string()))?;
+            let chunk = &buffer[..count];
             if chunk.is_empty() {
                 return Ok(());
             }
@@ -384,17 +382,6 @@ fn wait_for_limit(
     line.note(&format!("Waiting {time} for a rate limit: {answer}."));
     pause(Duration::from_secs(seconds));
     Ok(())
-}
-
-/// Reads the body on a thread to allow a timeout per chunk, because ureq's timeouts cover the whole
-/// body. An empty chunk marks the end.
-fn read_ahead(mut body: impl Read + Send + 'static) -> Receiver<io::Result<Vec<u8>>> {
-    let (sender, chunks) = sync_channel(4);
-    std::thread::spawn(move || {
-        let mut buffer = vec![0; CHUNK_BYTES];
-        while sender.send(body.read(&mut buffer).map(|count| buffer[..count].to_vec())).is_ok() {}
-    });
-    chunks
 }
 
 fn progress((start, downloaded): (u64, u64), remaining: Option<u64>, time: Duration) -> String {

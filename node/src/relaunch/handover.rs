@@ -162,7 +162,7 @@ pub(crate) fn complete(config: &Config, progress: &mut dyn Progress) -> Result<(
     let _lock = is_requested(dir).then(|| lock_settings(dir)).transpose()?;
     let Some(request) = Request::read(dir) else { return Ok(()) };
     let successor = super::load(&dir.join(SUCCESSOR))?;
-    let parent = successor.succession().map(|succession| succession.subnet).unwrap_or_default();
+    let parent = successor.succession().map_or_default(|succession| succession.subnet);
     let archived = parent_dir(dir, &parent);
     let moving = archived.with_extension("moving");
     if !archived.exists() {

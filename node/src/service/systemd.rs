@@ -25,7 +25,7 @@ pub(crate) fn of_node(data_dir: &Path) -> Option<Service> {
     let marker = unit::marker(data_dir);
     fs::read_dir(UNITS).ok()?.flatten().find_map(|entry| {
         let name = entry.file_name().into_string().ok()?;
-        let service = Service::named(name.strip_prefix(PREFIX)?.strip_suffix(".service")?);
+        let service = Service::named(name.strip_circumfix(PREFIX, ".service")?);
         files::read_system(entry.path())?.lines().any(|line| line == marker).then_some(service)
     })
 }

@@ -103,7 +103,7 @@ fn column_of(column: usize) -> String {
 }
 
 fn case_of(case: Option<&String>, path: &str) -> String {
-    let case = case.map_or_else(String::new, |case| format!("case {case}: "));
+    let case = case.map_or_default(|case| format!("case {case}: "));
     if path.is_empty() { case } else { format!("{case}`{path}`: ") }
 }
 

@@ -261,7 +261,7 @@ impl State {
 
     /// Returns the consensus mode of liquid alpha, and the consensus stored by the previous step.
     pub(super) fn consensus_mode(&self) -> (ConsensusMode, &[u16]) {
-        let mode = self.liquid_alpha_consensus_mode.map(|mode| mode.0).unwrap_or_default();
+        let mode = self.liquid_alpha_consensus_mode.map_or_default(|mode| mode.0);
         (mode, self.previous_consensus.as_deref().unwrap_or_default())
     }
 

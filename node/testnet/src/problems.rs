@@ -208,7 +208,7 @@ pub fn nobody_scored(seen: &Observation, last: u64) -> Option<String> {
         return None;
     }
     let longest = up_to(seen, last).into_iter().rev().max_by_key(|problem| problem.epochs.len());
-    let why = longest.map(|problem| format!(" ({})", problem.sentence())).unwrap_or_default();
+    let why = longest.map_or_default(|problem| format!(" ({})", problem.sentence()));
     Some(format!("no miner scored above zero in {}{why}", counted(last, "epoch")))
 }
 

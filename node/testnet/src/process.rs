@@ -184,7 +184,7 @@ pub fn tail(path: &Path, lines: usize) -> Vec<String> {
         file.seek(io::SeekFrom::Start(size.saturating_sub(BYTES)))?;
         let mut bytes = Vec::new();
         file.take(BYTES).read_to_end(&mut bytes)?;
-        Ok(String::from_utf8_lossy(&bytes).into_owned())
+        Ok(String::from_utf8_lossy_owned(bytes))
     };
     let text = read().unwrap_or_default();
     let all: Vec<&str> = text.lines().collect();

@@ -41,7 +41,7 @@ impl TrackRanking {
     /// Returns the title and the table, unless no miner has a score.
     pub(crate) fn table(&self, seen: &Observation) -> Option<(String, RankingTable)> {
         self.ranking.miners.first()?.score_ppm?;
-        let of = self.track.as_ref().map(|name| format!(" of track {name}")).unwrap_or_default();
+        let of = self.track.as_ref().map_or_default(|name| format!(" of track {name}"));
 
         let mut table =
             RankingTable::new(&self.ranking, ROWS_SHOWN, |it| table::name_of(seen, &it.hotkey));

@@ -248,7 +248,7 @@ impl Report {
             RowReport {
                 uid: row.uid,
                 name: node.map(|node| node.record.name.clone()),
-                behaviour: node.map(|node| node.record.behaviour).unwrap_or_default().name().into(),
+                behaviour: node.map_or_default(|node| node.record.behaviour).name().into(),
                 hotkey: row.hotkey.clone(),
                 model: model.map(super::spec::Model::to_string),
                 accuracy: node.and_then(|node| node.accuracy),

@@ -306,7 +306,7 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
             problems.list.into_iter().filter(|problem| is_given || problem.field != "task.scorer");
         document.remove(marking::TABLE);
         let unmarked = manifest::parse(&file, &document.to_string()).err();
-        let unmarked = unmarked.map(|problems| problems.list).unwrap_or_default();
+        let unmarked = unmarked.map_or_default(|problems| problems.list);
         let list = list.map(|problem| locate_in_file(spec, problem, &unmarked)).collect();
         SetupError::Manifest(Problems { file, list })
     })

@@ -233,22 +233,20 @@ pub(crate) fn row(
     let record = &node.record;
     let weight = match record.role {
         Role::Validator => units_short(row.map_or(record.stake_rao.0, |row| row.stake_rao.0)),
-        Role::Miner => {
-            seen.score(&record.hotkey).map(|score| format!("{score:.3}")).unwrap_or_default()
-        }
+        Role::Miner => seen.score(&record.hotkey).map_or_default(|score| format!("{score:.3}")),
         Role::Bootnode | Role::Observer => String::new(),
     };
     let total = seen.paid(&record.hotkey, u64::MAX);
     let paid = |rao: u64| if row.is_some() { units(rao) } else { String::new() };
     vec![
-        row.map(|row| row.uid.to_string()).unwrap_or_default(),
+        row.map_or_default(|row| row.uid.to_string()),
         record.name.clone(),
         record.role.name().into(),
         elide(&record.does(), COMMAND_CHARS_MAX),
-        node.accuracy.map(|share| format!("{:.1} %", share * 100.0)).unwrap_or_default(),
+        node.accuracy.map_or_default(|share| format!("{:.1} %", share * 100.0)),
         weight,
-        row.map(|row| share(row.incentive)).unwrap_or_default(),
-        row.map(|row| share(row.dividends)).unwrap_or_default(),
+        row.map_or_default(|row| share(row.incentive)),
+        row.map_or_default(|row| share(row.dividends)),
         paid(row.map_or(0, |row| row.paid_rao.0)),
         paid(total),
         faults.state(node).label().into(),
@@ -316,8 +314,7 @@ pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
 pub(crate) fn sentence_with(seen: &Observation, detail: &EpochDetail, earned: &str) -> String {
     let summary = &detail.summary;
     let when = report::seconds(seen, summary.epoch)
-        .map(|seconds| format!(" {seconds:.1} s after its deadline"))
-        .unwrap_or_default();
+        .map_or_default(|seconds| format!(" {seconds:.1} s after its deadline"));
     let round = match summary.round {
         0 => "in the first round".to_owned(),
         round => format!("in round {round} (after {round} without a decision)"),
@@ -343,12 +340,11 @@ fn earned(seen: &Observation, detail: &EpochDetail, row: &ResultRow) -> String {
     let node = seen.by_hotkey(&row.hotkey);
     let model = node.and_then(|node| node.record.model.as_ref());
     let model = model
-        .map(|model| format!(" ({})", elide(&model.to_string(), COMMAND_CHARS_MAX)))
-        .unwrap_or_default();
+        .map_or_default(|model| format!(" ({})", elide(&model.to_string(), COMMAND_CHARS_MAX)));
     let accuracy = node.and_then(|node| node.accuracy);
-    let right = accuracy
-        .map(|share| format!(", and it scores {:.1} % on an independent test", share * 100.0))
-        .unwrap_or_default();
+    let right = accuracy.map_or_default(|share| {
+        format!(", and it scores {:.1} % on an independent test", share * 100.0)
+    });
     let top = detail.rows.iter().map(|row| row.consensus).max();
     let why = if top == Some(row.consensus) {
         "the validators rank its answers highest"

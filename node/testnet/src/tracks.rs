@@ -55,7 +55,7 @@ pub(crate) fn rows(seen: &Observation, tracks: &[TrackRow]) -> Vec<Vec<String>> 
         vec![
             track.rule.name.clone(),
             show_millionths(track.rule.share_ppm.into()),
-            track.paid_rao.map(|paid| table::units(paid.0)).unwrap_or_default(),
+            track.paid_rao.map_or_default(|paid| table::units(paid.0)),
             names(track.leader_uid.as_slice()),
             names(&track.uids),
         ]

@@ -29,7 +29,7 @@ fn cut(world: &World, epoch: u64) -> Cut {
 fn rows(world: &World, epoch: u64, stage: &str, page: usize) -> Vec<StageRow> {
     let mut all: Vec<StageRow> = Vec::new();
     loop {
-        let after = all.last().map_or_else(String::new, |row| format!("&after={}", row.key));
+        let after = all.last().map_or_default(|row| format!("&after={}", row.key));
         let path = format!("/v1/epochs/{epoch}/stages/{stage}?limit={page}{after}");
         let response: StageRows = world.client().get(&path).unwrap();
         assert!(response.rows.len() <= page);

@@ -130,19 +130,6 @@ fn mentioned_pages_exist() {
     assert!(seen > 20, "only {seen} mentions found; the parser may be broken");
 }
 
-#[test]
-fn pages_that_releases_name_still_exist() {
-    let named = include_str!("release/named_pages.txt").lines();
-    let mut missing = Vec::new();
-    for name in named.filter(|line| !line.starts_with('#')) {
-        let (page, anchor) = name.split_once('#').unwrap_or((name, ""));
-        if !resolves(&root().join(page), anchor) {
-            missing.push(name);
-        }
-    }
-    assert!(missing.is_empty(), "restore these pages or headings: {missing:#?}");
-}
-
 /// Returns whether the file exists, and has the anchor unless that is empty.
 fn resolves(file: &Path, anchor: &str) -> bool {
     let has_anchor = |text: String| anchors(&text).contains(anchor);

@@ -187,7 +187,7 @@ fn epochs_come_in_bounded_pages_newest_first() {
     }
     // Consecutive epochs form a chain down to genesis.
     let page: Vec<EpochSummary> = client.get("/v1/epochs").unwrap();
-    assert!(page.windows(2).all(|pair| pair[0].prev == pair[1].cut));
+    assert!(page.array_windows().all(|[a, b]| a.prev == b.cut));
     assert_eq!(page[3].signers, 0);
     let genesis: EpochDetail = client.get("/v1/epochs/0").unwrap();
     assert!(genesis.rows.is_empty() && genesis.weights.is_empty());

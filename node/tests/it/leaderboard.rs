@@ -128,8 +128,8 @@ fn the_leader_and_its_challenger_are_shown_everywhere() {
     ] {
         assert!(gauges.iter().any(|found| found == line), "{line} in {gauges:?}");
     }
-    let released: Metagraph = world.client().get("/v1/metagraph").unwrap();
-    assert_eq!(released.rows.len(), 5);
+    let metagraph: Metagraph = world.client().get("/v1/metagraph").unwrap();
+    assert_eq!(metagraph.rows.len(), 5);
 }
 
 #[test]

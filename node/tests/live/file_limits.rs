@@ -69,7 +69,7 @@ fn refusal(dir: &Path, words: &str) -> String {
         .stdin(Stdio::null())
         .output()
         .unwrap();
-    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    let stderr = String::from_utf8_lossy_owned(output.stderr);
     assert_matches!(output.status.code(), Some(1 | 2), "{words}: {}: {stderr}", output.status);
     stderr
 }

@@ -82,7 +82,7 @@ fn cargo(line: &str) -> String {
         .output()
         .unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8_lossy(&output.stdout).into_owned()
+    String::from_utf8_lossy_owned(output.stdout)
 }
 
 /// Reads the direct dependencies of every workspace crate. `--no-deps` avoids network access.

@@ -139,7 +139,7 @@ fn a_replayed_or_foreign_link_is_refused() {
     let post = |item: &Item| {
         let body = SubmitOp { item: hex(&item.to_bytes()) };
         let answer = world.client().post::<SubmittedOp>("/v1/ops", &body, None);
-        answer.err().map(|error| error.to_string()).unwrap_or_default()
+        answer.err().map_or_default(|error| error.to_string())
     };
     let foreign = post(&for_subnet(SubnetId::new([9; 32])));
     assert!(foreign.contains("invalid signature"), "{foreign}");

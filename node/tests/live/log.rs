@@ -31,7 +31,7 @@ fn node_survives_blocked_log_and_flushes_on_exit() {
     node.until_epoch(2);
     let read = std::thread::spawn(move || {
         let mut log = Vec::new();
-        reader.read_to_end(&mut log).map(|_| String::from_utf8_lossy(&log).into_owned())
+        reader.read_to_end(&mut log).map(|_| String::from_utf8_lossy_owned(log))
     });
     drop(node);
     let log = read.join().unwrap().unwrap();

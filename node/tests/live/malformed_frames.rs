@@ -3,7 +3,6 @@
 //! Each hand-encoded Yamux frame is sent to a running node over TCP and Noise. The node must
 //! survive, keep responding, accept the next honest peer, and not leak memory.
 
-use std::convert::Infallible;
 use std::future::{Ready, ready};
 use std::io;
 use std::pin::Pin;
@@ -66,8 +65,8 @@ impl<C: AsyncRead + AsyncWrite + Unpin> StreamMuxer for Raw<C> {
 
 impl<C> OutboundConnectionUpgrade<C> for RawYamux {
     type Output = Raw<C>;
-    type Error = Infallible;
-    type Future = Ready<Result<Raw<C>, Infallible>>;
+    type Error = !;
+    type Future = Ready<Result<Raw<C>, !>>;
 
     fn upgrade_outbound(self, stream: C, _: &'static str) -> Self::Future {
         ready(Ok(Raw(stream)))
@@ -76,8 +75,8 @@ impl<C> OutboundConnectionUpgrade<C> for RawYamux {
 
 impl<C> InboundConnectionUpgrade<C> for RawYamux {
     type Output = Raw<C>;
-    type Error = Infallible;
-    type Future = Ready<Result<Raw<C>, Infallible>>;
+    type Error = !;
+    type Future = Ready<Result<Raw<C>, !>>;
 
     fn upgrade_inbound(self, stream: C, _: &'static str) -> Self::Future {
         ready(Ok(Raw(stream)))

@@ -21,8 +21,7 @@ fn server() -> (String, Arc<Mutex<Vec<usize>>>) {
         for mut stream in listener.incoming().flatten() {
             let lines = BufReader::new(&stream).lines().map_while(Result::ok);
             let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-            let range =
-                |line: &String| line.strip_prefix("range: bytes=")?.strip_suffix('-')?.parse().ok();
+            let range = |line: &String| line.strip_circumfix("range: bytes=", '-')?.parse().ok();
             let from: usize = head.iter().find_map(range).unwrap_or(0);
             let (status, length, body) = match head[0].split(' ').nth(1).unwrap() {
                 "/moved" => ("302 x\r\nlocation: /file", 0, ""),

@@ -77,7 +77,7 @@ fn cases(api: &str) -> Vec<Case> {
                 "testnet up" if path.get_id() != "file" => rest.push("broken.toml".into()),
                 _ => {}
             }
-            let flag = path.get_long().map(|long| format!("--{long}=")).unwrap_or_default();
+            let flag = path.get_long().map_or_default(|long| format!("--{long}="));
             cases.push(Case { words: words.clone(), flag, id: path.get_id().to_string(), rest });
         }
     }

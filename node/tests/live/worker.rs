@@ -123,7 +123,7 @@ async fn builtin_miners_rank_by_model_strength() {
         table.push((builtin_name, accuracy.ratio()));
         handle.stop().await;
     }
-    assert!(table.windows(2).all(|pair| pair[1].1 > pair[0].1 + 0.04), "{table:?}");
+    assert!(table.array_windows().all(|[a, b]| b.1 > a.1 + 0.04), "{table:?}");
 }
 
 #[tokio::test]

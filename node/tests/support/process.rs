@@ -136,7 +136,7 @@ impl Node {
     /// Returns the reasons from `/readyz` as JSON, or an empty string if the node does not respond.
     pub(crate) fn reasons(&self) -> String {
         let page = self.page("/readyz").map(|(_, page)| page);
-        page.map_or_else(String::new, |page| page["reasons"].to_string())
+        page.map_or_default(|page| page["reasons"].to_string())
     }
 
     /// Waits until the log contains `text`. A log line may appear after its event is visible in the

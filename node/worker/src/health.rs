@@ -54,8 +54,7 @@ impl HealthRecord {
     pub(crate) fn restarted(&mut self, culprit: Option<&Caller>) -> bool {
         self.restarts = self.restarts.saturating_add(1);
         // Unregistered callers count as one, since new keys cost nothing.
-        let key =
-            culprit.map(|caller| caller.uid.map(|_| caller.hotkey.clone()).unwrap_or_default());
+        let key = culprit.map(|caller| caller.uid.map_or_default(|_| caller.hotkey.clone()));
         std::mem::replace(&mut self.last_culprit, key) == self.last_culprit && culprit.is_some()
     }
 }
@@ -134,7 +133,7 @@ impl HealthChecks {
             return false;
         }
 
-        let detail = health.message.map_or(String::new(), |message| format!(": {message}"));
+        let detail = health.message.map_or_default(|message| format!(": {message}"));
         record.fault = Some(format!("its health check fails{detail}"));
         let restart_after =
             every * (RESTART_AFTER_MIN << record.restarts.min(16)).min(RESTART_AFTER_MAX);

@@ -151,7 +151,7 @@ impl WorkerSpec {
 
     /// Returns the worker's name in logs: the file name in the command's last word.
     pub(crate) fn label(&self) -> &str {
-        let word = self.command.last().map_or("", String::as_str);
+        let word = self.command.last().map_or_default(String::as_str);
         Path::new(word).file_name().and_then(|name| name.to_str()).unwrap_or(word)
     }
 }

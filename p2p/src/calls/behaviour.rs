@@ -1,7 +1,6 @@
 //! Opens and accepts the libp2p streams that carry call channels.
 
 use std::collections::{HashMap, VecDeque};
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
@@ -32,7 +31,7 @@ pub(crate) struct Behaviour {
     connections: HashMap<PeerId, Vec<(ConnectionId, bool)>>,
     /// Requests that wait for a dial; one per peer.
     dialing: HashMap<PeerId, StreamReply>,
-    actions: VecDeque<ToSwarm<Infallible, (StreamReply, bool)>>,
+    actions: VecDeque<ToSwarm<!, (StreamReply, bool)>>,
     waker: Option<Waker>,
 }
 
@@ -76,7 +75,7 @@ impl Behaviour {
 
 impl NetworkBehaviour for Behaviour {
     type ConnectionHandler = Handler;
-    type ToSwarm = Infallible;
+    type ToSwarm = !;
 
     fn handle_established_inbound_connection(
         &mut self,
@@ -131,10 +130,7 @@ impl NetworkBehaviour for Behaviour {
         }
     }
 
-    fn poll(
-        &mut self,
-        context: &mut Context<'_>,
-    ) -> Poll<ToSwarm<Infallible, (StreamReply, bool)>> {
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<ToSwarm<!, (StreamReply, bool)>> {
         self.waker = Some(context.waker().clone());
         self.actions.pop_front().map_or(Poll::Pending, Poll::Ready)
     }
@@ -155,8 +151,8 @@ impl UpgradeInfo for Offer {
 
 impl InboundUpgrade<Stream> for Offer {
     type Output = Stream;
-    type Error = Infallible;
-    type Future = Ready<Result<Stream, Infallible>>;
+    type Error = !;
+    type Future = Ready<Result<Stream, !>>;
 
     fn upgrade_inbound(self, stream: Stream, _: StreamProtocol) -> Self::Future {
         ready(Ok(stream))

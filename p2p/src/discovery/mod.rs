@@ -218,7 +218,7 @@ impl Service {
 
         for (peer, address) in bootnodes {
             let entry = self.peers.get(peer).filter(|entry| entry.bootnode);
-            let mut addresses = entry.map_or_else(Vec::new, |entry| entry.hints.clone());
+            let mut addresses = entry.map_or_default(|entry| entry.hints.clone());
             addresses.push(address.clone());
             self.peers.hint(*peer, addresses, true, now);
             self.add_route(peer, address.clone());
@@ -232,7 +232,7 @@ impl Service {
             let Some((former, current)) = peer_of(former).zip(peer_of(current)) else { continue };
             let Some(former) = self.peers.get(&former) else { continue };
 
-            let mut addresses = self.peers.get(&current).map_or(Vec::new(), |it| it.hints.clone());
+            let mut addresses = self.peers.get(&current).map_or_default(|it| it.hints.clone());
             for address in former.known_addresses(self.loopback) {
                 if !addresses.contains(&address) && addresses.len() < HINTS_MAX {
                     addresses.push(address);
@@ -305,7 +305,7 @@ impl Service {
         let mut dials = Vec::new();
         for id in picked {
             let entry = self.peers.get(&id);
-            let mut addresses = entry.map(|peer| peer.addresses(self.loopback)).unwrap_or_default();
+            let mut addresses = entry.map_or_default(|peer| peer.addresses(self.loopback));
             addresses.retain(|address| may_use(&id, address));
             dials.push((id, addresses));
         }

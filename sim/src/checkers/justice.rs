@@ -87,7 +87,7 @@ impl Justice {
         self.received.retain(|(_, of, _, _), _| *of >= epoch);
         self.reached.retain(|of, _| *of >= epoch);
         let next = ledger.committee(epoch + 1);
-        next.map_or_else(Vec::new, |next| self.late(epoch, next, |name| ledger.is_slashed(name)))
+        next.map_or_default(|next| self.late(epoch, next, |name| ledger.is_slashed(name)))
     }
 
     /// Returns a violation for each overdue offender that is unslashed or still in the `next`

@@ -91,7 +91,7 @@ impl Ledger {
     }
 
     fn next_reveal_grace(&self) -> u64 {
-        let row = self.rows.get(&(PARAMETERS, Vec::new())).map(Vec::as_slice).unwrap_or_default();
+        let row = self.rows.get(&(PARAMETERS, Vec::new())).map_or_default(Vec::as_slice);
         let rules = proto::ParametersRow::decode(row).unwrap_or_default().hyperparameters;
         rules.unwrap_or_default().reveal_grace.into()
     }
@@ -243,7 +243,7 @@ impl Ledger {
     }
 
     fn chain(&self) -> proto::ChainRow {
-        let row = self.rows.get(&(CHAIN, Vec::new())).map(Vec::as_slice).unwrap_or_default();
+        let row = self.rows.get(&(CHAIN, Vec::new())).map_or_default(Vec::as_slice);
         proto::ChainRow::decode(row).unwrap_or_default()
     }
 

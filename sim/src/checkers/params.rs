@@ -35,7 +35,7 @@ pub(crate) struct Params {
 
 impl Params {
     pub(crate) fn new(genesis: &BTreeMap<(u8, Vec<u8>), Vec<u8>>) -> Self {
-        let row = genesis.get(&(PARAMETERS, Vec::new())).map(Vec::as_slice).unwrap_or_default();
+        let row = genesis.get(&(PARAMETERS, Vec::new())).map_or_default(Vec::as_slice);
         let rules = proto::ParametersRow::decode(row).unwrap_or_default().hyperparameters;
         let delay = rules.unwrap_or_default().revision_delay;
         let current = genesis.get(&(PARAMETERS, TASK_PARAMS.to_vec())).cloned().unwrap_or_default();

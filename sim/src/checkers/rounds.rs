@@ -210,7 +210,7 @@ impl Round {
     fn scored(&self, means: &BTreeMap<Key, i64>) -> Result<(), String> {
         let scores = self.scoring.as_ref().ok_or("reports scores without scoring")?;
         for miner in means.keys().chain(scores.keys()).chain(self.fetches.values()) {
-            let each = scores.get(miner).map(Vec::as_slice).unwrap_or_default();
+            let each = scores.get(miner).map_or_default(Vec::as_slice);
             let count = i64::try_from(each.len().max(1)).unwrap_or(1);
             let expected = each.iter().sum::<i64>() / count;
             let given = means.get(miner);

@@ -49,7 +49,7 @@ fn is_member(row: &proto::ParticipantRow) -> bool {
 
 impl View {
     fn of(rows: &Rows) -> Self {
-        let row = rows.get(&(PARAMETERS, Vec::new())).map(Vec::as_slice).unwrap_or_default();
+        let row = rows.get(&(PARAMETERS, Vec::new())).map_or_default(Vec::as_slice);
         let rules = proto::ParametersRow::decode(row).unwrap_or_default().hyperparameters;
         let participants = table(rows, PARTICIPANTS).filter_map(|(uid, row)| {
             let row = proto::ParticipantRow::decode(row.as_slice()).ok()?;

@@ -85,7 +85,7 @@ pub(crate) struct Supplied {
 
 impl Supplied {
     pub(super) fn new(genesis: &Rows) -> Self {
-        let row = genesis.get(&(12, Vec::new())).map(Vec::as_slice).unwrap_or_default();
+        let row = genesis.get(&(12, Vec::new())).map_or_default(Vec::as_slice);
         let rules = proto::ParametersRow::decode(row).unwrap_or_default().hyperparameters;
         let is_on =
             rules.and_then(|rules| rules.extensions).is_some_and(|all| all.external_weights);

@@ -244,7 +244,7 @@ impl Network {
     /// Returns the rules by which a node scores its open epoch.
     pub(crate) fn scoring_rules(&self, at: usize) -> ScoringRules {
         let runner = self.nodes[at].runner.as_ref();
-        runner.map(|runner| ScoringRules::of(runner.participant().state())).unwrap_or_default()
+        runner.map_or_default(|runner| ScoringRules::of(runner.participant().state()))
     }
 
     /// Returns the counters of a node's open epoch.

@@ -71,8 +71,6 @@ pub fn origin(bug: Bug) -> Origin {
         | Bug::UnstableOrder
         | Bug::ShownEarly => ledger(bug),
         _ => following(bug),
-        // A test fails for a bug that neither table has.
-        _ => ("", OWN),
     };
     Origin { place, source, seed: known::of_bug(bug) }
 }

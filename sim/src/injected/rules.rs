@@ -244,7 +244,7 @@ fn departures(plan: &Plan) -> bool {
 }
 
 fn tables(plan: &Plan) -> Extensions {
-    plan.contest().map(|contest| contest.extensions).unwrap_or_default()
+    plan.contest().map_or_default(|contest| contest.extensions)
 }
 
 fn records(plan: &Plan) -> bool {

@@ -161,7 +161,7 @@ impl Subnet {
             }
             (weights, if has_scores { scores.to_bytes() } else { Vec::new() })
         };
-        self.publish(sheets.into_iter().map(|means| means.map(row).unwrap_or_default()))
+        self.publish(sheets.into_iter().map(|means| means.map_or_default(row)))
     }
 
     /// Executes the next cut with each validator's weights and sheet.

@@ -194,7 +194,7 @@ impl<'a> Run<'a> {
     ) -> Input {
         let Worker { judge, drawn, is_slow } = &self.workers[at];
         let positions = if *is_slow { &positions[..positions.len() / 2] } else { positions };
-        let scores = drawn.get(&made).map_or_else(Vec::new, |tasks| {
+        let scores = drawn.get(&made).map_or_default(|tasks| {
             judge.score((tasks, positions), responses, &mut self.network.random)
         });
         tally(self.network.scoring_rules(at), responses, &scores).into_input(job)

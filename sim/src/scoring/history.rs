@@ -71,7 +71,7 @@ impl History {
     }
 
     pub(super) fn score(&self, validator: usize, epoch: u64, miner: usize) -> Score {
-        self.rounds.get(&(validator, epoch)).map_or_else(Score::default, |round| round[miner])
+        self.rounds.get(&(validator, epoch)).map_or_default(|round| round[miner])
     }
 
     /// A miner's pay in rao.

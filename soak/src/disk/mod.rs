@@ -210,7 +210,7 @@ impl Trial {
                 return Ok((false, self.exit_message(how, written)?));
             }
             let ready = cluster.readiness(self.victim);
-            let reasons = ready.map(|ready| ready.reasons.join("; ")).unwrap_or_default();
+            let reasons = ready.map_or_default(|ready| ready.reasons.join("; "));
             if reasons.contains(READYZ_TEXT) {
                 let status = status_of(&cluster.client(self.victim)?, "/readyz")?;
                 let suspended = self.suspended(cluster)?;

@@ -167,7 +167,7 @@ impl Watch {
     /// Requires that no epoch took as long as two.
     pub(super) fn check_pace(&self, report: &mut Report) {
         let times: Vec<&Instant> = self.certified.range(1..).map(|(_, at)| at).collect();
-        let longest = times.windows(2).map(|pair| *pair[1] - *pair[0]).max().unwrap_or_default();
+        let longest = times.array_windows().map(|&[a, b]| *b - *a).max().unwrap_or_default();
         let [longest_ms, length_ms] = [longest, self.epoch_length].map(|time| time.as_millis());
         report.figure(
             "epochs, their length, the longest",

@@ -49,7 +49,7 @@ impl Operator {
         let dir = self.cluster.dir(node);
         let flip = damage::flip(&dir, part, &mut self.random)?;
         let Flip { part, ref file, offset, epoch, .. } = flip;
-        let record = epoch.map_or(String::new(), |epoch| format!(", in epoch {epoch}"));
+        let record = epoch.map_or_default(|epoch| format!(", in epoch {epoch}"));
         self.log(&format!("  byte {offset} of {}{record}", file.strip_prefix(&dir)?.display()));
 
         let copies = &mut self.sites[node].copies;

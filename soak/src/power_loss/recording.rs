@@ -80,7 +80,7 @@ impl Recorder {
         disk.write_survivors(&played, Unsynced::All, &SKIP, &mut Random::new(0))?;
         reopen::copy(dir, &left)?;
         let compared = Command::new("diff").arg("-r").args([&played, &left]).output()?;
-        let found = String::from_utf8_lossy(&compared.stdout).into_owned();
+        let found = String::from_utf8_lossy_owned(compared.stdout);
         ensure!(compared.status.success(), "the recorder missed something: {found}");
         reopen::remove(&played)?;
         reopen::remove(&left)?;

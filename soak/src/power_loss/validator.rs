@@ -100,7 +100,7 @@ impl Restarts {
             _ => "does not sign for one epoch",
         };
         *self.signing.entry(outcome).or_default() += 1;
-        let records = signed.map_or_else(Vec::new, |signed| {
+        let records = signed.map_or_default(|signed| {
             let last = (signed.epoch, signed.last_record);
             self.records.range((signed.epoch, 0)..=last).map(|(_, entry)| entry.clone()).collect()
         });

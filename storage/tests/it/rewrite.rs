@@ -29,7 +29,7 @@ fn a_growing_database_is_rewritten_by_commits() {
         })
         .collect();
     assert!(sizes.iter().all(|size| *size < 256 << 10), "{sizes:?}");
-    assert!(sizes.windows(2).filter(|pair| pair[1] < pair[0]).count() >= 4, "{sizes:?}");
+    assert!(sizes.array_windows().filter(|[a, b]| b < a).count() >= 4, "{sizes:?}");
     compare(store.reader(), |_| false);
     assert!(!has_leftovers(&disk));
 }

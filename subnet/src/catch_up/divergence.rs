@@ -343,7 +343,7 @@ impl Divergence {
         let Some(inquiry) = &mut self.inquiry else { return };
         let Some((_, _, digest, mut rows)) = inquiry.fetching.take() else { return };
 
-        let remote = remote.map(|remote| remote.rows).unwrap_or_default();
+        let remote = remote.map_or_default(|remote| remote.rows);
         let before = rows.len();
         let limit = usize::try_from(digest.rows).unwrap_or(usize::MAX);
         rows.extend(remote.into_iter().map(|row| (row.key, row.value)).take(limit));

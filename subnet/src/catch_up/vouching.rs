@@ -83,7 +83,7 @@ impl Vouching {
 
     pub(crate) fn set(&mut self, ctx: &mut Context, doubt: Option<Doubt>) {
         if std::mem::replace(&mut self.doubt, doubt) != doubt {
-            let value = doubt.map(|doubt| doubt.to_bytes().to_vec()).unwrap_or_default();
+            let value = doubt.map_or_default(|doubt| doubt.to_bytes().to_vec());
             ctx.send(Effect::SaveLocal { key: LOCAL_RESTORED, value });
         }
     }

@@ -131,7 +131,7 @@ impl Close {
     pub fn new(epoch: Epoch, recovered: &mut Recovered) -> Self {
         let logged = recovered.signed.unwrap_or(epoch);
         // Move the log instead of cloning it: after many rounds it is large.
-        let log = recovered.log.as_mut().map(std::mem::take).unwrap_or_default();
+        let log = recovered.log.as_mut().map_or_default(std::mem::take);
         let (recovered_log, later_log) = match logged.cmp(&epoch) {
             Ordering::Less => (Vec::new(), None),
             Ordering::Equal => (log, None),

@@ -163,7 +163,7 @@ impl Validator {
     }
 
     pub(super) fn save_supplied(&self, ctx: &mut Context) {
-        let value = self.supplied.as_ref().map(Supplied::to_bytes).unwrap_or_default();
+        let value = self.supplied.as_ref().map_or_default(Supplied::to_bytes);
         ctx.send(Effect::SaveLocal { key: LOCAL_SUPPLIED, value });
     }
 

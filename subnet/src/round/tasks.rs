@@ -322,7 +322,7 @@ impl Round {
 
         self.opened.insert(batch.signer);
         let ours = batch.batches.iter().find(|answers| answers.batch == made.batch);
-        let outputs = ours.map(|answers| answers.outputs.as_slice()).unwrap_or_default();
+        let outputs = ours.map_or_default(|answers| answers.outputs.as_slice());
         if let Some(bundle) = Payload::bundle_of(outputs) {
             self.bundles.insert(batch.signer, bundle);
         } else if outputs.len() == made.count {

@@ -72,7 +72,7 @@ fn a_validator_that_was_offline_syncs_every_epoch_and_signs_again() {
     let waits = cluster.host(0).timeouts.get(&TimerKind::Propose).copied().unwrap_or(0);
     assert_eq!(waits > 0, late, "{waits} waits");
     let gaps: Vec<u64> = cluster.host(0).certified_at.values().copied().collect();
-    let longest = gaps.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
+    let longest = gaps.array_windows().map(|[a, b]| b - a).max().unwrap();
     assert!(longest < EPOCH_MS + EPOCH_MS / 4, "longest gap {longest} ms");
     let signers = &cluster.host(0).bundles[&9].certificate.signatures;
     let hotkey = cluster.nodes[3].hotkey;

@@ -43,7 +43,7 @@ fn weight_setters(cluster: &Cluster, epoch: u64) -> Vec<ganglion_types::Hotkey> 
 
 fn longest_gap(cluster: &Cluster, at: usize) -> u64 {
     let times: Vec<u64> = cluster.host(at).certified_at.values().copied().collect();
-    times.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0)
+    times.array_windows().map(|[a, b]| b - a).max().unwrap_or(0)
 }
 
 /// The quorum needs this validator's stake: without it, no epoch would be certified.

@@ -18,10 +18,7 @@ impl Canonical for Manifest {
             coldkey: participant.coldkey.as_bytes().to_vec(),
             role: participant.role.number(),
             stake: participant.stake.get(),
-            seed_tail: participant
-                .seed_tail
-                .map(|tail| tail.as_bytes().to_vec())
-                .unwrap_or_default(),
+            seed_tail: participant.seed_tail.map_or_default(|tail| tail.as_bytes().to_vec()),
         });
         let accounts = self.accounts.iter().map(|(coldkey, balance)| proto::GenesisAccount {
             coldkey: coldkey.as_bytes().to_vec(),
@@ -39,8 +36,8 @@ impl Canonical for Manifest {
             hyperparameters: Some(self.hyperparameters.to_proto()),
             participants: participants.collect(),
             accounts: accounts.collect(),
-            owner: self.owner.map(|key| key.as_bytes().to_vec()).unwrap_or_default(),
-            parent: self.parent.map(|id| id.as_bytes().to_vec()).unwrap_or_default(),
+            owner: self.owner.map_or_default(|key| key.as_bytes().to_vec()),
+            parent: self.parent.map_or_default(|id| id.as_bytes().to_vec()),
             registry: self.registry.map(RegistrySource::to_proto),
             extensions: self.extensions.to_proto(),
         }

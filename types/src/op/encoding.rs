@@ -316,7 +316,7 @@ fn hotkey_bytes(hotkey: &Hotkey) -> Vec<u8> {
 }
 
 fn optional_bytes(digest: Option<&Digest>) -> Vec<u8> {
-    digest.map(|digest| digest.as_bytes().to_vec()).unwrap_or_default()
+    digest.map_or_default(|digest| digest.as_bytes().to_vec())
 }
 
 fn optional_digest(bytes: &[u8]) -> Result<Option<Digest>, DecodeError> {

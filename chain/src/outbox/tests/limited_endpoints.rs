@@ -44,7 +44,7 @@ fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Ve
 fn a_refused_replacement_is_followed_by_a_wait() {
     for (expires, shows_pool) in [(Some(9), true), (Some(9), false), (None, true), (None, false)] {
         let (prepared, submitted) = refused_for_a_minute(expires, shows_pool);
-        assert!(submitted.windows(2).all(|pair| pair[1] - pair[0] >= 5_000), "{submitted:?}");
+        assert!(submitted.array_windows().all(|[a, b]| b - a >= 5_000), "{submitted:?}");
         assert_eq!(prepared.len() == 1, expires.is_some(), "{prepared:?}");
         // A transaction that the pool may have dropped is resubmitted.
         assert_eq!(submitted.len() == 1, expires.is_some() && shows_pool, "{submitted:?}");

@@ -190,7 +190,7 @@ impl Comparison<'_> {
         let seed = seed::task_seed(self.previous, &author.element);
         let marks = marker.marks.iter().find(|marks| marks.author == selection.author);
         let marks = marks.filter(|marks| marks.seed == seed).map(|marks| &marks.lines);
-        let columns = marks.map_or_else(Vec::new, |marks| {
+        let columns = marks.map_or_default(|marks| {
             self.columns(
                 ScoreTable { miners: &author.sheet.miners, lines: own },
                 ScoreTable { miners: &marker.miners, lines: marks },

@@ -328,10 +328,7 @@ impl Value for Reign {
             since: self.since.get(),
             until: self.until.map_or(0, Epoch::get),
             lead: self.lead,
-            submission: self
-                .submission
-                .map(|digest| digest.as_bytes().to_vec())
-                .unwrap_or_default(),
+            submission: self.submission.map_or_default(|digest| digest.as_bytes().to_vec()),
             scores: self.scores.as_ref().map(Value::to_proto),
             entry: self.entry.as_ref().map(Value::to_proto),
         })
@@ -518,7 +515,7 @@ impl Value for Link {
     type Proto = proto::LinkRow;
 
     fn to_proto(&self) -> proto::LinkRow {
-        let bytes = self.key.map(|key| key.as_bytes().to_vec()).unwrap_or_default();
+        let bytes = self.key.map_or_default(|key| key.as_bytes().to_vec());
         message!(LinkRow { key: bytes, epoch: self.epoch.get() })
     }
 

@@ -642,7 +642,7 @@ impl Cluster {
     fn vote_for_all(&mut self, node: usize, epoch: Epoch, round: Round) {
         let bait = self.bait.get(&(epoch.get(), round.get()));
         let mut cuts: Vec<Option<CutId>> =
-            bait.map(|bait| bait.iter().copied().map(Some).collect()).unwrap_or_default();
+            bait.map_or_default(|bait| bait.iter().copied().map(Some).collect());
         if cuts.len() < 2 {
             cuts.push(None);
         }

@@ -13,18 +13,13 @@ pub fn decode(bytes: Vec<u8>) -> Option<String> {
     let mut text = match bytes[..] {
         // UTF-32 is not supported.
         [0xff, 0xfe, 0, 0, ..] => return None,
-        [0xff, 0xfe, ..] => utf16(&bytes, u16::from_le_bytes)?,
-        [0xfe, 0xff, ..] => utf16(&bytes, u16::from_be_bytes)?,
+        [0xff, 0xfe, ..] => String::from_utf16le(&bytes).ok()?,
+        [0xfe, 0xff, ..] => String::from_utf16be(&bytes).ok()?,
         _ => String::from_utf8(bytes).ok()?,
     };
     // Remove the mark in place, so that no copy of a secret is left in memory.
     text.drain(..text.len() - text.trim_start_matches(BYTE_ORDER_MARK).len());
     Some(text)
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {
-    let (pairs, []) = bytes.as_chunks() else { return None };
-    char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<_, _>>().ok()
 }
 
 /// Returns whether `c` is white space, including no-break and zero-width spaces and byte-order

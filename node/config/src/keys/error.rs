@@ -129,7 +129,7 @@ pub enum KeyError {
 }
 
 fn for_path(path: &Option<PathBuf>) -> String {
-    path.as_ref().map(|path| format!(" for {}", path.display())).unwrap_or_default()
+    path.as_ref().map_or_default(|path| format!(" for {}", path.display()))
 }
 
 impl Diagnose for KeyError {

@@ -165,7 +165,7 @@ fn python(found: &Found<'_>) -> Result<PythonVersion, String> {
 }
 
 /// Names what is wrong with a requirement. Forms such as `~=3.11` are not accepted, because
-/// released nodes could not read the package.
+/// nodes of 0.7.0 could not read the package.
 fn unsupported_part(text: &str) -> &'static str {
     let version = text.trim_start_matches(['>', '=', ' ']);
     if text.contains(['<', ',', '!']) {

@@ -87,7 +87,7 @@ fn host(text: &str) -> Result<String, String> {
         Some(parts) if !address.ends_with(']') => parts,
         _ => (address, "22"),
     };
-    let is_host = match name.strip_prefix('[').and_then(|name| name.strip_suffix(']')) {
+    let is_host = match name.strip_circumfix('[', ']') {
         Some(ip) => ip.parse::<std::net::Ipv6Addr>().is_ok(),
         None => is_name(name, "._-"),
     };

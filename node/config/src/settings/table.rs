@@ -374,7 +374,7 @@ pub fn render(given: &[(&str, Vec<String>)]) -> String {
                 text.push_str(&format!("{} = {list}\n", field.key));
             }
             Some(values) => {
-                let value = toml_edit::Value::from(values.first().map_or("", String::as_str));
+                let value = toml_edit::Value::from(values.first().map_or_default(String::as_str));
                 text.push_str(&format!("{} = {value}\n", field.key));
             }
             None if field.default.is_empty() => {

@@ -1,6 +1,5 @@
 //! Server-sent event responses, with keep-alives for idle streams.
 
-use std::convert::Infallible;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -38,7 +37,7 @@ pub(super) fn response(
         }
         Poll::Pending
     });
-    let mut response = Response::new(Body::from_stream(kept_alive.map(Ok::<_, Infallible>)));
+    let mut response = Response::new(Body::from_stream(kept_alive.map(Ok::<_, !>)));
     let headers = response.headers_mut();
     let kind = HeaderValue::from_static("text/event-stream; charset=utf-8");
     headers.insert(header::CONTENT_TYPE, kind);

@@ -98,7 +98,7 @@ pub(crate) struct EntriesQuery {
     ))
 )]
 pub(crate) async fn witnesses(State(app): Shared) -> Result<Json<Vec<WitnessSeen>>, ApiError> {
-    Ok(Json(anchors(&app)?.witness_logs().map(WitnessLogs::seen).unwrap_or_default()))
+    Ok(Json(anchors(&app)?.witness_logs().map_or_default(WitnessLogs::seen)))
 }
 
 /// Up to 100 entries of a witness log.

@@ -242,7 +242,7 @@ fn describe_leader(app: &App, state: &Ledger, track: TrackState<'_>) -> Option<L
     let privacy = Privacy::of(state, row);
     let released_at = if privacy.is_private { privacy.released_at } else { None };
     let epochs_left = released_at.map(|epoch| epoch.saturating_sub(state.next_epoch().get()));
-    let query = track.name().map(|name| format!("?track={name}")).unwrap_or_default();
+    let query = track.name().map_or_default(|name| format!("?track={name}"));
 
     Some(LeaderDownload {
         download: Archive::leader(app, state, track)?

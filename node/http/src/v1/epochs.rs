@@ -283,7 +283,7 @@ fn detail(now: &Snapshot, summary: EpochSummary, complete: &CompleteEpoch) -> Ep
 
     let weights = complete.weights.iter().map(|(uid, row)| WeightsRow {
         uid: uid.get(),
-        hotkey: complete.result().row(*uid).map_or_else(String::new, |row| row.hotkey.to_string()),
+        hotkey: complete.result().row(*uid).map_or_default(|row| row.hotkey.to_string()),
         weights: row.entries.clone(),
     });
     let operations = complete.items.iter().filter_map(|item| {

@@ -3,7 +3,6 @@
 //! While any stream is open, one task polls the view and renders each event once for all streams. A
 //! slow reader skips to the latest event, so nothing queues, and the driver never waits for a reader.
 
-use std::convert::Infallible;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -96,7 +95,7 @@ pub(crate) async fn get(
         // Without this, nginx holds events back until its buffer is full.
         (HeaderName::from_static("x-accel-buffering"), "no"),
     ];
-    Ok((headers, Body::from_stream(stream.map(Ok::<_, Infallible>))).into_response())
+    Ok((headers, Body::from_stream(stream.map(Ok::<_, !>))).into_response())
 }
 
 fn subscribe(app: &Arc<App>) -> Option<watch::Receiver<Rendered>> {

@@ -109,7 +109,7 @@ pub(crate) async fn rows(
     app.audit(move |app| {
         let (_, stages) = cut_and_stages(app, epoch)?;
         let stage = stages.into_iter().find(|stage| stage.number == number);
-        let all = stage.map(|stage| stage.rows).unwrap_or_default();
+        let all = stage.map_or_default(|stage| stage.rows);
         let mut rest =
             all.into_iter().filter(|(key, _)| after.as_ref().is_none_or(|after| key > after));
         let rows = rest.by_ref().take(limit);

@@ -117,7 +117,7 @@ pub(super) fn fork_seen(epoch: Epoch, fork: Option<&Fork>) -> ForkSeen {
     ForkSeen {
         epoch: epoch.get(),
         cuts: cuts.map(|cut| cut.to_hex()).collect(),
-        proof: fork.map_or_else(String::new, |fork| hex(&fork.to_bytes())),
+        proof: fork.map_or_default(|fork| hex(&fork.to_bytes())),
     }
 }
 

@@ -124,7 +124,7 @@ impl Ignored {
 }
 
 pub(super) fn items(value: &Value) -> std::slice::Iter<'_, Value> {
-    value.as_array().map(|items| items.iter()).unwrap_or_default()
+    value.as_array().map_or_default(|items| items.iter())
 }
 
 /// Returns whether an ignored field's value requests anything other than the default behaviour.

@@ -1,7 +1,6 @@
 //! Queries a server for its model and limits.
 
-use std::fmt::Write as _;
-
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 
 use super::{Server, ServerError, ServerErrorKind};
@@ -54,7 +53,8 @@ impl Server {
         let mut parameters = model["meta"]["n_params"].as_u64();
         // `llama-server` in router mode describes each model separately, and loads it to do so.
         if props["role"] == "router" {
-            let url = self.at_root(&format!("/props?model={}", query_value(name)));
+            let model = utf8_percent_encode(name, NON_ALPHANUMERIC);
+            let url = self.at_root(&format!("/props?model={model}"));
             props = self.json(&url, None).await?;
             let loaded: Value = self.json(&self.at_base("/models"), None).await?;
             let own =
@@ -128,18 +128,6 @@ fn quoted(name: &str) -> String {
     format!("{:?}", name.chars().take(NAME_CHARS).collect::<String>())
 }
 
-fn query_value(text: &str) -> String {
-    let mut encoded = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            encoded.push(byte.into());
-        } else {
-            let _ = write!(encoded, "%{byte:02X}");
-        }
-    }
-    encoded
-}
-
 /// The advice in the error about a server with several models. Commands substitute their own flag.
 pub const SET_MODEL_ADVICE: &str = "set worker_model";
 
@@ -185,10 +173,5 @@ mod tests {
         assert!(error.ends_with(r#"one of "x/small", "y/small""#), "{error}");
         let long = "x".repeat(1_000);
         assert!(chosen(&[long.as_str(); 1_000], None).unwrap_err().len() < 1_000);
-    }
-
-    #[test]
-    fn model_names_are_percent_encoded() {
-        assert_eq!(query_value("a/b-1.5:Q4 &é"), "a%2Fb-1.5%3AQ4%20%26%C3%A9");
     }
 }

@@ -40,7 +40,7 @@ pub(super) fn problems(plan: &Plan, proposal: &Params, honest: &[Row]) -> Vec<St
     let rejected: Vec<_> = honest.iter().filter(|row| row.rejected_by_proposal).collect();
     if rejected.len() * 10 > honest.len() {
         let reason = rejected.iter().find_map(|row| row.rejected.as_deref());
-        let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
+        let reason = reason.map_or_default(|reason| format!(": {reason}"));
         let count = rejected.len();
         let all = honest.len();
         problems.push(format!("the proposal rejects {count} of {all} honest answers{reason}"));

@@ -126,6 +126,6 @@ fn classify(model: &dyn Classifier, call: &Forward) -> Result<Box<RawValue>, Rpc
 }
 
 fn failed(error: ModelError) -> RpcError {
-    let cause = std::error::Error::source(&error).map(ToString::to_string).unwrap_or_default();
+    let cause = std::error::Error::source(&error).map_or_default(ToString::to_string);
     RpcError::new(INTERNAL_ERROR, format!("{error}: {cause}"))
 }

@@ -89,7 +89,7 @@ impl Exposure {
     }
 
     fn opened(&self) -> Vec<usize> {
-        self.opens.as_ref().map(Opens::take).unwrap_or_default()
+        self.opens.as_ref().map_or_default(Opens::take)
     }
 
     /// Awaits the work of miners, whose reads are harmless.

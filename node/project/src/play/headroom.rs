@@ -34,7 +34,7 @@ impl Reader {
     /// Says how to raise `setting`, to `value` if a sufficient one is known. The text begins in
     /// lower case. Returns `None` for a reader who cannot raise it.
     pub(super) fn raise(&self, setting: &str, value: Option<&str>) -> Option<String> {
-        let to = value.map(|value| format!(" to {value}")).unwrap_or_default();
+        let to = value.map_or_default(|value| format!(" to {value}"));
         match self {
             Self::Miner => None,
             Self::Author(file) => Some(format!("raise {setting}{to} in {file}")),
@@ -106,7 +106,7 @@ impl TimeUse {
         let Self { setting, used, limit, loading } = *self;
         let raise = reader.raise(setting, Some(&as_setting(advised_limit(used))));
         if has_headroom(loading, limit) {
-            let or = raise.map(|raise| format!(", or {raise}")).unwrap_or_default();
+            let or = raise.map_or_default(|raise| format!(", or {raise}"));
             return format!("Aim for {}{or}.", time(limit / SLOWDOWN));
         }
 
@@ -141,7 +141,7 @@ impl SpaceUse {
             return None;
         }
         let raise = reader.raise(setting, Some(&advised_size(used)));
-        let or = raise.map(|raise| format!(", or {raise}")).unwrap_or_default();
+        let or = raise.map_or_default(|raise| format!(", or {raise}"));
         let [used, limit, aim] = [used, limit, aim].map(show_bytes);
         Some(format!(
             "little headroom: {subject} uses {used}, {setting} is {limit}, and other tasks may need \

@@ -26,7 +26,7 @@ pub(super) fn lines(reasons: &Reasons) -> impl Iterator<Item = (&'static str, St
 /// Formats the most frequent reason as `: REASON`, to end a message about zero scores. Empty if
 /// there is none.
 pub(super) fn reason_suffix(reasons: &Reasons) -> String {
-    reasons.most_frequent().first().map(|(text, _)| format!(": {text}")).unwrap_or_default()
+    reasons.most_frequent().first().map_or_default(|(text, _)| format!(": {text}"))
 }
 
 pub(super) fn json(reasons: &Reasons) -> Value {

@@ -103,7 +103,7 @@ impl RepeatCheck {
         // example is a random generator that the scorer seeds once, at its start.
         for call in calls.into_iter().flatten().rev().filter(|call| drawn.contains(&call.task)) {
             let assessed = second.assess(call.task, call.answers, deadline).await;
-            let again = assessed.map(|(scored, ..)| scored.scores).unwrap_or_default();
+            let again = assessed.map_or_default(|(scored, ..)| scored.scores);
 
             let again = again.into_iter().chain(std::iter::repeat(None));
             let mut pairs = call.scores.into_iter().zip(again).map(<[_; 2]>::from);

@@ -96,7 +96,7 @@ impl Sample {
             [0, 1, 2].map(|at| self.parts.get(at).map_or("none".into(), |(_, it)| described(it)));
         let score = self.score.map_or("none".into(), |score| format!("{score:.3}"));
         let reason = self.reason.as_deref().map(ganglion_base::text::line);
-        let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
+        let reason = reason.map_or_default(|reason| format!(" ({reason})"));
         format!(
             "  input   {input}\n  secret  {secret}\n  answer  {answer}\n  score   {score}{reason}\n"
         )

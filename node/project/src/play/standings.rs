@@ -223,8 +223,7 @@ impl Standings {
             lines.push(cells);
         }
 
-        let mut text =
-            self.track.as_ref().map(|name| format!("Track {name}\n")).unwrap_or_default();
+        let mut text = self.track.as_ref().map_or_default(|name| format!("Track {name}\n"));
         text += &render(&headers, lines);
         text.extend(metrics.directions().map(|note| note + "\n"));
         let paid: f64 = self.rows.iter().map(|row| row.share * f64::from(row.copies)).sum();

@@ -127,7 +127,7 @@ pub async fn first_start<'a>(
         }
         let loading = workers.iter().find(|(_, it)| *it.state().borrow() == WorkerState::Starting);
         if let Some((name, handle)) = loading {
-            let last = handle.last_line().map(|line| format!(": {line}")).unwrap_or_default();
+            let last = handle.last_line().map_or_default(|line| format!(": {line}"));
             progress.show(&format!("the {name} is loading, {} s{last}", began.elapsed().as_secs()));
         }
     }

@@ -233,7 +233,7 @@ fn shown(name: &str, tag: &Tag, tree: &mut Tree<'_>) -> Option<Shown> {
         _ if BLOCKS.contains(&name) => ReadmeElement { align, ..element("p") },
         _ if TRANSPARENT.contains(&name) || name == "wbr" => return Some(Shown::OnlyContent),
         _ if EMBEDDED.contains(&name) => {
-            let address = attribute(tag, "src").map(|it| format!(" src={it}")).unwrap_or_default();
+            let address = attribute(tag, "src").map_or_default(|it| format!(" src={it}"));
             tree.losses.add(Loss::Embedded, &format!("<{name}{address}>"));
             return Some(Shown::Nothing);
         }

@@ -42,7 +42,7 @@ type Parsed = (Vec<ReadmeElement>, Losses);
 /// could have replaced a file with a link.
 #[must_use]
 pub fn readme(dir: &Path) -> PackageReadme {
-    read(&dir.join(FILES), parse).map(|(readme, _)| readme).unwrap_or_default()
+    read(&dir.join(FILES), parse).map_or_default(|(readme, _)| readme)
 }
 
 /// Returns `None` if `dir` has no README. A panic of `parser` only leaves the document empty.

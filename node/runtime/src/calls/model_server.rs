@@ -136,11 +136,7 @@ impl ModelServer {
     /// The slots reserved for rounds usually prevent such blocking. But a server of unknown
     /// capacity may queue round tasks behind users' calls, a server with a single slot has none to
     /// reserve, and a call for several choices may occupy the reserved slots.
-    pub(crate) async fn guard_round(
-        &self,
-        admission: &Admission,
-        deadline: Instant,
-    ) -> std::convert::Infallible {
+    pub(crate) async fn guard_round(&self, admission: &Admission, deadline: Instant) -> ! {
         struct Running<'a>(&'a ModelServer, &'a Admission);
         impl Drop for Running<'_> {
             fn drop(&mut self) {

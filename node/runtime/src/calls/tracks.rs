@@ -16,7 +16,7 @@ pub(super) fn of<'a>(state: &'a State, hotkey: &Hotkey) -> TrackState<'a> {
 }
 
 pub(super) fn params(track: TrackState<'_>) -> Value {
-    track.params().as_ref().map(params_json).unwrap_or_default()
+    track.params().as_ref().map_or_default(params_json)
 }
 
 /// Returns [`Track::version`].

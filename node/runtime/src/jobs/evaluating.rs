@@ -346,7 +346,7 @@ impl JobContext {
     fn conditions_digest(&self) -> String {
         let rules = self.state.hyperparameters().extensions.competition;
         let params = self.state.task_params().map(worker_params);
-        let mut bytes = rules.map(|rules| rules.to_bytes()).unwrap_or_default();
+        let mut bytes = rules.map_or_default(|rules| rules.to_bytes());
         bytes.extend(serde_json::to_vec(&params).unwrap_or_default());
         blake3::hash(&bytes).to_string()
     }

@@ -143,7 +143,7 @@ impl JobContext {
         }
     }
 
-    async fn guard_round(&self, deadline: Instant) -> std::convert::Infallible {
+    async fn guard_round(&self, deadline: Instant) -> ! {
         match self.workers.model_server() {
             Some(model) => model.guard_round(self.workers.admission(), deadline).await,
             None => std::future::pending().await,

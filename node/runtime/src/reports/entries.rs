@@ -309,11 +309,7 @@ impl EntryReports {
 
     pub(crate) fn of(&self, row: &Submission, is_for_author: bool) -> proto::SubmissionReport {
         let table = lock(&self.table);
-        table
-            .reports
-            .get(&key(row))
-            .map(|report| report.to_proto(is_for_author))
-            .unwrap_or_default()
+        table.reports.get(&key(row)).map_or_default(|report| report.to_proto(is_for_author))
     }
 
     /// Returns the public report on the submission that took the lead in epoch `won_at`.

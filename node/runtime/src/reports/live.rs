@@ -78,7 +78,7 @@ pub(super) struct LiveReports {
 
 /// Identifies the params of a track, which include the package's digest.
 pub(super) fn task_id(track: TrackState<'_>) -> String {
-    let params = track.params().as_ref().map(params_json).unwrap_or_default();
+    let params = track.params().as_ref().map_or_default(params_json);
     hex::encode(&blake3::hash(params.to_string().as_bytes()).as_bytes()[..4])
 }
 

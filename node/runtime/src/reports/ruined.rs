@@ -1,8 +1,8 @@
 //! Hides the means that an infinite value has ruined.
 //!
-//! Release 0.6.0 counted infinity as 1e30. Its validators still report such means, and its stored
-//! history keeps them. Averaging has made them smaller, so only a comparison with the metric's
-//! other values tells them from those of a metric that is really that large.
+//! Release 0.6.0 counted infinity as 1e30. The reports that it stored keep such means.
+//! Averaging has made them smaller, so only a comparison with the metric's other values tells them
+//! from those of a metric that is really that large.
 
 use std::collections::BTreeMap;
 

@@ -107,7 +107,7 @@ fn subjects(state: &State) -> Vec<Subject> {
         // Set `author` only while the winning submission is still in the ledger.
         let row = rows().find(|(other, _)| *other == id);
         let mut request = request(&reign.hotkey, &reign.submission?, Wanted::Report(true));
-        request.author = row.map(|(_, row)| row.author.as_bytes().to_vec()).unwrap_or_default();
+        request.author = row.map_or_default(|(_, row)| row.author.as_bytes().to_vec());
         request.won_at = reign.since.get();
         Some(Subject { id, request, ended: reign.until })
     });

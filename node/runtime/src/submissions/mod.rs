@@ -172,7 +172,7 @@ impl Submissions {
         let held = show_bytes(self.0.store.held(row));
         let size = show_bytes(row.size);
         let problem = self.0.reports.transfer_problem(row);
-        let reason = problem.map_or_else(String::new, |problem| format!(": {problem}"));
+        let reason = problem.map_or_default(|problem| format!(": {problem}"));
         Unavailable::Missing(format!("the submission has not arrived ({held} of {size}){reason}"))
     }
 

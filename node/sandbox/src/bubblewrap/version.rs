@@ -19,9 +19,7 @@ pub(super) async fn limits_tmpfs(bwrap: &Path) -> Result<bool, MachineFault> {
     command.arg("--version").stdin(Stdio::null()).kill_on_drop(true);
     let output =
         tokio::time::timeout(SETUP_TIMEOUT, command.output()).await.ok().and_then(Result::ok);
-    check_version(
-        String::from_utf8_lossy(&output.map(|output| output.stdout).unwrap_or_default()).trim(),
-    )
+    check_version(String::from_utf8_lossy(&output.map_or_default(|output| output.stdout)).trim())
 }
 
 /// Interprets the output of `bwrap --version`. An unknown version counts as recent, so that no

@@ -165,7 +165,7 @@ mod tests {
         {
             for (variant, constant) in arms(here, head).filter(|arm| arm.0 != "Extension(rule)") {
                 let named = arms(source, "Self::").find(|arm| arm.0 == variant);
-                let name = named.map(|arm| arm.1).unwrap_or_default();
+                let name = named.map_or_default(|arm| arm.1);
                 assert_eq!(constant, format!("Code::RULE_{}", name.to_uppercase()), "{variant}");
                 assert_eq!(Code::of_rule(name).name(), format!("rule-{}", name.replace('_', "-")));
                 seen += 1;

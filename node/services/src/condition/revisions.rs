@@ -140,7 +140,7 @@ fn parameter_change(state: &State, change: &Change) -> String {
 }
 
 fn task_changes(old: Option<&TaskParams>, new: &TaskParams) -> Vec<String> {
-    let before = old.map(params_json).unwrap_or_default();
+    let before = old.map_or_default(params_json);
     let after = params_json(new);
     let names: BTreeSet<&String> =
         old.into_iter().chain([new]).flat_map(|all| all.0.keys()).collect();

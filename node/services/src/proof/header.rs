@@ -51,5 +51,5 @@ pub fn explains_pay(header: &ResultExtensions) -> bool {
 
 /// Decodes a header's extensions. A header from a later release that cannot be decoded yields none.
 fn extensions(row: &[u8]) -> ResultExtensions {
-    ResultHeader::from_bytes(row).map(|header| header.extensions).unwrap_or_default()
+    ResultHeader::from_bytes(row).map_or_default(|header| header.extensions)
 }

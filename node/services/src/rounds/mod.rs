@@ -73,7 +73,7 @@ impl RoundLog {
     pub fn averages(&self, test: impl Fn(Epoch) -> bool) -> BTreeMap<Hotkey, ScoreView> {
         let rounds = self.rounds();
         let round = rounds.iter().rfind(|round| !round.averages.is_empty() && test(round.epoch()));
-        round.map(|round| round.averages.clone()).unwrap_or_default()
+        round.map_or_default(|round| round.averages.clone())
     }
 
     /// Applies `change` to the record of an epoch's round, if it exists.

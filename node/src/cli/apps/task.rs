@@ -222,7 +222,7 @@ fn submit_validator_sample(
         Some(number) => u32::try_from(number).unwrap_or(u32::MAX),
         None => getrandom::u32().map_err(no_randomness)?,
     };
-    let track = args.track.as_ref().map(|name| format!("&track={name}")).unwrap_or_default();
+    let track = args.track.as_ref().map_or_default(|name| format!("&track={name}"));
     let path = format!("/v1/tasks/sample?number={requested}{track}");
     let sample: TaskSample = client.get(&path).map_err(|error| match error.status() {
         Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),

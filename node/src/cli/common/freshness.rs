@@ -19,7 +19,7 @@ impl Freshness {
     /// Queries the node's status. Errors are ignored, because the request for the figures will
     /// report them.
     pub(crate) fn of(client: &Client) -> Self {
-        client.get_value("/v1/status").map(|status| Self::from_status(&status)).unwrap_or_default()
+        client.get_value("/v1/status").map_or_default(|status| Self::from_status(&status))
     }
 
     pub(crate) fn from_status(status: &Value) -> Self {

@@ -236,7 +236,7 @@ impl Session<'_> {
     fn watch(&self) -> Watched {
         let file = self.dir.join(tested::FILE_NAME);
         let tested = Tested::load(&file).ok();
-        let mut named = tested.map(|it| it.inputs(&self.dir)).unwrap_or_default();
+        let mut named = tested.map_or_default(|it| it.inputs(&self.dir));
         named.extend(self.args.command.iter().map(PathBuf::from).filter(|path| !path.is_dir()));
         named.extend(self.args.submission.clone());
         named.extend(self.args.rival.against.clone());

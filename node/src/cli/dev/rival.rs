@@ -97,7 +97,7 @@ impl RivalArgs {
 }
 
 fn leader_of(client: &Client, track: Option<&str>) -> Result<Option<LeaderRow>, Failure> {
-    let query = track.map_or_else(String::new, |name| format!("?track={name}"));
+    let query = track.map_or_default(|name| format!("?track={name}"));
     let board: Leaderboard = client.get(&format!("/v1/competition{query}"))?;
     Ok(board.leader)
 }

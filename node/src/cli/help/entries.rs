@@ -60,7 +60,7 @@ fn conditions(path: &str) -> Vec<Condition> {
 }
 
 fn text_of(path: &str) -> String {
-    Page::named(path).map(|page| page.text()).unwrap_or_default()
+    Page::named(path).map_or_default(|page| page.text())
 }
 
 #[cfg(test)]

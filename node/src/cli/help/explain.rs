@@ -131,7 +131,7 @@ fn unknown_code(command: &Command, arg: Option<&Arg>, text: &str) -> clap::Error
             "`ganglion explain` lists all codes, and `ganglion explain glossary` all terms".into(),
         ]
     };
-    let arg = arg.map(ToString::to_string).unwrap_or_default();
+    let arg = arg.map_or_default(ToString::to_string);
     let mut error = clap::Error::new(ErrorKind::InvalidValue).with_cmd(command);
     error.insert(ContextKind::InvalidArg, ContextValue::String(arg));
     error.insert(ContextKind::InvalidValue, ContextValue::String(text.to_owned()));

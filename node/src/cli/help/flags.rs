@@ -157,7 +157,7 @@ pub(crate) fn shorten(program: Command) -> Command {
         if path.is_empty() {
             return command;
         }
-        let notes = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let notes = command.get_after_help().map_or_default(ToString::to_string);
         let notes = if !notes.is_empty() && fits_on_screen(&command, &notes) {
             notes + "\n\n"
         } else {
@@ -248,7 +248,7 @@ mod tests {
     fn short_help_shows_the_flags_that_its_examples_use() {
         let mut pending = vec![shorten(program())];
         while let Some(command) = pending.pop() {
-            let notes = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+            let notes = command.get_after_help().map_or_default(ToString::to_string);
             let (_, examples) = notes.split_once("Example").unwrap_or_default();
             let hidden = command.get_arguments().filter(|arg| arg.is_hide_set());
             for name in hidden.filter_map(Arg::get_long) {

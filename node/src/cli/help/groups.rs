@@ -119,7 +119,7 @@ pub(super) fn shorten(program: Command) -> Command {
     ];
 
     // The exit codes do not fit on the screen.
-    let notes = program.get_after_help().map(ToString::to_string).unwrap_or_default();
+    let notes = program.get_after_help().map_or_default(ToString::to_string);
     let notes = notes.split("\n\nExit codes").next().unwrap_or_default().to_owned();
     with_sections(program.after_help(notes), &sections)
 }
@@ -129,7 +129,7 @@ fn describe(program: &Command, names: &[&str]) -> String {
     let literal = program.get_styles().get_literal();
     let mut text = String::new();
     for command in names.iter().filter_map(|name| program.find_subcommand(name)) {
-        let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+        let about = command.get_about().map_or_default(ToString::to_string);
         let _ = writeln!(text, "  {literal}{:<11}{literal:#}  {about}", command.get_name());
     }
     text

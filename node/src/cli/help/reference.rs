@@ -75,13 +75,13 @@ fn man() -> Result<String, Failure> {
     rendered.map_err(anyhow::Error::new)?;
     let mut pending: Vec<Command> = program().get_subcommands().cloned().collect();
     pending.reverse();
-    let mut sections = String::from_utf8_lossy(&page).into_owned();
+    let mut sections = String::from_utf8_lossy_owned(page);
     while let Some(command) = pending.pop() {
         let inner = command.get_subcommands().filter(|inner| inner.get_name() != "help");
         let inner: Vec<Command> = inner.cloned().collect();
         let name = command.get_bin_name().unwrap_or_else(|| command.get_name()).to_owned();
         if !command.is_hide_set() && inner.is_empty() {
-            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+            let about = command.get_about().map_or_default(ToString::to_string);
             let mut options = Vec::new();
             let man = clap_mangen::Man::new(command);
             man.render_options_section(&mut options).map_err(anyhow::Error::new)?;

@@ -130,7 +130,7 @@ fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<C
     cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
     cells.extend([
         paid,
-        Cell::new(row.rank.map_or_else(String::new, |rank| rank.to_string())),
+        Cell::new(row.rank.map_or_default(|rank| rank.to_string())),
         validator_cell(match epoch.saturating_sub(row.last_update) {
             0 => "now".into(),
             ago => format!("-{ago}"),

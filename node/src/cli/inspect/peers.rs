@@ -63,7 +63,7 @@ fn text(peers: &[Peer], long: bool) -> String {
         let score = Cell::new(format!("{:.1}", peer.score));
         cells.extend([
             state,
-            Cell::new(peer.rtt_ms.map_or_else(String::new, |ms| format!("{ms:.1} ms"))),
+            Cell::new(peer.rtt_ms.map_or_default(|ms| format!("{ms:.1} ms"))),
             if peer.score < 0.0 { score.fg(Color::Yellow) } else { score },
             Cell::new(shortened(peer.agent.as_deref().unwrap_or(""))),
             Cell::new(shortened(&peer.addresses.join(" "))),

@@ -172,8 +172,8 @@ fn read(_: &ShowArgs, _: [u8; 32]) -> Result<ExternalRegistry, Failure> {
 #[cfg(feature = "substrate")]
 fn read(args: &ShowArgs, genesis: [u8; 32]) -> Result<ExternalRegistry, Failure> {
     use ganglion_chain::substrate::RegistryReader;
-    let reader = RegistryReader::new(&args.rpc, genesis, args.netuid, args.every)
-        .map_err(|error| failed(error.into()))?;
+    let reader =
+        RegistryReader::new(&args.rpc, genesis, args.netuid, args.every).map_err(failed)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime =
         runtime.map_err(|error| Failure::environment(Code::SYSTEM_REFUSED, error.to_string()))?;

@@ -50,8 +50,7 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
     }
     let rounds: Rounds = client.typed(output::escaped(value))?;
     let Some((reports, clock)) = submission else { return output::print(&text(&rounds)) };
-    let now =
-        rounds.problem.map(|problem| format!("Now: {}.\n\n", problem.message)).unwrap_or_default();
+    let now = rounds.problem.map_or_default(|problem| format!("Now: {}.\n\n", problem.message));
     let reports = status::render(&reports, clock);
     output::print(&format!("{now}Validators run this miner's submission themselves.\n\n{reports}"))
 }
@@ -74,7 +73,7 @@ fn text(rounds: &Rounds) -> String {
 
     for round @ RoundReport { scores, .. } in &rounds.rounds {
         let running = if round.finished { "" } else { " (running)" };
-        let scored = range(scores).map(|range| format!("; scored {range}")).unwrap_or_default();
+        let scored = range(scores).map_or_default(|range| format!("; scored {range}"));
         let _ = writeln!(text, "Epoch {}{running}: {}{scored}", round.epoch, round.summary);
         for problem in &round.problems {
             let _ = writeln!(text, "  {}: {}.", problem.cause, problem.message);

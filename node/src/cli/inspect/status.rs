@@ -96,8 +96,8 @@ fn joining(join: &JoinStatus) -> String {
     if *chunks_all == 0 {
         return format!("certified cuts followed up to epoch {cut} of {epoch}");
     }
-    let rate = bytes_per_second.map_or_else(String::new, |rate| {
-        let left = eta_s.map_or_else(String::new, |left| format!(", {left} s left"));
+    let rate = bytes_per_second.map_or_default(|rate| {
+        let left = eta_s.map_or_default(|left| format!(", {left} s left"));
         format!(", {rate} bytes/s{left}")
     });
     format!(
@@ -126,7 +126,7 @@ fn track(own: &OwnTrack) -> String {
     if own.share_ppm == 0 {
         return format!("{}, retired", own.name);
     }
-    let rank = own.rank.map(|rank| format!("; rank {rank} of {}", own.miners)).unwrap_or_default();
+    let rank = own.rank.map_or_default(|rank| format!("; rank {rank} of {}", own.miners));
     format!("{}, with {} of the miners' pay{rank}", own.name, show_percent(own.share_ppm))
 }
 
@@ -180,7 +180,7 @@ fn phase(status: &Status, now: u64) -> String {
             std::time::Duration::from_millis(ms).as_secs_f64()
         ),
     };
-    let voting = status.round.map_or_else(String::new, |round| format!(", voting round {round}"));
+    let voting = status.round.map_or_default(|round| format!(", voting round {round}"));
     format!("{}{voting}{timing}; epochs of {}", status.phase, show_ms(status.epoch_ms))
 }
 
@@ -249,7 +249,7 @@ fn text(report: &Status, ready: &Ready, rounds: &Rounds) -> String {
         let _ = writeln!(text, "{name:10} {}", text::line(&value));
     };
 
-    let uid = status.uid.map_or_else(String::new, |uid| format!(" uid {uid}"));
+    let uid = status.uid.map_or_default(|uid| format!(" uid {uid}"));
     let role = match status.phase.as_str() {
         "joining" => "role unknown".into(),
         _ => format!("{}{uid}", status.role),

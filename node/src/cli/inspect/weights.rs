@@ -66,7 +66,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     }
 
     if rows.is_empty() && unknown.is_empty() {
-        let uid_suffix = args.uid.map_or_else(String::new, |uid| format!(" of uid {uid}"));
+        let uid_suffix = args.uid.map_or_default(|uid| format!(" of uid {uid}"));
         freshness.warn();
         output::note(&format!("No weights{uid_suffix} counted in epoch {epoch}."));
         return Ok(());

@@ -151,7 +151,7 @@ impl Enrollment {
         self.check_track(client)?;
         let package = package::fetched(self, client)?;
         let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
-        let mut rows = package.as_ref().map(package::description).unwrap_or_default();
+        let mut rows = package.as_ref().map_or_default(package::description);
         rows.extend(summary::ledger_rows(client, &self.manifest, &registration, self.role)?);
         summary::note_ledger(client, &self.manifest, &rows, self.role);
         self.check_payee(client)?;

@@ -85,7 +85,7 @@ pub(crate) fn fetched(
         let waits = is_needed || began.elapsed() < DESCRIPTION_WAIT;
         Ok(match current(client)? {
             Some(package) if waits && package.state == PackageState::Fetching => {
-                let problem = package.problem.map_or_else(String::new, |text| format!(": {text}"));
+                let problem = package.problem.map_or_default(|text| format!(": {text}"));
                 Step::Waiting(format!("fetching the subnet's package{problem}"))
             }
             package => Step::Done(package),

@@ -165,9 +165,9 @@ fn targets(client: &Client, tracks: &Tracks) -> impl Iterator<Item = String> {
     let active = tracks.0.iter().filter(|track| track.share > 0);
     let names = active.map(|track| Some(&track.name)).chain(tracks.is_empty().then_some(None));
     names.filter_map(|name| {
-        let query = name.map(|name| format!("?track={name}")).unwrap_or_default();
+        let query = name.map_or_default(|name| format!("?track={name}"));
         let board: Leaderboard = client.get(&format!("/v1/competition{query}")).ok()?;
-        let track = name.map(|name| format!("on {name}, ")).unwrap_or_default();
+        let track = name.map_or_default(|name| format!("on {name}, "));
         Some(track + &target_text(&board)?)
     })
 }

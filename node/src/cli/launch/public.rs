@@ -1,8 +1,7 @@
 //! The manifest of `ganglion launch`: a project's tested subnet, with the public preset of its
 //! `launch.toml`. Most of that file's fields are flags of `subnet new`.
 //!
-//! They are in a file because the defaults of released flags can never improve. They are not in
-//! `testnet.toml`, because periods of days would make a testnet useless.
+//! They are not in `testnet.toml`, because periods of days would make a testnet useless.
 
 use std::ffi::OsString;
 

@@ -206,7 +206,7 @@ fn cells(anchor: &FlightSeen) -> Vec<Cell> {
         Cell::new(anchor.first),
         Cell::new(anchor.last),
         Cell::new(&anchor.state),
-        Cell::new(anchor.height.map_or_else(String::new, |height| height.to_string())),
+        Cell::new(anchor.height.map_or_default(|height| height.to_string())),
         Cell::new(short(&anchor.cut)),
         Cell::new(anchor.transaction.as_deref().unwrap_or("")),
         Cell::new(anchor.by.as_deref().unwrap_or("this node")),
@@ -313,8 +313,7 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
         failed(&error).with_hint("Check --rpc, and that --key-file has 64 hexadecimal digits and mode 0600 (`chmod 600`).")
     })?;
 
-    let account =
-        ganglion_chain::Anchor::publisher(&evm).map(ToString::to_string).unwrap_or_default();
+    let account = ganglion_chain::Anchor::publisher(&evm).map_or_default(ToString::to_string);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failed(&error))?;
     let deployed = runtime.block_on(evm.deploy(300, Duration::from_millis(500)));

@@ -94,7 +94,7 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
 
 fn redacted(shown: &Shown) -> Shown {
     let setting = SETTINGS.iter().find(|setting| setting.field.key == shown.key);
-    let mut values = setting.map(|setting| setting.redact(&shown.values)).unwrap_or_default();
+    let mut values = setting.map_or_default(|setting| setting.redact(&shown.values));
 
     // A command that the file gives as a list is one value.
     if !shown.many && values.len() > 1 {

@@ -97,7 +97,7 @@ fn index_of(
     package: &PackageStatus,
 ) -> Result<SubmissionIndex, Failure> {
     if package.state == PackageState::Fetching {
-        let why = package.problem.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
+        let why = package.problem.as_ref().map_or_default(|why| format!(": {why}"));
         let message = format!("the node is still fetching the package{why}");
         return Err(Failure::check(Code::PACKAGE_TRANSFER, message));
     }

@@ -55,7 +55,7 @@ pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
             "saved": saved,
         }));
     }
-    let saved = saved.map(|path| format!("Saved as {}.\n", line(&path))).unwrap_or_default();
+    let saved = saved.map_or_default(|path| format!("Saved as {}.\n", line(&path)));
     output::print(&format!("{}{saved}", summary(&packed, usize::MAX)))
 }
 

@@ -29,7 +29,7 @@ pub(super) fn rows(prize: &PrizeRow) -> Vec<(&'static str, String)> {
 /// Returns a paragraph on the headline, or nothing if no prize is committed.
 pub(crate) fn headline(client: &Client) -> String {
     let prize = list(client).prizes.into_iter().find(|prize| prize.headline);
-    prize.map(|prize| super::columns(&rows(&prize)) + "\n\n").unwrap_or_default()
+    prize.map_or_default(|prize| super::columns(&rows(&prize)) + "\n\n")
 }
 
 /// A miner's pay from each prize.

@@ -223,7 +223,7 @@ fn print_reported(global: &Global, client: &Client, pay: Option<&Pay>) -> Result
     if pay.is_none_or(|pay| pay.prizes.is_empty()) {
         rows.extend(super::missing_payee(client));
     }
-    output::print(&format!("{}\n{}", columns(&rows), pay.map(Pay::text).unwrap_or_default()))
+    output::print(&format!("{}\n{}", columns(&rows), pay.map_or_default(Pay::text)))
 }
 
 pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {

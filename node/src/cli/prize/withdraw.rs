@@ -141,7 +141,7 @@ fn wait_for_success(chain: &dyn Sponsoring, id: &[u8; 32], name: &str) -> Result
             "Only its fee was spent. Repeat this with the address of another wallet.",
         )),
         None => {
-            let cause = waited.err().map(|error| format!(": {error}")).unwrap_or_default();
+            let cause = waited.err().map_or_default(|error| format!(": {error}"));
             let message = format!("the transaction {name} is not known to be in a block{cause}");
             Err(Failure::environment(Code::CHAIN_UNREACHABLE, message).with_hint(
                 "The transfer can still arrive, for example when fees fall, and no other withdrawal \

@@ -1,6 +1,5 @@
 //! What `ganglion review` shows: revisions, and validators that ask to be admitted.
 
-use std::convert::Infallible;
 use std::fmt::Write as _;
 use std::mem::take;
 
@@ -272,7 +271,7 @@ impl Matter {
     }
 
     fn tracks_text(&self) -> String {
-        self.tracks.as_ref().map(|(_, text)| format!("tracks\n{text}")).unwrap_or_default()
+        self.tracks.as_ref().map_or_default(|(_, text)| format!("tracks\n{text}"))
     }
 
     fn diff(&self, client: &Client) -> Result<Diff, Failure> {
@@ -346,7 +345,7 @@ impl Matter {
             let mut lines = Vec::new();
             let Ok(()) = diff.show(JSON_LINES, |shown| {
                 lines.push(shown.to_owned());
-                Ok::<_, Infallible>(())
+                Ok::<_, !>(())
             });
             lines
         });

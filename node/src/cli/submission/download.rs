@@ -199,7 +199,7 @@ fn wait_for_node(client: &Client, route: &str, stall_timeout: Duration) -> Resul
         }
         let progress = format!("{} of {}", show_bytes(held_bytes), show_bytes(size));
         if progressed.elapsed() > stall_timeout {
-            let reason = problem.map_or_else(String::new, |problem| format!(": {problem}"));
+            let reason = problem.map_or_default(|problem| format!(": {problem}"));
             let message = format!("the download stalled at {progress}{reason}");
             return Err(Failure::check(Code::SUBMISSION_UNAVAILABLE, message));
         }

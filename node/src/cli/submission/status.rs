@@ -64,7 +64,7 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
         }
         return output::print_json(&record);
     }
-    let pay = pay.map(|pay| pay.text()).unwrap_or_default();
+    let pay = pay.map_or_default(|pay| pay.text());
     output::print(&(render(&reports, EpochClock::of(&status)) + &pay))
 }
 
@@ -118,7 +118,7 @@ pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     // The margin is also 0 against a perfect leader.
     let has_rival = row.unproven_score_ppm.is_some() && is_compared;
     let unit = if row.lead_in_score { "score" } else { "weight" };
-    let estimate = row.estimate.as_ref().map(|it| format!(" {}", it.text)).unwrap_or_default();
+    let estimate = row.estimate.as_ref().map_or_default(|it| format!(" {}", it.text));
     let turn = if place > 1 { format!(", number {place} to be decided") } else { String::new() };
     match row.status.as_str() {
         "queued" if row.estimate.is_some() => {
@@ -166,7 +166,7 @@ pub(crate) fn access(row: &SubmissionDetail, clock: EpochClock) -> Option<String
 }
 
 pub(crate) fn on_track(row: &SubmissionDetail) -> String {
-    row.track.as_ref().map(|name| format!(" on track {}", line(name))).unwrap_or_default()
+    row.track.as_ref().map_or_default(|name| format!(" on track {}", line(name)))
 }
 
 /// Summarises replication, as in `3 of 4 validators hold it, with 75 % of the stake`.
@@ -204,7 +204,7 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     } else {
         "validators no longer keep it".into()
     };
-    let access = access(row, clock).map(|text| format!("access      {text}\n")).unwrap_or_default();
+    let access = access(row, clock).map_or_default(|text| format!("access      {text}\n"));
     let mut text = format!(
         "miner       uid {}, {}{}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
          status      {}\n{access}{}\n",

@@ -203,8 +203,7 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
         rewards::publish_payee(args, &sender, payee)?;
     }
     if !args.no_wait {
-        let place =
-            row.place.map_or_else(String::new, |place| format!(" as number {place} in the queue"));
+        let place = row.place.map_or_default(|place| format!(" as number {place} in the queue"));
         output::note(&format!(
             "Recorded in epoch {}{place}; waiting for validators to fetch it.",
             row.submitted_at
@@ -575,8 +574,7 @@ fn report(
     }
 
     let clock = EpochClock::now(client)?;
-    let access =
-        status::access(row, clock).map(|text| format!("It is {text}.\n")).unwrap_or_default();
+    let access = status::access(row, clock).map_or_default(|text| format!("It is {text}.\n"));
     let advice = if may_go_offline {
         "The node may go offline now."
     } else {

@@ -1,6 +1,6 @@
 //! A manifest as `subnet show --json` prints it.
 //!
-//! The field names of these structs are the released schema `ganglion/manifest/1`: a field may be
+//! The field names of these structs are the documented schema `ganglion/manifest/1`: a field may be
 //! added, but not renamed or removed. A field of type [`Value`] is built by the module that also
 //! words that section for the terminal.
 

@@ -136,7 +136,7 @@ fn new_schedule(
     let times = base.map(|base| RoundTimes::of(base.epoch_ms, &base.phases, task));
     let needed = payout::answer_time(extensions, tracks);
     let kept = match (args.epoch_length, base) {
-        (Some(ms), _) => (ms, base.map(|base| base.phases).unwrap_or_default()),
+        (Some(ms), _) => (ms, base.map_or_default(|base| base.phases)),
         (None, Some(base))
             if needed
                 <= payout::answer_time(
@@ -155,7 +155,7 @@ fn new_genesis(
     args: &NewArgs,
     base: Option<&Manifest>,
 ) -> Result<(Genesis, GenesisTracks), Failure> {
-    let tested = base.map(|base| base.extensions.tracks.tracks.clone()).unwrap_or_default();
+    let tested = base.map_or_default(|base| base.extensions.tracks.tracks.clone());
     let tracks = super::tracks::changed(tested, &args.tracks)?;
     let mut tracks = GenesisTracks { tracks, ..GenesisTracks::default() };
 

@@ -184,7 +184,7 @@ async fn read_new_lines(path: &Path, from: &mut u64) -> io::Result<String> {
     let complete = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
     bytes.truncate(complete);
     *from += complete as u64;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(String::from_utf8_lossy_owned(bytes))
 }
 
 #[cfg(test)]

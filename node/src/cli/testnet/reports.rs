@@ -62,7 +62,7 @@ pub(super) fn write(
     run: &Result<Report, Failure>,
 ) -> Result<(), Failure> {
     let title = input.map_or_else(|| "default testnet".into(), Path::to_string_lossy);
-    let error = run.as_ref().err().map(Failure::render).unwrap_or_default();
+    let error = run.as_ref().err().map_or_default(Failure::render);
     let run = run.as_ref().map_err(|_| error.trim_end());
 
     let mut written = Ok(());

@@ -98,7 +98,7 @@ fn prizes_of(client: &Client, lead: &LeadAtRisk) -> Vec<String> {
 
 /// Names a lead, as in "the lead of uid 2 on track a".
 fn lead_name(lead: &LeadAtRisk) -> String {
-    let whose = lead.leader_uid.map(|uid| format!(" of uid {uid}")).unwrap_or_default();
+    let whose = lead.leader_uid.map_or_default(|uid| format!(" of uid {uid}"));
     let track = lead.track.as_ref().map(|name| format!(" on track {}", line(name)));
     format!("the lead{whose}{}", track.unwrap_or_default())
 }

@@ -116,7 +116,7 @@ fn fetch(client: &Client, filter: &str) -> Result<Records, Failure> {
 
 fn list(global: &Global, api: &ApiArgs, only: Option<&str>) -> Result<(), Failure> {
     let only = only.map(|text| participant(global, text)).transpose()?;
-    let filter = only.map_or_else(String::new, |id| format!("participant={id}&"));
+    let filter = only.map_or_default(|id| format!("participant={id}&"));
     let client = api.client(global)?;
     Freshness::of(&client).warn();
     let Records { epoch, per_uid, records, .. } = fetch(&client, &filter)?;

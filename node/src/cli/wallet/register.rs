@@ -272,7 +272,7 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
             "replaces": registration.replaces,
         }));
     }
-    let replaced = registration.replaces.as_ref().map_or_else(String::new, |pruned| {
+    let replaced = registration.replaces.as_ref().map_or_default(|pruned| {
         format!("replaces     uid {}, {}\n", pruned.uid, line(&pruned.hotkey))
     });
     output::print(&format!(

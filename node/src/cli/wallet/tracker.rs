@@ -267,7 +267,7 @@ impl Tracker<'_> {
             (Some(stalled), _) => (Code::EPOCH_STALLED, stalled),
             (None, Some(reason)) if missed >= limit => (Code::OPERATION_PENDING, reason),
             (None, reason) => {
-                let reason = reason.map_or_else(String::new, |reason| format!("; {reason}"));
+                let reason = reason.map_or_default(|reason| format!("; {reason}"));
                 waiting.line.show(&format!("{}{reason}", window(status)));
                 return None;
             }

@@ -60,7 +60,7 @@ impl<'a> View<'a> {
     }
 
     pub(super) fn owner(&self, address: fn(&Neuron) -> AccountId32) -> AccountId32 {
-        self.state.owner().map(address).unwrap_or_default()
+        self.state.owner().map_or_default(address)
     }
 
     /// Returns the block of a neuron's last weight update.

@@ -60,7 +60,7 @@ fn web_pages_are_refused() {
         ("page.example:9944", Some("http://page.example:9944"), false),
     ] {
         assert_eq!(connect(address, host, origin).is_some(), is_served, "{host} {origin:?}");
-        let origin = origin.map_or_else(String::new, |origin| format!("origin: {origin}\r\n"));
+        let origin = origin.map_or_default(|origin| format!("origin: {origin}\r\n"));
         let (mut stream, mut status) = (stream(address), [0; 12]);
         let post = format!("POST / HTTP/1.1\r\nhost: {host}\r\n{origin}content-length: 0\r\n\r\n");
         stream.write_all(post.as_bytes()).unwrap();

@@ -493,7 +493,7 @@ fn check_subject(
     }
 
     let is_selected = |node: &&NodeSpec| {
-        let model = node.model.as_ref().map(super::spec::Model::verbatim).unwrap_or_default();
+        let model = node.model.as_ref().map_or_default(super::spec::Model::verbatim);
         subject.selects(&node.name, node.role, node.behaviour, &model)
     };
     let selected: Vec<&NodeSpec> = nodes.iter().filter(is_selected).collect();
@@ -502,7 +502,7 @@ fn check_subject(
         report("behaviour", rule, "Add a matching node, or change the selection.".into());
     } else if !selected.iter().any(|node| scope.includes(node.role)) {
         let rule = format!("{metric} is a metric of {}", scope.name());
-        let what = selected.first().map_or("", |node| node.role.name());
+        let what = selected.first().map_or_default(|node| node.role.name());
         report("metric", rule, format!("Select such nodes; the current selection is a {what}."));
     }
 }

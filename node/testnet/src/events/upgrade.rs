@@ -82,7 +82,7 @@ pub(super) fn check(event: &Event, spec: &Spec) -> Result<(), Refusal> {
 
     // A faulty first project is reported when it is published.
     let files = Project::read(&first.dir).and_then(|project| project.select(&first.dir));
-    let mut gone = files.map(|selection| selection.files).unwrap_or_default();
+    let mut gone = files.map_or_default(|selection| selection.files);
     gone.retain(|file| !dir.join(file).exists());
 
     let is_earlier = |other: &&Event| match other.epoch.zip(event.epoch) {

@@ -352,7 +352,7 @@ pub(crate) fn selected_values(
 
 fn is_selected(node: &NodeView, scope: Scope, subject: &Subject) -> bool {
     let record = &node.record;
-    let model = record.model.as_ref().map(Model::verbatim).unwrap_or_default();
+    let model = record.model.as_ref().map_or_default(Model::verbatim);
     scope.includes(record.role)
         && subject.selects(&record.name, record.role, record.behaviour, &model)
 }

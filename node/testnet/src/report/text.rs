@@ -190,9 +190,9 @@ pub(crate) fn row_cells(row: &RowReport, measured: bool) -> Vec<String> {
             (behaviour, Some(model)) => format!("{behaviour}, {model}"),
         },
         if measured {
-            row.accuracy.map(percent).unwrap_or_default()
+            row.accuracy.map_or_default(percent)
         } else {
-            row.score.map(|score| format!("{score:.3}")).unwrap_or_default()
+            row.score.map_or_default(|score| format!("{score:.3}"))
         },
         table::share(row.incentive),
         table::share(row.dividends),
@@ -211,7 +211,7 @@ fn factor_cells(row: &RowReport) -> Option<Vec<String>> {
 }
 
 fn group_cells(group: &Group) -> Vec<String> {
-    let value = |value: Option<f64>| value.map(measure::show).unwrap_or_default();
+    let value = |value: Option<f64>| value.map_or_default(measure::show);
     vec![
         group.behaviour.clone(),
         group.role.name().into(),

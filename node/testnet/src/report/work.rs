@@ -65,7 +65,7 @@ impl Report {
                 table::elide(&text::line(&entry.text), 80),
                 entry.line.to_string(),
                 entry.began.map_or_else(|| "never".into(), show),
-                entry.ended.map(show).unwrap_or_default(),
+                entry.ended.map_or_default(show),
                 entry.failure().map_or("done", |_| FAILED).into(),
             ]
         };

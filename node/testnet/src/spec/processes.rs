@@ -109,7 +109,7 @@ impl NeuronPlan {
         let miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
         let closest = miners.rev().filter_map(|node| self.of(spec, node)).max_by_key(shared_words);
         let closest = closest.filter(|plan| shared_words(plan) >= script_words);
-        let mut plan = closest.map(Arc::unwrap_or_clone).unwrap_or_default();
+        let mut plan = closest.map_or_default(Arc::unwrap_or_clone);
         if let Some(main) = plan.processes.last_mut() {
             main.words = words;
         } else {

@@ -9,7 +9,7 @@ use super::*;
 use crate::behaviour::Behaviour;
 
 fn named(spec: &Spec) -> Vec<(&str, u64, String)> {
-    let model = |node: &NodeSpec| node.model.as_ref().map_or(String::new(), Model::verbatim);
+    let model = |node: &NodeSpec| node.model.as_ref().map_or_default(Model::verbatim);
     let units = |node: &NodeSpec| node.stake.get() / Rao::PER_UNIT;
     spec.nodes.iter().map(|node| (node.name.as_str(), units(node), model(node))).collect()
 }

@@ -119,7 +119,7 @@ pub(super) fn project_error(failure: &Failure) -> UpError {
     let first = failure.diagnostics().first();
     let error = CodedError {
         code: first.map_or(Code::PACKAGE_CONTENT, |it| it.code),
-        reason: first.map(|it| it.sentence.clone()).unwrap_or_default(),
+        reason: first.map_or_default(|it| it.sentence.clone()),
         hint: first.map(|it| it.cure.clone()),
     };
     UpError::System { what: "start the project".into(), source: io::Error::other(error) }

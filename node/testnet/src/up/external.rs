@@ -140,7 +140,7 @@ pub(super) fn describe_pay(seen: &Observation, detail: &EpochDetail) -> String {
                 .map_or_else(|| format!("uid {}", row.uid), |node| node.record.name.clone()),
             table::units(rao),
             table::share(row.incentive),
-            burned.map(|clause| format!(", and {clause}")).unwrap_or_default()
+            burned.map_or_default(|clause| format!(", and {clause}"))
         ),
         None if burned.is_some() => burned.unwrap_or_default(),
         None if detail.weights.is_empty() => {

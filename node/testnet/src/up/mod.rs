@@ -290,8 +290,8 @@ impl Run {
             prize.advance(screen);
         }
 
-        let faults = self.scenario.as_ref().map(Scenario::live).unwrap_or_default();
-        let chain = self.anchors.as_ref().map(Anchors::live_line).unwrap_or_default();
+        let faults = self.scenario.as_ref().map_or_default(Scenario::live);
+        let chain = self.anchors.as_ref().map_or_default(Anchors::live_line);
         self.progress.print(
             &self.fleet.seen(),
             &self.fleet.history(),

@@ -199,7 +199,7 @@ async fn start_all(
 ) -> Result<Option<StartTime>, UpError> {
     let failed = |node: &NodeSpec, error| UpError::Worker {
         node: node.name.clone(),
-        command: node.model.as_ref().map(Model::to_string).unwrap_or_default(),
+        command: node.model.as_ref().map_or_default(Model::to_string),
         reason: trial::reason(error),
     };
 

@@ -370,7 +370,7 @@ fn base_url(manifest: &Manifest, made: &[Made]) -> Option<String> {
     }
 
     let observer = made.iter().find(|node| node.record.role == Role::Observer)?;
-    let params = manifest.task.params.as_ref().map(ganglion_api::params_json).unwrap_or_default();
+    let params = manifest.task.params.as_ref().map_or_default(ganglion_api::params_json);
     let track = manifest.extensions.tracks.tracks.active().next();
     Some(format!(
         "OpenAI base URL: {}/v1, model {:?}",

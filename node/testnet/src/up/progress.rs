@@ -84,7 +84,7 @@ impl ProgressReporter {
         if screen.is_live() {
             let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
             let explorer = explorer_url(running.map(|node| &node.record)).map(|line| line + "\n");
-            let standings = contest.map(|contest| contest.standings(seen)).unwrap_or_default();
+            let standings = contest.map_or_default(|contest| contest.standings(seen));
             screen.table(
                 &(table::render_short(seen, now, screen::width(), faults)
                     + &crate::tracks::render(crate::tracks::rows(seen, &history.tracks))

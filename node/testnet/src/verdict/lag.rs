@@ -57,7 +57,7 @@ impl Allowance {
 
 fn lagged_epochs(node: &NodeView) -> BTreeSet<u64> {
     let problem = node.problems.iter().find(|problem| problem.cause == LAGGING);
-    problem.map(|problem| problem.epochs.clone()).unwrap_or_default()
+    problem.map_or_default(|problem| problem.epochs.clone())
 }
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ fn exchange(
     let length = head.iter().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
     let mut body = vec![0; length.unwrap_or(0)];
     reader.read_exact(&mut body)?;
-    let fault = fault(head.first().map_or("", String::as_str));
+    let fault = fault(head.first().map_or_default(String::as_str));
     let mut reply =
         format!("HTTP/1.1 403 Forbidden\r\nconnection: close\r\n\r\n{BLOCKED}").into_bytes();
     if matches!(fault, Fault::None | Fault::LoseReply) {

@@ -480,7 +480,7 @@ impl Session {
         });
         let Some(number) = id.parse::<u64>().ok().filter(|number| *number < self.next_id) else {
             let quote = printable(id.as_bytes(), 40);
-            let why = error.map_or(String::new(), |error| format!(": {}", error.message));
+            let why = error.map_or_default(|error| format!(": {}", error.message));
             return Err(format!("it answered a call that was never made, id {quote}{why}"));
         };
 

@@ -147,7 +147,7 @@ mod tests {
         Cut {
             subnet: SUBNET,
             epoch: last.map_or(Epoch::new(2), |last| last.epoch.next()),
-            prev: last.map_or_else(CutId::default, Cut::id),
+            prev: last.map_or_default(Cut::id),
             lists: Vec::new(),
             items: Vec::new(),
             time: 1,

@@ -101,7 +101,7 @@ fn expected(step: &Step, pruned: &Pruned<'_>) -> Links {
     let keys: BTreeMap<&Vec<u8>, &Vec<u8>> = keys.collect();
     let mut links = step.before.links.clone();
     for row in links.values_mut() {
-        row.key = keys.get(&row.key).map(|key| (*key).clone()).unwrap_or_default();
+        row.key = keys.get(&row.key).map_or_default(|key| (*key).clone());
     }
     let wait = match step.before.extensions().rules {
         2.. => VALID_EPOCHS,

@@ -49,7 +49,7 @@ pub(super) fn admission(step: &Step) -> Check {
         require(!(has_grown && awaits_admission(step, *uid)), || {
             format!("uid {uid} receives stake without having been admitted")
         })?;
-        let before = was.map(|_| step.before.seat(*uid)).unwrap_or_default();
+        let before = was.map_or_default(|_| step.before.seat(*uid));
         let after = step.after.seat(*uid);
         let names = |op: &&proto::RegistryOp| {
             let is_named =

@@ -159,7 +159,7 @@ impl Committee {
 
 pub(super) fn check(step: &mut Step<'_>) -> Check {
     let assess = |rules| Committee::of(step).assess(&rules, step.epoch);
-    let expected = step.now.marking().map(assess).unwrap_or_default();
+    let expected = step.now.marking().map_or_default(assess);
     for (uid, row) in &step.results {
         let given = row.marking.as_ref();
         let expected = expected.get(uid);

@@ -162,7 +162,7 @@ fn set_plain_weights(step: &mut Step<'_>) {
     for vector in &vectors {
         let Some(uid) = step.now.resolve_uid(&vector.signer) else { continue };
         let own: Vec<_> = vectors.iter().filter(|other| other.signer == vector.signer).collect();
-        if own.windows(2).any(|pair| pair[0].seq == pair[1].seq) {
+        if own.array_windows().any(|[a, b]| a.seq == b.seq) {
             continue;
         }
 
@@ -233,7 +233,7 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
     }
     let has_service = now.rules.marking.is_some_and(|table| table.service_factors);
     let record = if sheet.reset { None } else { now.records.get(&uid) };
-    let old = record.map(|record| record.averages.clone()).unwrap_or_default();
+    let old = record.map_or_default(|record| record.averages.clone());
     let mut miners: Vec<u32> = now.participants.keys().copied().collect();
     miners.retain(|miner| {
         let track = now.layout.track_of(*miner);

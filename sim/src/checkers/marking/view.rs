@@ -93,7 +93,7 @@ pub(super) struct View {
 impl View {
     /// Decodes a state. Without a `[marking]` table or tracks, only the rules are decoded.
     pub(super) fn of(rows: &Rows) -> Self {
-        let row = |key| rows.get(&key).map(Vec::as_slice).unwrap_or_default();
+        let row = |key| rows.get(&key).map_or_default(Vec::as_slice);
         let parameters: proto::ParametersRow = decode(row((PARAMETERS, Vec::new())));
         let rules = parameters.hyperparameters.unwrap_or_default();
         let layout = Layout::of(rows);

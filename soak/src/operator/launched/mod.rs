@@ -133,7 +133,7 @@ impl Operator {
     }
 
     fn subnet(&self) -> &str {
-        self.subnets.last().map_or("", String::as_str)
+        self.subnets.last().map_or_default(String::as_str)
     }
 
     fn running(&self) -> Vec<usize> {

@@ -66,9 +66,8 @@ impl ScoredBatch {
         }
         let scores = (0..self.tasks.len())
             .flat_map(|line| miners.iter().map(move |miner| self.score(miner, line)));
-        let tags = miners
-            .iter()
-            .map(|miner| self.columns.get(miner).map_or_else(Tag::default, |(tag, _)| *tag));
+        let tags =
+            miners.iter().map(|miner| self.columns.get(miner).map_or_default(|(tag, _)| *tag));
         Some(Lines { scores: scores.collect(), tags: tags.collect() })
     }
 }

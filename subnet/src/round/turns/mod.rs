@@ -220,8 +220,7 @@ impl Scheduler {
         let mut waiting: Vec<_> =
             self.playing().filter(|(_, key)| self.score(key).is_none()).collect();
         waiting.sort_by_key(|(uid, key)| {
-            let last_turn =
-                self.records.get(key).map(|record| record.last_turn).unwrap_or_default();
+            let last_turn = self.records.get(key).map_or_default(|record| record.last_turn);
             (last_turn == LastTurn::StoppedScorer, !loaded.contains(uid), last_turn)
         });
         waiting.into_iter().map(|(uid, _)| *uid).collect()
@@ -418,7 +417,7 @@ impl Scheduler {
 
     fn key(&self, uid: Uid) -> String {
         let found = self.current.keys.iter().find(|(other, _)| *other == uid);
-        found.map(|(_, key)| key.clone()).unwrap_or_default()
+        found.map_or_default(|(_, key)| key.clone())
     }
 
     fn record(&mut self, uid: Uid) -> &mut Record {

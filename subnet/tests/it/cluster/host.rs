@@ -1,7 +1,6 @@
 //! The test host of one participant: a simulated disk, and a queue of outgoing actions.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::convert::Infallible;
 
 use ganglion_consensus::agreement::{TimerKind, Watermark};
 use ganglion_consensus::ledger::EpochResult;
@@ -116,9 +115,9 @@ impl TestHost {
 }
 
 impl Host for TestHost {
-    type Error = Infallible;
+    type Error = !;
 
-    fn log(&mut self, record: &[u8]) -> Result<(), Infallible> {
+    fn log(&mut self, record: &[u8]) -> Result<(), !> {
         if self.failed {
             return Ok(());
         }
@@ -127,7 +126,7 @@ impl Host for TestHost {
         Ok(())
     }
 
-    fn sync(&mut self, watermark: &Watermark) -> Result<(), Infallible> {
+    fn sync(&mut self, watermark: &Watermark) -> Result<(), !> {
         self.unsynced = 0;
         if !self.failed {
             self.signed = Some(watermark.epoch);
@@ -135,7 +134,7 @@ impl Host for TestHost {
         Ok(())
     }
 
-    fn reset_log(&mut self, epoch: Epoch) -> Result<(), Infallible> {
+    fn reset_log(&mut self, epoch: Epoch) -> Result<(), !> {
         // An existing log of the current height is kept.
         if !self.failed && self.signed.is_none_or(|signed| signed < epoch) {
             self.log.clear();
@@ -145,12 +144,12 @@ impl Host for TestHost {
         Ok(())
     }
 
-    fn reserve_seq(&mut self, end: u64) -> Result<(), Infallible> {
+    fn reserve_seq(&mut self, end: u64) -> Result<(), !> {
         self.seq = end;
         Ok(())
     }
 
-    fn commit(&mut self, commit: &Commit) -> Result<(), Infallible> {
+    fn commit(&mut self, commit: &Commit) -> Result<(), !> {
         let epoch = commit.bundle.cut.epoch.get();
         self.failed |= self.fails_at == Some(epoch);
         if self.failed {
@@ -161,12 +160,12 @@ impl Host for TestHost {
         Ok(())
     }
 
-    fn keep_fork(&mut self, fork: &Fork) -> Result<(), Infallible> {
+    fn keep_fork(&mut self, fork: &Fork) -> Result<(), !> {
         self.forks.push(fork.clone());
         Ok(())
     }
 
-    fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), Infallible> {
+    fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), !> {
         self.local.insert(key, value.to_vec());
         Ok(())
     }

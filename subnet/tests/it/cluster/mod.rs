@@ -9,7 +9,6 @@ mod traffic;
 mod workers;
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
@@ -620,7 +619,7 @@ impl Cluster {
         }
     }
 
-    fn after(&mut self, at: usize, result: Result<(), Stopped<Infallible>>) {
+    fn after(&mut self, at: usize, result: Result<(), Stopped<!>>) {
         if let Err(stopped) = result {
             self.stopped.push((at, stopped.to_string()));
         }

@@ -130,7 +130,7 @@ fn missing(reader: &Reader, epoch: u64) -> ApiError {
     let epochs =
         if first == last { format!("epoch {first}") } else { format!("epochs {first} to {last}") };
     let time = cut_time(reader, Epoch::new(last)).ok().flatten();
-    let until = time.map(|time| format!(" (until {})", show_time(time))).unwrap_or_default();
+    let until = time.map_or_default(|time| format!(" (until {})", show_time(time)));
     ApiError::gone(format!(
         "the period is incomplete: this node lacks {epochs}{until}, because it {cause}"
     ))

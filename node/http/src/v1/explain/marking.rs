@@ -49,7 +49,7 @@ impl<'a> Factors<'a> {
 
     /// Describes a validator's measures, factor and final share. Each sentence has a leading space.
     pub(super) fn explain(&self, row: &ResultRow) -> String {
-        let mut text = row.marking.map(|marking| findings(&marking.into())).unwrap_or_default();
+        let mut text = row.marking.map_or_default(|marking| findings(&marking.into()));
         if self.validating == 0 {
             return text;
         }

@@ -61,7 +61,7 @@ fn blocks(content: Content<Block>) -> Vec<Block> {
 fn inner(content: Value) -> Result<Vec<Block>, String> {
     let content: Option<Content<Block>> = serde_json::from_value(content)
         .map_err(|_| "has content that is not a string or a list of blocks")?;
-    Ok(content.map(blocks).unwrap_or_default())
+    Ok(content.map_or_default(blocks))
 }
 
 #[derive(Debug)]
@@ -116,7 +116,7 @@ impl Conversation {
         let mut this = Self { ignored, ..Self::default() };
         let mut speaker = Speaker::System;
         let mut merged = Merged::default();
-        for block in system.map(blocks).unwrap_or_default() {
+        for block in system.map_or_default(blocks) {
             this.add(block, speaker, &mut merged).map_err(|rule| Invalid::at("system", rule))?;
         }
         for (index, Turn { role, content }) in turns.into_iter().enumerate() {

@@ -180,7 +180,7 @@ impl Round<'_> {
             let is_sampled = self.scorer.has_feature(SAMPLING) && is_clean;
             entry.is_measured = is_sampled || batch.measured >= entry.scores.len();
             entry.metrics = batch.metrics.pop().unwrap_or_default();
-            entry.scores = batch.result().scores().pop().map(|(_, row)| row).unwrap_or_default();
+            entry.scores = batch.result().scores().pop().map_or_default(|(_, row)| row);
         }
 
         let scored = entry.scored();

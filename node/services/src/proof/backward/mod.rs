@@ -197,8 +197,7 @@ impl BackwardProof {
         }
         let header: proto::ResultHeader = self.header.open(result_root, start)?;
         let roots = header.extensions.unwrap_or_default();
-        let bytes =
-            |root| root_from_proto(root).map_or_else(Vec::new, |root| root.as_bytes().to_vec());
+        let bytes = |root| root_from_proto(root).map_or_default(|root| root.as_bytes().to_vec());
         let era = self.era.as_ref().map(|leaf| leaf.open::<EraRow>(&bytes(roots.eras_root), start));
         match (era.transpose()?, &self.epoch) {
             (era, Some(leaf)) => {

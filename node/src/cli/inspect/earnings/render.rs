@@ -149,7 +149,7 @@ fn cells(statement: &Statement, row: &StatementRow, show_name: fn(&str) -> Strin
     let pool = statement.pool.as_ref().map(|_| row.pool_rao);
     let amounts = [row.mining_rao, row.validating_rao, row.delegators_rao].into_iter().chain(pool);
     let decimal = |Amount(rao)| format!("{}.{:09}", rao / Rao::PER_UNIT, rao % Rao::PER_UNIT);
-    let name = row.name.as_deref().map(show_name).unwrap_or_default();
+    let name = row.name.as_deref().map_or_default(show_name);
     let signed =
         note_of(statement, row).map(|note| [note.chain_id.to_string(), note.account.to_string()]);
     let payee = statement.payees.as_ref().map(|_| signed.unwrap_or_default()).into_iter().flatten();

@@ -105,7 +105,7 @@ pub(crate) fn run(global: &Global, command: EpochCommand) -> Result<(), Failure>
 fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
-    let from = args.from.map_or_else(String::new, |from| format!("&from={from}"));
+    let from = args.from.map_or_default(|from| format!("&from={from}"));
     let value = client.get_value(&format!("/v1/epochs?limit={}{from}", args.limit))?;
     if global.json {
         return freshness.print_json(value);
@@ -126,7 +126,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     ]);
     for entry in &epochs {
         let epoch = &entry;
-        let latency = epoch.latency_ms.map_or_else(String::new, |ms| format!("{ms} ms"));
+        let latency = epoch.latency_ms.map_or_default(|ms| format!("{ms} ms"));
         let missed = if epoch.missed { Cell::new("missed").fg(Color::Red) } else { Cell::new("") };
         rows.add([
             Cell::new(epoch.epoch),
@@ -259,8 +259,7 @@ fn detail_text(report: &EpochDetail) -> String {
     line("state root", head.state_root.clone());
     line("time", show_time(head.time));
 
-    let latency =
-        head.latency_ms.map_or_else(String::new, |ms| format!(", {ms} ms after the deadline"));
+    let latency = head.latency_ms.map_or_default(|ms| format!(", {ms} ms after the deadline"));
     let missed = if head.missed { ", MISSED: too late" } else { "" };
     line("decided", format!("in voting round {}{latency}{missed}", head.round));
     let signed = units(head.signed_rao);

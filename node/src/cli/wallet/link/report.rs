@@ -202,7 +202,7 @@ pub(crate) fn table(links: &[LinkRow]) -> String {
     let mut rows = Rows::new(&[">UID", "WALLET HOTKEY", "NODE KEY", ">SINCE", ">CHANGES FROM"]);
     for link in links {
         rows.add([
-            Cell::new(link.uid.map_or_else(String::new, |uid| uid.to_string())),
+            Cell::new(link.uid.map_or_default(|uid| uid.to_string())),
             Cell::new(&link.hotkey),
             Cell::new(link.key.as_deref().unwrap_or("ended")),
             Cell::new(link.since),

@@ -230,7 +230,7 @@ impl NodeNeurons {
         let lines = process::tail(log, LOG_LINES);
         let tail: String = lines.iter().map(|line| format!("\n    {}", show(line))).collect();
         let hint = HINTS.iter().find(|(symptom, _)| tail.contains(symptom));
-        let hint = hint.map_or_else(String::new, |(_, hint)| format!("\n  help: {hint}"));
+        let hint = hint.map_or_default(|(_, hint)| format!("\n  help: {hint}"));
         screen.note(&format!("{sentence}{tail}{hint}"));
         problems::set_neuron_exit(&mut fleet.seen(), &self.name, Some(sentence));
         self.failure.get_or_insert_with(|| format!("{sentence}; see {see}"));

@@ -231,7 +231,7 @@ impl Stage {
         name: &str,
         path: &'static str,
     ) -> Done<T> {
-        let api = self.fleet.seen().node(name).map(|node| node.record.api()).unwrap_or_default();
+        let api = self.fleet.seen().node(name).map_or_default(|node| node.record.api());
         let request = tokio::task::spawn_blocking(move || {
             let client = Client::new(&api).map_err(fail)?;
             client
