@@ -33,19 +33,14 @@ command -v bwrap >/dev/null || fail "cannot find bubblewrap, the Linux sandbox f
   apt install bubblewrap
   conda install -c conda-forge bubblewrap"
 
-# A binary of an earlier release has no `submit`.
-has_competitions() {
-    "$1" submit --help >/dev/null 2>&1
-}
-
 built=$(cd "$root" && realpath -m "${CARGO_TARGET_DIR:-target}")/release/ganglion
 if [ -n "${GANGLION_BINARY:-}" ]; then
-    has_competitions "$GANGLION_BINARY" ||
-        fail "GANGLION_BINARY is $GANGLION_BINARY, which is not a ganglion that supports competitions"
+    command -v "$GANGLION_BINARY" >/dev/null ||
+        fail "GANGLION_BINARY is $GANGLION_BINARY, which is not an executable"
     binary=$(realpath "$(command -v "$GANGLION_BINARY")")
-elif has_competitions "$built"; then
+elif [ -x "$built" ]; then
     binary=$built
-elif has_competitions ganglion; then
+elif command -v ganglion >/dev/null; then
     binary=$(realpath "$(command -v ganglion)")
 else
     command -v cargo >/dev/null ||

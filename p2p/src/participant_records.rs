@@ -67,8 +67,10 @@ impl Service {
             && !missing.is_empty()
         {
             let ids = missing.iter().map(|hotkey| hotkey.as_bytes().to_vec()).collect();
-            let mut request = proto::ExtensionRequest::default();
-            request.records = Some(Box::new(proto::ItemsRequest { ids }));
+            let request = proto::ExtensionRequest {
+                records: Some(Box::new(proto::ItemsRequest { ids })),
+                ..proto::ExtensionRequest::default()
+            };
             self.ask_for_records(source, request::Request::Extension(request));
         }
     }

@@ -33,8 +33,6 @@ ANSWERS = {
     "Press Enter when you have written it down.": "",
     "Launch? [y/N]": "y",
     "Become a founder of this subnet? [y/N]": "y",
-    # The same question in release 0.6.0.
-    "Found it? [y/N]": "y",
     "Run it? [y]es": "y",
     "Register? [y/N]": "y",
     "Propose? [y/N]": "y",

@@ -110,14 +110,3 @@ pub use stake::{Priority, Supply};
 pub use state::{Account, Chain, Participant, RECENT_CUTS, State, TAKE_MAX};
 pub use tracks::{TrackResult, TrackState, track_weights, violations, weights_in_track};
 pub use turns::Turns;
-
-/// Builds a generated protobuf message that is `#[non_exhaustive]`, which rules out a struct
-/// literal.
-macro_rules! message {
-    ($name:ident { $($field:ident: $value:expr),* $(,)? }) => {{
-        let mut message = ganglion_types::proto::$name::default();
-        $(message.$field = $value;)*
-        message
-    }};
-}
-use message;

@@ -248,7 +248,7 @@ pub(super) fn address(bytes: &[u8]) {
     if let Ok(amount) = text.parse::<ganglion_types::Rao>() {
         assert_eq!(amount.to_string().parse(), Ok(amount));
     }
-    let _ = text.parse::<ganglion_runtime::snapshots::Checkpoint>();
+    let _ = text.parse::<ganglion_persist::snapshots::Checkpoint>();
     if let Ok(invitation) = text.parse::<ganglion_config::invitation::Invitation>() {
         assert_eq!(invitation.to_string().parse(), Ok(invitation));
     }

@@ -95,8 +95,10 @@ fn proofs() -> Vec<BackwardProof> {
 
 /// Returns valid inputs, each with its target.
 pub(crate) fn seeds() -> Vec<(&'static str, Vec<u8>)> {
-    let mut milestones = proto::ExtensionRequest::default();
-    milestones.milestones = Some(Box::new(proto::CutsRequest { from: 0, max: 2 }));
+    let milestones = proto::ExtensionRequest {
+        milestones: Some(Box::new(proto::CutsRequest { from: 0, max: 2 })),
+        ..proto::ExtensionRequest::default()
+    };
     let rows = [Rows::Pay(1), Rows::Result(2), Rows::Epochs { first: 1, end: 5 }];
     let mut seeds = vec![("record_file_edited", (0..20).collect())];
     for request in rows.into_iter().flat_map(Rows::requests).chain([Request::Extension(milestones)])

@@ -6,13 +6,14 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use ganglion::api::AskMiners;
 use ganglion::api::types::{ErrorBody, TaskAnswers};
 use ganglion::api::{NoAnswer, NoAnswerCause};
-use ganglion::http::{
-    AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError, WorkerHealth,
-};
+use ganglion::http::{BoxFuture, Context, WorkerHealth};
 use ganglion::view::View;
+use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
+use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_storage::Store;
 use ganglion_subnet::{Channel, intake};
 use ganglion_types::{Fork, ItemId};

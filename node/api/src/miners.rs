@@ -33,7 +33,7 @@ impl LeaderAnswer {
 pub trait AskMiners: Send + Sync {
     /// Sends the JSON `input` to the best `miners` (1 to 16), of `track` if one is named, and waits
     /// at most `timeout`. Miners that do not answer are listed as failures. The answers have their
-    /// `output_json`, and may leave `output` null.
+    /// `output_json`, and leave `output` null.
     ///
     /// # Errors
     /// The cause, if no miner answered.

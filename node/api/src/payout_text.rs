@@ -286,7 +286,8 @@ mod tests {
                 "The leader gets 70 % of the rest, and the last former leader 20 %; 10 % is split \
                  by incentive. While there is no leader, all of it is burned.",
                 "A challenger takes the lead if its weight exceeds the leader's by more than 2 % \
-                 for 48 epochs in a row. The margin falls to 1 % over 100 epochs of a lead.",
+                 for about 50 minutes (48 epochs) in a row. The margin falls to 1 % over \
+                 about 100 minutes (100 epochs) of a lead.",
             ]
         );
     }

@@ -119,9 +119,13 @@ pub struct Status {
     #[serde(default)]
     pub forks: Vec<ForkSeen>,
     /// Always true: `POST /v1/ops` honours the headers that reserve a nonce.
+    // The commands of 0.7.0 read this.
+    #[serde(default)]
     pub reserves_nonces: bool,
     /// False while the node is syncing, joining or disconnected. All figures refer to `epoch`, and
     /// the subnet may then be further ahead.
+    // A running testnet of 0.7.0 reports its nodes without this.
+    #[serde(default)]
     pub current: bool,
     /// The stake that this node currently sees online; null if unknown.
     #[serde(default)]

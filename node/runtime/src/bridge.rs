@@ -175,9 +175,11 @@ async fn card_or_notes(
     asked: proto::ExtensionRequest,
 ) -> proto::response::Response {
     blocking(move || {
-        let mut response = proto::ExtensionResponse::default();
-        response.card = server.workers.reports().zip(asked.card).map(|(own, it)| own.answer(&it));
-        response.notes = asked.notes.map(|it| crate::prizes::notes::answer(&server.view, &it));
+        let response = proto::ExtensionResponse {
+            card: server.workers.reports().zip(asked.card).map(|(own, it)| own.answer(&it)),
+            notes: asked.notes.map(|it| crate::prizes::notes::answer(&server.view, &it)),
+            ..proto::ExtensionResponse::default()
+        };
         proto::response::Response::Extension(response)
     })
     .await

@@ -27,7 +27,7 @@ use crate::host::NodeHost;
 use crate::returning::PendingJump;
 use crate::signatures::CheckedEpochs;
 
-pub use ganglion_services::clock::Clock;
+use ganglion_services::clock::Clock;
 
 /// Capacity of the driver's mailbox. With 64 peers that each send 500 messages per second, it fills
 /// in a quarter of a second.

@@ -13,6 +13,7 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_p2p as p2p;
 use ganglion_persist::{Removed, StoreWriter, snapshots, stored_answer};
+use ganglion_services::clock::Clock;
 use ganglion_services::condition::Monitor;
 use ganglion_services::metrics::{DriverMetrics, Tally};
 use ganglion_services::view::View;
@@ -28,7 +29,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 
 use self::partners::prefer_committee;
 use crate::bridge::local_failure;
-use crate::driver::{Clock, DriverMessage};
+use crate::driver::DriverMessage;
 use crate::fair_queue::Lane;
 
 /// Log target, which operators name in `log_level`.

@@ -5,7 +5,6 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::settings::Config;
 use ganglion_project::Host;
-pub use ganglion_project::limits_of;
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
 
 /// Log target, which operators name in `log_level`.

@@ -2,8 +2,9 @@
 
 use std::net::SocketAddr;
 
+use ganglion_api::ApiToken;
 use ganglion_config::settings::Explorer;
-use ganglion_http::{ApiToken, Server};
+use ganglion_http::Server;
 use ganglion_p2p::Handle as Network;
 use ganglion_services::view::View;
 use ganglion_storage::Store;

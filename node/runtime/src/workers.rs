@@ -13,8 +13,9 @@ use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{ServerOptions, UnknownBuiltin};
+use ganglion_project::limits_of;
 pub(crate) use ganglion_project::pack_of;
-pub use ganglion_project::{STARTUP_TIMEOUT, subnet_of, worker_spec};
+use ganglion_project::{STARTUP_TIMEOUT, subnet_of, worker_spec};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_services::rounds::track_setups;
 use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams, TrackId, Tracks};
@@ -25,7 +26,6 @@ use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;
 use crate::package::Packages;
 use crate::reports::Reports;
-use crate::sandbox::limits_of;
 use crate::submissions::Submissions;
 
 /// How often an idle worker is asked for its health.

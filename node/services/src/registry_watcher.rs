@@ -18,7 +18,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-pub use ganglion_api::Seen;
+use ganglion_api::Seen;
 #[cfg(feature = "substrate")]
 use ganglion_chain::substrate::RegistryReader;
 use ganglion_config::keys::KeyPair;

@@ -4,7 +4,7 @@
 //! changed meanwhile are then taken at one moment, and copied again. Together with the unchanged
 //! ones, they are the directory as it was at that moment.
 //!
-//! A backup needs no help from the node, so it also backs up a running 0.3.0. It copies one file
+//! A backup needs no help from the node, so it also backs up one that hangs. It copies one file
 //! at a time, and then again those files of the history that changed meanwhile. The last 12 or
 //! fewer are opened at one moment, so the backup has the history as of its end. It fails if that
 //! does not succeed in 100 attempts. To read the peer records, it copies the tables to `TMPDIR`; if

@@ -61,49 +61,46 @@ fn check_status(
     lock_holder: Option<Option<u32>>,
     report: &mut Report,
 ) -> bool {
-    let status = &now;
-    let own = target.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey);
-    let subnet = status.subnet == target.manifest.subnet_id().to_hex();
+    let own = target.hotkey().is_none_or(|hotkey| hotkey.to_string() == now.hotkey);
+    let subnet = now.subnet == target.manifest.subnet_id().to_hex();
     let api = target.config.api;
     let is_announced = http::announced(&target.config.data_dir)
         .is_some_and(|address| api.port() == 0 || reachable(address) == reachable(api));
     if !((own || is_announced) && subnet && lock_holder.is_some()) {
-        let message = format!(
-            "another node answers at {api}: hotkey {}, subnet {}",
-            status.hotkey, status.name
-        );
+        let message =
+            format!("another node answers at {api}: hotkey {}, subnet {}", now.hotkey, now.name);
         report.error(Code::OTHER_NODE, message);
         return false;
     }
     if !own {
         report.warning_with_hint(
             Code::NOT_WELL,
-            format!("the node runs with hotkey {}, but its settings name another", status.hotkey),
+            format!("the node runs with hotkey {}, but its settings name another", now.hotkey),
             "Restart the node or its service.",
         );
     }
 
-    let epoch = status.epoch;
-    let phase = &status.phase;
+    let epoch = now.epoch;
+    let phase = &now.phase;
     if now.current {
-        report.good("running", format!("{epoch} certified, closing {}; {phase}", status.closing));
+        report.good("running", format!("{epoch} certified, closing {}; {phase}", now.closing));
     } else {
         report
             .note("running", format!("{epoch} certified, but the subnet may be further; {phase}"));
     }
-    if status.version != VERSION {
-        let version = &status.version;
+    if now.version != VERSION {
+        let version = &now.version;
         let message =
             format!("the node runs version {version}, but this program is version {VERSION}");
         report.warning(Code::VERSION, message);
     }
 
-    if status.is_hidden() {
+    if now.is_hidden() {
         report.warning(Code::HIDDEN, "peers cannot connect to this node, and it has no relay");
     } else if let Some(reached) = reached_text(now) {
         report.note("reached", format!("how peers reach this node: {reached}"));
     }
-    if status.reach == "behind_nat"
+    if now.reach == "behind_nat"
         && target.config.nat == Nat::Auto
         && let Some(address) = target.config.external.first()
     {
@@ -114,7 +111,7 @@ fn check_status(
             "this node cannot connect to {peers}, so only tasks and answers that fit in gossip arrive"
         );
         // Some miners are always offline, which costs a validator nothing.
-        if status.role == "miner" {
+        if now.role == "miner" {
             report.warning(Code::PEERS_UNREACHABLE, message);
         } else {
             report.note("peers-unreachable", message);

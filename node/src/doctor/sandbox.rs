@@ -2,9 +2,9 @@
 
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::intended_role;
+use ganglion_project::{limits_of, subnet_of};
 use ganglion_runtime::jobs::decide_loading;
-use ganglion_runtime::sandbox::{limits_of, sandbox_of};
-use ganglion_runtime::workers::subnet_of;
+use ganglion_runtime::sandbox::sandbox_of;
 use ganglion_sandbox::{Limits, MachineFault, check_bubblewrap};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Competition, Manifest, Role};

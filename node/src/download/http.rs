@@ -64,6 +64,7 @@ fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<B
         .tls_config(tls)
         .timeout_resolve(Some(IDLE_TIMEOUT))
         .timeout_connect(Some(IDLE_TIMEOUT))
+        // Unlike these two, ureq's limit for the response would also cover the whole body.
         .timeout_per_read(Some(IDLE_TIMEOUT))
         .timeout_per_write(Some(IDLE_TIMEOUT))
         .proxy(environment_proxy(uri))

@@ -82,7 +82,7 @@ pub(crate) struct History {
     /// The validators' anchors on the testnet's chain, or `None` if it could not be read.
     pub(crate) anchors: Option<Vec<ganglion_chain::Found>>,
     /// The pay of each epoch that had tracks, and the latest tracks. Every run keeps these.
-    pub(crate) track_pay: BTreeMap<u64, crate::tracks::Pay>,
+    pub(crate) track_pay: BTreeMap<u64, ganglion_api::history::Payouts>,
     pub(crate) tracks: Vec<ganglion_api::TrackRow>,
     /// The leaderboards when the run ended.
     pub(crate) rankings: Vec<crate::rankings::TrackRanking>,

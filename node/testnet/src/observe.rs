@@ -9,6 +9,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use ganglion_api::Client;
+use ganglion_api::history::Payouts;
 use ganglion_api::rounds::Rounds;
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Peer, Score, Status,
@@ -21,7 +22,7 @@ use super::node_state::NodeState;
 use super::problems::{self, NodeProblem};
 use super::setup::NodeRecord;
 use super::spec::Role;
-use super::tracks::{self, Pay};
+use super::tracks;
 use super::usage::{self, Usage};
 
 /// Epochs per request, which is the API's maximum page size.
@@ -237,7 +238,7 @@ pub struct Reply {
     /// The emission budget of each epoch in `details`, in rao.
     pub(crate) budgets: BTreeMap<u64, u64>,
     /// The pay of those epochs that had tracks.
-    pub(crate) track_pay: BTreeMap<u64, Pay>,
+    pub(crate) track_pay: BTreeMap<u64, Payouts>,
     pub(crate) tracks: Option<Vec<TrackRow>>,
     metagraph: Option<Metagraph>,
     scores: Option<Vec<Score>>,
@@ -308,11 +309,11 @@ pub(crate) fn poll(question: &Question, extras: Extras, token: Option<ApiToken>)
     // of the others.
     for epoch in (question.detail_from..=status.epoch).take(4) {
         let Ok(detail) = client.get(&format!("/v1/epochs/{epoch}")) else { break };
-        let Ok(payouts) = client.get::<Pay>(&format!("/v1/epochs/{epoch}/payouts")) else {
+        let Ok(payouts) = client.get::<Payouts>(&format!("/v1/epochs/{epoch}/payouts")) else {
             break;
         };
         reply.details.push(detail);
-        reply.budgets.insert(epoch, payouts.totals.budget_rao.0);
+        reply.budgets.insert(epoch, payouts.budget_rao.0);
         if !payouts.tracks.is_empty() {
             reply.track_pay.insert(epoch, payouts);
             reply.tracks = tracks::ask(&question.api);

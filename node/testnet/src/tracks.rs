@@ -1,8 +1,7 @@
 //! Observes and shows the tracks of a running testnet, and puts added miners on them.
 
 use ganglion_api::history::Payouts;
-use ganglion_api::types::Amount;
-use ganglion_api::{Client, TrackOutcome, TrackRow, TrackRule, TracksReport};
+use ganglion_api::{Client, TrackRow, TrackRule, TracksReport};
 use ganglion_base::units::show_millionths;
 
 use crate::control::ControlError;
@@ -12,31 +11,19 @@ use crate::{process, table};
 
 pub(crate) const COLUMNS: [&str; 5] = ["track", "share", "paid last", "leader", "miners"];
 
-/// The payouts of one epoch.
-#[derive(Clone, Debug, serde::Deserialize)]
-pub(crate) struct Pay {
-    #[serde(flatten)]
-    pub(crate) totals: Payouts,
-    burned_pay_rao: Option<Amount>,
-    #[serde(default)]
-    pub(crate) tracks: Vec<TrackOutcome>,
+/// Returns a track's share of the miners' emission in one epoch, to four decimals.
+pub(crate) fn share_of(pay: &Payouts, name: &str) -> f64 {
+    let own = pay.tracks.iter().find(|track| track.name == name);
+    let paid = own.map_or(0, |track| track.paid_rao.0);
+    let all = pay.miners_rao.0 + pay.payout.burned_pay_rao.map_or(0, |burned| burned.0);
+    (paid as f64 / all.max(1) as f64 * 1e4).round() / 1e4
 }
 
-impl Pay {
-    /// Returns a track's share of the miners' emission, to four decimals.
-    pub(crate) fn share_of(&self, name: &str) -> f64 {
-        let own = self.tracks.iter().find(|track| track.name == name);
-        let paid = own.map_or(0, |track| track.paid_rao.0);
-        let all = self.totals.miners_rao.0 + self.burned_pay_rao.map_or(0, |burned| burned.0);
-        (paid as f64 / all.max(1) as f64 * 1e4).round() / 1e4
-    }
-
-    /// Describes the pay for an epoch's summary line.
-    pub(crate) fn clause(&self) -> String {
-        let names = self.tracks.iter().map(|track| &track.name);
-        let shares = names.map(|name| format!("{name} {:.1} %", self.share_of(name) * 100.0));
-        format!("of the miners' part, the tracks earned: {}", Vec::from_iter(shares).join(", "))
-    }
+/// Describes the tracks' pay for an epoch's summary line.
+pub(crate) fn clause(pay: &Payouts) -> String {
+    let names = pay.tracks.iter().map(|track| &track.name);
+    let shares = names.map(|name| format!("{name} {:.1} %", share_of(pay, name) * 100.0));
+    format!("of the miners' part, the tracks earned: {}", Vec::from_iter(shares).join(", "))
 }
 
 /// Asks the node at `api` for the tracks, blocking.

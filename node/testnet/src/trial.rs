@@ -9,7 +9,6 @@ use ganglion_api::TrackRule;
 use ganglion_config::keys::KeyPair;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions};
-pub use ganglion_project::start_hint;
 use ganglion_project::{feature_conflict, started, worker_spec};
 use ganglion_types::{Hyperparameters, TaskSpec};
 use ganglion_worker::{

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ganglion::config::Explorer;
-use ganglion::http::{self, ApiToken};
+use ganglion::http;
+use ganglion_api::ApiToken;
 use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{Dispatcher, Gateway, GatewaySettings, Link, Node, Subnet, Timeouts, keys};
 use ganglion_types::{Hotkey, SubnetId};

@@ -10,8 +10,9 @@ use ganglion::api::types::{
     TaskAnswers,
 };
 use ganglion::api::{ApiError, Client};
-use ganglion::http::{ApiToken, WorkerHealth};
+use ganglion::http::WorkerHealth;
 use ganglion::view::ScoreView;
+use ganglion_api::ApiToken;
 use ganglion_base::diagnostics::{Code, Diagnose as _};
 use ganglion_subnet::close::SigningState;
 use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao, ids::hex};

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use axum::extract::{Json, State};
 use axum::http::{StatusCode, Uri};
 use ganglion::models::{ServerOptions, default_task};
-use ganglion_runtime::workers::worker_spec;
+use ganglion_project::worker_spec;
 use ganglion_watchdog::WATCHDOG;
 use ganglion_worker::{Answer, MadeTask, Role, Scored, WorkerHandle, WorkerState};
 use serde_json::{Value, json};

@@ -89,7 +89,7 @@ fn every_response_matches_its_schema() {
 
 #[test]
 fn documented_security_matches_token_checks() {
-    let token = ganglion::http::ApiToken::new("0123456789abcdef0123").unwrap();
+    let token = ganglion_api::ApiToken::new("0123456789abcdef0123").unwrap();
     let world = World::guarded(token);
     let document = document(&world);
     for (method, path) in document.operations() {

@@ -3,7 +3,7 @@
 use std::assert_matches;
 
 use ganglion_consensus::ledger::State;
-use ganglion_runtime::snapshots::{BadSnapshot, load, make};
+use ganglion_persist::snapshots::{BadSnapshot, load, make};
 use ganglion_types::{Canonical as _, Certificate, Epoch, Round, Snapshot};
 
 use crate::support::world::World;

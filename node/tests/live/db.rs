@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use ganglion::keys::KeyPair;
 use ganglion::node::{Resumed, resume};
-use ganglion_runtime::snapshots::keep;
+use ganglion_persist::snapshots::keep;
 use ganglion_storage::{EpochCommit, Position, SigningStatus, SnapshotFiles, Store};
 use ganglion_types::{Canonical as _, Hyperparameters, Manifest};
 use serde_json::Value;

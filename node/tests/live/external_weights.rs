@@ -25,7 +25,7 @@ fn a_running_validator_publishes_a_posted_vector_also_after_a_restart() {
     let shown = home.ok(&["set-weights", &format!("{own}=1"), &format!("{miner}=3")]);
     assert!(shown.contains("75.00 %"), "{shown}");
     assert_eq!(node.answer("/v1/weights").unwrap().0, 401, "the vector is not revealed yet");
-    let token = ganglion::http::ApiToken::of(&home.path("home/nodes/default")).unwrap();
+    let token = ganglion_api::ApiToken::of(&home.path("home/nodes/default")).unwrap();
     let client = ganglion::api::Client::new(&api).unwrap().with_token(Some(token));
     let vector = || client.get::<serde_json::Value>("/v1/weights").unwrap();
     let stored = vector();

@@ -168,7 +168,7 @@ async fn each_track_is_drawn_answered_scored_and_marked_with_its_own_params() {
         let responses = responses(["ok"; 4]);
         let mark = Job::Mark { job: JobId(4), made: job, tasks: vec![0], responses, deadline_ms };
         assert_eq!(validator.scores(mark).await, [FULL, FULL, HALF, HALF]);
-        assert_eq!((validator.problems().as_str(), validator.extensions.len()), ("", 0));
+        assert_eq!((validator.problems().as_str(), validator.remarks.len()), ("", 0));
     }
 }
 

@@ -12,14 +12,13 @@ use ed25519_dalek::SigningKey;
 use ganglion::api::Client;
 use ganglion::api::types::{TaskAnswer, TaskAnswers, TaskFailure};
 use ganglion::config::Explorer;
-use ganglion::http::{
-    self, ApiToken, AskMiners, BoxFuture, Context, Network, PeerSeen, Submit, SubmitError,
-    WorkerHealth,
-};
+use ganglion::http::{self, BoxFuture, Context, WorkerHealth};
 use ganglion::view::View;
-use ganglion_api::{NoAnswer, NoAnswerCause};
+use ganglion_api::{ApiToken, AskMiners, NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::{Participant, State};
+use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
+use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{StateChange, Store};
 use ganglion_subnet::{Commit, Draft, sign_certificate};
@@ -282,15 +281,14 @@ impl AskMiners for Miners {
             }
             assert!(serde_json::from_slice::<serde_json::Value>(&input).is_ok());
             let answer = |uid: u16| TaskAnswer {
-                // A program's own implementation may leave the signed text out.
                 output_json: match &input[..] {
                     b"\"signed\"" => "7".into(),
                     b"\"deep\"" => format!("{}{}", "[".repeat(127), "]".repeat(127)),
-                    _ => String::new(),
+                    _ => r#"{"label":7}"#.into(),
                 },
                 caller: String::new(),
                 nonce: String::new(),
-                output: serde_json::json!({"label": 7}),
+                output: serde_json::Value::Null,
                 uid,
                 hotkey: hotkey(9).to_string(),
                 receipt: "00".into(),

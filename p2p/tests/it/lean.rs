@@ -56,8 +56,10 @@ async fn a_member_sends_exactly_the_records_that_are_asked_for() {
         |peers: &[PeerInfo]| peers.iter().filter(|peer| !peer.addresses.is_empty()).count() == 2;
     member.wait_for_peers("both records", knows_both).await;
     let ids = vec![hotkey(9).as_bytes().to_vec(), vec![1], hotkey(2).as_bytes().to_vec()];
-    let mut extension = proto::ExtensionRequest::default();
-    extension.records = Some(Box::new(proto::ItemsRequest { ids }));
+    let extension = proto::ExtensionRequest {
+        records: Some(Box::new(proto::ItemsRequest { ids })),
+        ..proto::ExtensionRequest::default()
+    };
     let request = proto::Request { request: Some(proto::request::Request::Extension(extension)) };
     let response = miner.handle.ask(hotkey(1), request, WATCHDOG).await.unwrap();
     let Some(proto::response::Response::Peers(peers)) = response.response else { panic!() };

@@ -36,7 +36,7 @@ class Context:
     subnet: str = ""
     role: str = ""
     hotkey: str | None = None
-    """This node's hotkey; None if the node is too old to send it."""
+    """This node's hotkey, if the caller sent one."""
     dir: Path | None = None
     """A directory for the worker's own files, on the machine where the worker runs."""
     max_input_bytes: int = DEFAULT_PAYLOAD_BYTES

@@ -63,7 +63,7 @@ pub(crate) struct Generate {
     /// Use rules 3 with restaking, replace every validator's key once in this many epochs, and prune
     #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u64).range(256..))]
     replace_every: Option<u64>,
-    /// The trials' rules. The command keeps its own, so that older releases can read its output.
+    /// The trials' rules. The command itself has no flag for them.
     #[arg(skip)]
     rules: Option<Rules>,
 }

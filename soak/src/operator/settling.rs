@@ -5,7 +5,6 @@ use std::fmt;
 use std::time::{Duration, Instant};
 
 use anyhow::{bail, ensure};
-use ganglion::api::condition::Notice;
 use ganglion::api::types::Status;
 use ganglion_testnet::spec::Role;
 use serde::Deserialize;
@@ -18,15 +17,14 @@ const REACTION: Duration = Duration::from_secs(5);
 
 /// A node's `/v1/status`.
 #[derive(Debug, Deserialize)]
+#[serde(transparent)]
 pub(super) struct Seen {
-    #[serde(flatten)]
     pub(super) status: Status,
-    notices: Vec<Notice>,
 }
 
 impl Seen {
     pub(super) fn shows(&self, code: &str) -> bool {
-        self.notices.iter().any(|notice| notice.code == code)
+        self.status.notices.iter().any(|notice| notice.code == code)
     }
 
     pub(super) fn is_mute(&self) -> bool {
@@ -34,15 +32,15 @@ impl Seen {
     }
 
     fn awaits_history(&self) -> bool {
-        // Release 0.4.0 has no notice for this.
-        self.shows("awaiting_history") || self.status.signing_reason.contains("restored from")
+        self.shows("awaiting_history")
     }
 }
 
 impl fmt::Display for Seen {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Status { epoch, peers, signing_reason, .. } = &self.status;
-        let codes: Vec<&str> = self.notices.iter().map(|notice| notice.code.as_str()).collect();
+        let codes: Vec<&str> =
+            self.status.notices.iter().map(|notice| notice.code.as_str()).collect();
         write!(
             f,
             "is at epoch {epoch} with {peers} peers and the notices {codes:?} ({signing_reason})"

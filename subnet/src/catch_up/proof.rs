@@ -55,8 +55,10 @@ impl Challenge {
             Source::Next => Request::Cuts(page(ctx.closing())),
             Source::Newest => Request::Cuts(page(self.claimed)),
             Source::Milestones => {
-                let mut request = proto::ExtensionRequest::default();
-                request.milestones = Some(Box::new(page(ctx.state().epoch())));
+                let request = proto::ExtensionRequest {
+                    milestones: Some(Box::new(page(ctx.state().epoch()))),
+                    ..proto::ExtensionRequest::default()
+                };
                 Request::Extension(request)
             }
         };

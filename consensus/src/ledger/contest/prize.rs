@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{Coldkey, Epoch, PayoutRules, TrackId, Uid, inject, proto};
 
-use super::super::message;
 use super::super::result::EpochResult;
 use super::super::split::split;
 use super::super::state::State;
@@ -42,13 +41,13 @@ impl PrizeTerms {
     }
 
     pub(super) fn to_proto(self) -> proto::PrizeTerms {
-        message!(PrizeTerms {
+        proto::PrizeTerms {
             burn: self.burn,
             shared: self.is_shared,
             failed: self.has_failed,
             won_at: self.won_at.get(),
             submitted_at: self.submitted_at.get(),
-        })
+        }
     }
 
     pub(super) const fn from_proto(proto: proto::PrizeTerms) -> Self {

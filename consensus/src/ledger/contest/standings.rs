@@ -4,7 +4,6 @@ use ganglion_types::history::{root_from_proto, root_to_proto};
 use ganglion_types::{Rao, Uid, proto};
 
 use super::super::eras::HistoryRoots;
-use super::super::message;
 use super::super::tracks::{TrackResult, TrackResults};
 use super::prize::PrizeTerms;
 
@@ -68,14 +67,14 @@ pub struct Contender {
 
 impl Standings {
     pub(in crate::ledger) fn to_proto(self) -> proto::Standings {
-        message!(Standings {
+        proto::Standings {
             counted: self.counted,
             margin: self.margin,
             hold: self.hold.into(),
             leader: self.leader.map(contender_to_proto),
             challenger: self.challenger.map(contender_to_proto),
             prize: self.prize.map(PrizeTerms::to_proto),
-        })
+        }
     }
 
     pub(in crate::ledger) fn from_proto(proto: proto::Standings) -> Option<Self> {
@@ -91,11 +90,11 @@ impl Standings {
 }
 
 fn contender_to_proto(contender: Contender) -> proto::Contender {
-    message!(Contender {
+    proto::Contender {
         uid: contender.uid.get().into(),
         epochs: contender.epochs,
-        lead: contender.lead
-    })
+        lead: contender.lead,
+    }
 }
 
 fn read_contender(proto: proto::Contender) -> Option<Contender> {
@@ -106,21 +105,19 @@ fn read_contender(proto: proto::Contender) -> Option<Contender> {
 impl ResultExtensions {
     pub(in crate::ledger) fn to_proto(self) -> Option<proto::ResultExtensions> {
         let mut tracks = self.track_results().map(|track| track.to_proto());
-        (self != Self::default()).then(|| {
-            message!(ResultExtensions {
-                burned_pay: self.burned_pay.get(),
-                standings: self.standings.map(Standings::to_proto),
-                eras_root: self.history.map(|roots| root_to_proto(&roots.eras)),
-                epochs_root: self.history.map(|roots| root_to_proto(&roots.epochs)),
-                track_1: tracks.next(),
-                track_2: tracks.next(),
-                track_3: tracks.next(),
-                track_4: tracks.next(),
-                track_5: tracks.next(),
-                track_6: tracks.next(),
-                track_7: tracks.next(),
-                track_8: tracks.next(),
-            })
+        (self != Self::default()).then(|| proto::ResultExtensions {
+            burned_pay: self.burned_pay.get(),
+            standings: self.standings.map(Standings::to_proto),
+            eras_root: self.history.map(|roots| root_to_proto(&roots.eras)),
+            epochs_root: self.history.map(|roots| root_to_proto(&roots.epochs)),
+            track_1: tracks.next(),
+            track_2: tracks.next(),
+            track_3: tracks.next(),
+            track_4: tracks.next(),
+            track_5: tracks.next(),
+            track_6: tracks.next(),
+            track_7: tracks.next(),
+            track_8: tracks.next(),
         })
     }
 

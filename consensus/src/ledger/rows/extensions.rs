@@ -14,7 +14,6 @@ use super::super::contest::{
 };
 use super::super::eras::Eras;
 use super::super::links::Link;
-use super::super::message;
 use super::super::records::Record;
 use super::super::revocation::Revocations;
 use super::super::seats::Seat;
@@ -284,7 +283,7 @@ impl Value for TrialScores {
     type Proto = proto::TrialScores;
 
     fn to_proto(&self) -> proto::TrialScores {
-        message!(TrialScores { own: self.own, leader: self.leader, lead: self.lead })
+        proto::TrialScores { own: self.own, leader: self.leader, lead: self.lead }
     }
 
     fn from_proto(proto: proto::TrialScores) -> Option<Self> {
@@ -300,12 +299,12 @@ impl Value for WinningEntry {
     type Proto = proto::WinningEntry;
 
     fn to_proto(&self) -> proto::WinningEntry {
-        message!(WinningEntry {
+        proto::WinningEntry {
             uid: self.uid.get().into(),
             author: self.author.as_bytes().to_vec(),
             size: self.size,
             submitted_at: self.submitted_at.get(),
-        })
+        }
     }
 
     fn from_proto(proto: proto::WinningEntry) -> Option<Self> {
@@ -322,7 +321,7 @@ impl Value for Reign {
     type Proto = proto::Reign;
 
     fn to_proto(&self) -> proto::Reign {
-        message!(Reign {
+        proto::Reign {
             uid: self.uid.map(|uid| uid.get().into()),
             hotkey: self.hotkey.as_bytes().to_vec(),
             since: self.since.get(),
@@ -331,7 +330,7 @@ impl Value for Reign {
             submission: self.submission.map_or_default(|digest| digest.as_bytes().to_vec()),
             scores: self.scores.as_ref().map(Value::to_proto),
             entry: self.entry.as_ref().map(Value::to_proto),
-        })
+        }
     }
 
     fn from_proto(proto: proto::Reign) -> Option<Self> {
@@ -349,13 +348,13 @@ impl Value for Reign {
 }
 
 fn encode_outage((validator, outage): (&Uid, &Outage)) -> proto::Outage {
-    message!(Outage {
+    proto::Outage {
         validator: validator.get().into(),
         average: outage.average,
         missed: outage.missed,
         owed: outage.owed,
         excused: outage.excused,
-    })
+    }
 }
 
 fn decode_outage(proto: &proto::Outage) -> Option<(Uid, Outage)> {
@@ -365,11 +364,11 @@ fn decode_outage(proto: &proto::Outage) -> Option<(Uid, Outage)> {
 }
 
 fn encode_recent((validator, recent): (&Uid, &RecentScore)) -> proto::RecentScore {
-    message!(RecentScore {
+    proto::RecentScore {
         validator: validator.get().into(),
         average: recent.average,
-        zeros: recent.zeros.into()
-    })
+        zeros: recent.zeros.into(),
+    }
 }
 
 fn decode_recent(proto: &proto::RecentScore) -> Option<(Uid, RecentScore)> {
@@ -381,18 +380,16 @@ impl Value for Lead {
     type Proto = proto::LeadRow;
 
     fn to_proto(&self) -> proto::LeadRow {
-        let streaks = self.streaks.iter().map(|(uid, streak)| {
-            message!(Streak {
-                uid: uid.get().into(),
-                epochs: streak.epochs.into(),
-                lead: streak.lead
-            })
+        let streaks = self.streaks.iter().map(|(uid, streak)| proto::Streak {
+            uid: uid.get().into(),
+            epochs: streak.epochs.into(),
+            lead: streak.lead,
         });
         let sparse = (!self.incentives.is_empty()).then(|| proto::SparseRow {
             uids: self.incentives.keys().map(|uid| uid.get().into()).collect(),
             values: self.incentives.values().copied().map(u32::from).collect(),
         });
-        message!(LeadRow {
+        proto::LeadRow {
             leader: self.leader.as_ref().map(Reign::to_proto),
             former: self.former.iter().map(Reign::to_proto).collect(),
             score: self.score,
@@ -401,7 +398,7 @@ impl Value for Lead {
             recent: self.recent.iter().map(encode_recent).collect(),
             incentives: sparse,
             evaluated: self.evaluated.iter().map(|uid| uid.get().into()).collect(),
-        })
+        }
     }
 
     fn from_proto(proto: proto::LeadRow) -> Option<Self> {
@@ -436,19 +433,17 @@ impl Value for Submission {
     type Proto = proto::SubmissionRow;
 
     fn to_proto(&self) -> proto::SubmissionRow {
-        let tallies = self.tallies.iter().map(|(uid, tally)| {
-            message!(Tally {
-                validator: uid.get().into(),
-                epochs: tally.epochs.into(),
-                sum: tally.sum,
-                own: tally.own,
-                leader: tally.leader,
-                squares: tally.squares,
-                rounds_won: tally.rounds_won.into(),
-                rounds_lost: tally.rounds_lost.into(),
-            })
+        let tallies = self.tallies.iter().map(|(uid, tally)| proto::Tally {
+            validator: uid.get().into(),
+            epochs: tally.epochs.into(),
+            sum: tally.sum,
+            own: tally.own,
+            leader: tally.leader,
+            squares: tally.squares,
+            rounds_won: tally.rounds_won.into(),
+            rounds_lost: tally.rounds_lost.into(),
         });
-        message!(SubmissionRow {
+        proto::SubmissionRow {
             author: self.author.as_bytes().to_vec(),
             commitment: self.commitment.as_bytes().to_vec(),
             size: self.size,
@@ -465,7 +460,7 @@ impl Value for Submission {
             unproven_score: self.unproven_score,
             previous_score: self.previous_score,
             kept_as_winner: self.is_kept_as_winner,
-        })
+        }
     }
 
     fn from_proto(proto: proto::SubmissionRow) -> Option<Self> {
@@ -502,7 +497,7 @@ impl Value for Record {
     type Proto = proto::RecordRow;
 
     fn to_proto(&self) -> proto::RecordRow {
-        message!(RecordRow { value: self.value.clone(), epoch: self.epoch.get() })
+        proto::RecordRow { value: self.value.clone(), epoch: self.epoch.get() }
     }
 
     fn from_proto(proto: proto::RecordRow) -> Option<Self> {
@@ -516,7 +511,7 @@ impl Value for Link {
 
     fn to_proto(&self) -> proto::LinkRow {
         let bytes = self.key.map_or_default(|key| key.as_bytes().to_vec());
-        message!(LinkRow { key: bytes, epoch: self.epoch.get() })
+        proto::LinkRow { key: bytes, epoch: self.epoch.get() }
     }
 
     fn from_proto(proto: proto::LinkRow) -> Option<Self> {
@@ -528,12 +523,12 @@ impl Value for Seat {
     type Proto = proto::SeatRow;
 
     fn to_proto(&self) -> proto::SeatRow {
-        message!(SeatRow {
+        proto::SeatRow {
             heard: self.heard.map_or(0, Epoch::get),
             admitted: self.admitted,
             approvals: self.approvals.iter().map(|coldkey| coldkey.as_bytes().to_vec()).collect(),
             restakes: self.restakes,
-        })
+        }
     }
 
     fn from_proto(proto: proto::SeatRow) -> Option<Self> {

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use ganglion_types::{Coldkey, Epoch, TaskParams, Tracks, proto};
 
-use super::super::message;
 use super::super::revocation::Upgrade;
 use super::super::state::State;
 use super::extensions::ExtensionKey;
@@ -40,14 +39,14 @@ impl Value for Upgrade {
     type Proto = proto::UpgradeRow;
 
     fn to_proto(&self) -> proto::UpgradeRow {
-        message!(UpgradeRow {
+        proto::UpgradeRow {
             revision: self.revision,
             since: self.since.get(),
             until: self.until.get(),
             former: Some(self.former.to_proto()),
             former_tracks: (!self.former_tracks.is_empty()).then(|| self.former_tracks.to_proto()),
             returns_at: self.returns_at.map_or(0, Epoch::get),
-        })
+        }
     }
 
     fn from_proto(proto: proto::UpgradeRow) -> Option<Self> {
@@ -69,7 +68,7 @@ impl Value for BTreeSet<Coldkey> {
     type Proto = proto::RevocationRow;
 
     fn to_proto(&self) -> proto::RevocationRow {
-        message!(RevocationRow { voters: self.iter().map(|key| key.as_bytes().to_vec()).collect() })
+        proto::RevocationRow { voters: self.iter().map(|key| key.as_bytes().to_vec()).collect() }
     }
 
     fn from_proto(proto: proto::RevocationRow) -> Option<Self> {

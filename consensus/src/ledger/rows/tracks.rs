@@ -3,7 +3,6 @@
 use ganglion_types::{Epoch, TrackId, Tracks, proto};
 
 use super::super::contest::Lead;
-use super::super::message;
 use super::super::state::State;
 use super::super::tracks::{Placement, TrackTable};
 use super::extensions::ExtensionKey;
@@ -62,10 +61,7 @@ impl Value for TrackTable {
     type Proto = proto::TracksRow;
 
     fn to_proto(&self) -> proto::TracksRow {
-        message!(TracksRow {
-            tracks: Some(self.tracks.to_proto()),
-            changed_at: self.changed_at.get(),
-        })
+        proto::TracksRow { tracks: Some(self.tracks.to_proto()), changed_at: self.changed_at.get() }
     }
 
     fn from_proto(proto: proto::TracksRow) -> Option<Self> {
@@ -78,7 +74,7 @@ impl Value for Placement {
     type Proto = proto::PlacementRow;
 
     fn to_proto(&self) -> proto::PlacementRow {
-        message!(PlacementRow { track: self.track.0.into(), since: self.since.get() })
+        proto::PlacementRow { track: self.track.0.into(), since: self.since.get() }
     }
 
     fn from_proto(proto: proto::PlacementRow) -> Option<Self> {

@@ -5,7 +5,6 @@ use ganglion_types::history::{root_from_proto, root_to_proto};
 use ganglion_types::{Digest, Rao, TRACKS_MAX, proto};
 
 use super::super::contest::Standings;
-use super::super::message;
 use super::super::result::ResultRow;
 use super::super::stake::sum;
 use super::super::state::State;
@@ -57,13 +56,13 @@ impl TrackResult {
     }
 
     pub(in crate::ledger) fn to_proto(self) -> proto::TrackResult {
-        message!(TrackResult {
+        proto::TrackResult {
             name: Some(root_to_proto(&Digest::new(self.name))),
             share: self.share,
             paid: self.paid.get(),
             miners: self.miners.into(),
             standings: self.standings.map(Standings::to_proto),
-        })
+        }
     }
 
     pub(in crate::ledger) fn from_proto(proto: proto::TrackResult) -> Option<Self> {

@@ -3,13 +3,15 @@ import type { Leaderboard as AnyLeaderboard, PayoutOutcome, Ranking, TrackOutcom
 
 export type * from "./schema.ts";
 export type { Amount as Rao, Board as AnchorStatus } from "./schema.ts";
-// The routes answer with these types plus the fields of optional rules.
+// Shorter names for the responses.
 export type {
   EpochListEntry as EpochSummary,
   EpochReport as EpochDetail,
   MetagraphReport as Metagraph,
+  ParametersReport as InForce,
   PayoutsReport as Payouts,
   RevisionsReport as Revisions,
+  RoundWithScores as RoundReport,
   SeatRow as Seat,
   StatusReport as Status,
   SubnetReport as Subnet,

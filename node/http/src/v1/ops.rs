@@ -11,6 +11,7 @@ use ganglion_config::address;
 use ganglion_consensus::ledger::{
     self, Failure, Inadmissible, Outcome, Preflight, State as Ledger, ended_leads, violations,
 };
+use ganglion_services::submit::SubmitError;
 use ganglion_types::{
     Body as ItemBody, Canonical as _, Epoch, Item, Operation, RegistryOp, limits,
 };
@@ -18,7 +19,7 @@ use ganglion_types::{
 use super::lead_risks;
 use crate::guard::read_json;
 use crate::submitted_ops::{self, Claim};
-use crate::{ApiError, BODY_BYTES_MAX, Shared, SubmitError};
+use crate::{ApiError, BODY_BYTES_MAX, Shared};
 
 const KEY_BYTES_MAX: usize = 128;
 

@@ -12,13 +12,12 @@ use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure, TaskSample};
 use ganglion_api::{AskMiners, LeaderAnswer, NoAnswer, NoAnswerCause, TrackPay};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::{State as Ledger, TrackState};
-use ganglion_gateway::wire::{Failure, parse_failure};
 use ganglion_services::metrics::{Task, task_ended};
 use ganglion_services::tasks::INPUT_BYTES;
 use ganglion_types::Uid;
 use ganglion_worker::track_input;
 use serde::{Deserialize, Serialize};
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::guard::read_json;
@@ -94,14 +93,8 @@ struct SentAnswer {
 
 impl SentAnswer {
     fn of(answer: TaskAnswer, pay: Option<TrackPay<'_>>, omits_output: bool) -> Self {
-        let output = if answer.output_json.is_empty() {
-            // The node leaves `output` null, but a program's own `AskMiners` may fill only that.
-            to_raw_value(&answer.output).ok()
-        } else if omits_output {
-            None
-        } else {
-            serde_json::from_str(&answer.output_json).ok()
-        };
+        let output =
+            if omits_output { None } else { serde_json::from_str(&answer.output_json).ok() };
 
         Self {
             output,
@@ -254,12 +247,8 @@ pub(crate) async fn call(
     }
 
     let asked = app.context.tasks.ask(call.track, input, miners, timeout).await;
-    let answered = asked.as_ref().is_ok_and(|answers| !answers.answers.is_empty());
-    task_ended(if answered { Task::Answered } else { Task::Unanswered }, began.elapsed());
+    task_ended(if asked.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());
     let TaskAnswers { answers, failures } = asked.map_err(|error| error_of_call(error, miners))?;
-    if answers.is_empty() {
-        return Err(api_error(explain_empty_list(failures, timeout_ms)));
-    }
     let answers = answers.into_iter().map(send).collect();
     Ok(SentAnswers { answers, failures }.into_response())
 }
@@ -317,18 +306,6 @@ fn api_error(NoAnswer { cause, message, .. }: NoAnswer) -> ApiError {
         NoAnswerCause::CannotHost => lasting(message, &Code::LEADER_NOT_HOSTED)
             .with_hint("Use another node that hosts the leader, or tell this node's operator."),
     }
-}
-
-/// Explains an empty list of answers, which only a program's own `AskMiners` returns. Its failures
-/// carry their cause only as text.
-fn explain_empty_list(failures: Vec<TaskFailure>, timeout_ms: u64) -> NoAnswer {
-    let mut causes = failures.iter().filter_map(|failure| parse_failure(&failure.reason));
-    if causes.any(Failure::blames_request) {
-        let summary = "the miners refused the input";
-        return NoAnswer::of_miners(NoAnswerCause::InvalidInput, summary, failures);
-    }
-    let summary = format!("none of the miners asked answered within {timeout_ms} ms");
-    NoAnswer::of_miners(NoAnswerCause::Timeout, &summary, failures)
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

@@ -53,7 +53,7 @@ fn outline(elements: &[ReadmeElement]) -> String {
 /// Returns the page, and the losses as `Reason: name name`.
 fn page(source: &str, dir: &Path) -> (String, Vec<String>) {
     let (document, losses) = parse(source, dir);
-    assert_fits_released_clients(&document, "", 1);
+    assert_fits_the_explorer(&document, "", 1);
     let lost = losses
         .0
         .into_iter()
@@ -61,8 +61,8 @@ fn page(source: &str, dir: &Path) -> (String, Vec<String>) {
     (outline(&document), lost.collect())
 }
 
-/// Release 0.6.0 drops other tags, deeper elements, and what is not a row in a table.
-fn assert_fits_released_clients(elements: &[ReadmeElement], parent: &str, depth: usize) {
+/// The explorer drops other tags, deeper elements, and what is not a row in a table.
+fn assert_fits_the_explorer(elements: &[ReadmeElement], parent: &str, depth: usize) {
     let known = "text p h1 h2 h3 h4 h5 h6 blockquote pre code ul ol li table thead tr td em strong \
                  del br hr a img";
     for element in elements {
@@ -71,7 +71,7 @@ fn assert_fits_released_clients(elements: &[ReadmeElement], parent: &str, depth:
         assert!(parent != "table" || tag == "tr" || tag == "thead", "{element:?}");
         let scheme = if tag == "img" { "data:image/" } else { "https://" };
         assert!(element.url.as_ref().is_none_or(|url| url.starts_with(scheme)), "{element:?}");
-        assert_fits_released_clients(&element.children, tag, depth + 1);
+        assert_fits_the_explorer(&element.children, tag, depth + 1);
     }
 }
 
@@ -276,7 +276,7 @@ fn any_mixture_of_markdown_and_html_fits_released_clients() {
         blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof().fill(&mut choices);
         let source: String =
             choices.iter().map(|at| pieces[usize::from(*at) % pieces.len()]).collect();
-        assert_fits_released_clients(&parse(&source, dir.path()).0, "", 1);
+        assert_fits_the_explorer(&parse(&source, dir.path()).0, "", 1);
     }
 }
 

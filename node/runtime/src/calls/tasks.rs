@@ -1,5 +1,5 @@
 //! Sends the tasks of `POST /v1/tasks` to miners over the call protocol, and explains why one got no
-//! answer. Falls back to RPC requests for miners whose release lacks that protocol.
+//! answer.
 
 use std::fmt::Write as _;
 use std::sync::Arc;

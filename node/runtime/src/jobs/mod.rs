@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_p2p::Handle as Network;
-pub use ganglion_project::feature_conflict;
+use ganglion_project::feature_conflict;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
 use ganglion_subnet::scoring::RoundResult;

@@ -46,12 +46,14 @@ impl ManifestServer {
 }
 
 fn response(bytes: &[u8], number: u32) -> proto::Response {
-    let mut manifest = proto::ManifestResponse::default();
-    manifest.size = bytes.len() as u64;
+    let mut manifest =
+        proto::ManifestResponse { size: bytes.len() as u64, ..proto::ManifestResponse::default() };
     if let Some(range) = submission::part(manifest.size, number) {
         manifest.part = bytes[range.start as usize..range.end as usize].to_vec();
     }
-    let mut extension = proto::ExtensionResponse::default();
-    extension.manifest = Some(manifest);
+    let extension = proto::ExtensionResponse {
+        manifest: Some(manifest),
+        ..proto::ExtensionResponse::default()
+    };
     proto::Response { response: Some(Response::Extension(extension)) }
 }

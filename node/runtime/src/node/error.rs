@@ -3,8 +3,8 @@
 use std::io;
 use std::net::SocketAddr;
 
+use ganglion_api::TokenError;
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
-use ganglion_http::TokenError;
 use ganglion_p2p as p2p;
 use ganglion_packs as models;
 use ganglion_persist::restart::RestartError;

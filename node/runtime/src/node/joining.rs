@@ -7,14 +7,16 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ganglion_api::types::TaskAnswers;
-use ganglion_api::{NoAnswer, NoAnswerCause};
+use ganglion_api::{AskMiners, NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::State;
 use ganglion_http as http;
-use ganglion_http::{SubmitError, WorkerHealth};
+use ganglion_http::WorkerHealth;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart;
+use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::snapshots::join::JoinError;
 use ganglion_services::shared_reader::SharedReader;
+use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_services::view::View;
 use ganglion_storage::{Reader, Recovered, Store};
 use ganglion_types::{Fork, Hotkey, Item, ItemId, Manifest};
@@ -23,7 +25,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::NodeError;
 use super::listeners::{Listeners, Services};
-use crate::snapshots::{Checkpoint, join};
+use crate::snapshots::join;
 
 /// The error message for submissions and external tasks while the node is joining.
 const STILL_JOINING: &str =
@@ -31,7 +33,7 @@ const STILL_JOINING: &str =
 
 struct StillJoining;
 
-impl http::Submit for StillJoining {
+impl Submit for StillJoining {
     fn submit(&self, _: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
         Box::pin(async { Err(SubmitError::Refused(STILL_JOINING.into())) })
     }
@@ -41,7 +43,7 @@ impl http::Submit for StillJoining {
     }
 }
 
-impl http::AskMiners for StillJoining {
+impl AskMiners for StillJoining {
     fn ask(
         &self,
         _: Option<String>,

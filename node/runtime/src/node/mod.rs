@@ -29,16 +29,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use error::NodeError;
+use ganglion_api::ApiToken;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
 use ganglion_gateway::Gateway;
 use ganglion_http as http;
-use ganglion_http::{ApiToken, WorkerHealth};
+use ganglion_http::WorkerHealth;
 use ganglion_p2p as p2p;
 use ganglion_persist::KnownFork;
 use ganglion_persist::RestartError;
 use ganglion_persist::restart::{self, Who};
+use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
@@ -61,7 +63,6 @@ use crate::calls::Calls;
 use crate::driver::Driver;
 use crate::host::NodeHost;
 use crate::jobs;
-use crate::snapshots::Checkpoint;
 use crate::upkeep::Retention;
 use crate::workers::Workers;
 

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ganglion_api::types::TaskAnswers;
-use ganglion_api::{LeaderAnswer, NoAnswer, NoAnswerCause};
-use ganglion_http as http;
-use ganglion_http::SubmitError;
+use ganglion_api::{AskMiners, LeaderAnswer, NoAnswer, NoAnswerCause};
+use ganglion_services::submit::{Submit, SubmitError};
 use ganglion_services::tasks::{INPUT_BYTES, TaskClient};
 use ganglion_subnet::Input;
 use ganglion_subnet::supplied::Supplied;
@@ -16,7 +15,7 @@ use crate::bundles::Bundles;
 use crate::driver::{self, Driver, DriverMessage};
 use crate::hosting::HostedLeader;
 
-impl http::Submit for Driver {
+impl Submit for Driver {
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
         Box::pin(async move {
             Self::submit(self, item).await.map_err(|error| match error {
@@ -47,7 +46,7 @@ pub(super) struct Tasks {
     pub(super) leader: Option<HostedLeader>,
 }
 
-impl http::AskMiners for Tasks {
+impl AskMiners for Tasks {
     fn ask(
         &self,
         track: Option<String>,

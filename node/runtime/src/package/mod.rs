@@ -20,15 +20,13 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use ganglion_config::package::Consents;
-pub use ganglion_config::package::{Consent, allow};
 use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
-pub use ganglion_project::Packed;
 use ganglion_project::{Host, NODE_LINKS, remove_dir};
 use ganglion_sandbox::Sandbox;
 use ganglion_services::view::View;
-pub use ganglion_types::package::PackageId;
+use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Role};
 use ganglion_worker::{Enforcement, Launch, TrackSetup, WorkerHandle, WorkerSpec};
 use tokio::sync::Notify;

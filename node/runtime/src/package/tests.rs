@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_config::home::Home;
-use ganglion_config::package::{saved_archive, withdraw};
+use ganglion_config::package::{Consent, allow, saved_archive, withdraw};
 use ganglion_config::settings::{ConfigArgs, Explorer, resolve};
 use ganglion_http::PackageStore as _;
 use ganglion_p2p::{self as p2p, Event};
+use ganglion_project::Packed;
 use ganglion_sandbox::archive;
 use ganglion_services::fixture::{self, hotkey, key};
 use ganglion_services::notices::Level;

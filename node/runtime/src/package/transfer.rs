@@ -225,9 +225,7 @@ impl Packages {
         id: PackageId,
         part: Option<u32>,
     ) -> Result<Vec<u8>, TransferError> {
-        let mut asked = proto::PackageRequest::default();
-        asked.digest = id.digest.as_bytes().to_vec();
-        asked.part = part;
+        let asked = proto::PackageRequest { digest: id.digest.as_bytes().to_vec(), part };
         let request = proto::Request { request: Some(asked.into()) };
         let response = self.0.network.ask(peer, request, REQUEST_TIME).await;
         match response.map_err(|_: RequestError| TransferError::Absent)?.response {

@@ -47,9 +47,7 @@ pub(crate) fn answer(view: &View, asked: &proto::NotesRequest) -> proto::NotesRe
         coldkeys.filter_map(|coldkey| all.newest(&coldkey, asked.chain_id)).collect()
     };
 
-    let mut response = proto::NotesResponse::default();
-    response.notes = found.iter().map(Note::to_string).collect();
-    response
+    proto::NotesResponse { notes: found.iter().map(Note::to_string).collect() }
 }
 
 /// Asks the validators for their notes of these coldkeys, and keeps the newest.

@@ -207,8 +207,12 @@ impl Task {
         }
 
         let record = Operation::SetRecord { name: REFEREE_RECORD.into(), value: value.into() };
-        let operation = record;
-        let op = RegistryOp { signer: hotkey.public(), nonce: own.nonce, valid_until, operation };
+        let op = RegistryOp {
+            signer: hotkey.public(),
+            nonce: own.nonce,
+            valid_until,
+            operation: record,
+        };
         let item = Item::sign(*state.subnet(), Body::RegistryOp(op), hotkey.signing_key());
         match self.runtime.block_on(submit.submit(item.to_bytes())) {
             Ok(_) => self.announced = Some(valid_until),

@@ -152,12 +152,14 @@ impl Report {
             problem_code: self.problem_code.clone(),
             reasons: if is_for_author { self.reasons.clone() } else { None },
         };
-        let mut sent = proto::SubmissionReport::default();
-        sent.transfer_problem = self.transfer_problem.clone().unwrap_or_default();
-        sent.rounds = self.score.count;
-        sent.last_epoch = self.last_epoch;
-        sent.score = self.score.get().unwrap_or(0);
-        sent.leader_score = self.leader_score.get();
+        let mut sent = proto::SubmissionReport {
+            transfer_problem: self.transfer_problem.clone().unwrap_or_default(),
+            rounds: self.score.count,
+            last_epoch: self.last_epoch,
+            score: self.score.get().unwrap_or(0),
+            leader_score: self.leader_score.get(),
+            ..proto::SubmissionReport::default()
+        };
         (sent.problem_epoch, sent.problem) = self.problem.clone().unwrap_or_default();
         sent.details = serde_json::to_vec(&details).unwrap_or_default();
         sent

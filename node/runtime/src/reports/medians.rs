@@ -152,9 +152,8 @@ mod tests {
     /// Builds the figures of one report. Without `metric`, the report has no details, as in release
     /// 0.2.0.
     fn figures(score: i64, metric: Option<(&str, f64)>) -> Figures {
-        let mut report = proto::SubmissionReport::default();
-        report.rounds = 1;
-        report.score = score;
+        let mut report =
+            proto::SubmissionReport { rounds: 1, score, ..proto::SubmissionReport::default() };
         if let Some((name, value)) = metric {
             let metric = json!({"name": name, "unit": "", "better": "lower", "value": value});
             let details = json!({"trial_score": score, "metrics": [metric, metric]});

@@ -344,15 +344,15 @@ impl Reports {
         track: TrackState<'_>,
         history_from: u64,
     ) -> Option<Card> {
-        let mut asked = proto::CardRequest::default();
-        asked.track = track.id.0.into();
-        asked.history_from = history_from;
+        let asked = proto::CardRequest { track: track.id.0.into(), history_from };
 
         let response = if validator == self.0.me {
             self.answer(&asked)
         } else {
-            let mut request = proto::ExtensionRequest::default();
-            request.card = Some(Box::new(asked));
+            let request = proto::ExtensionRequest {
+                card: Some(Box::new(asked)),
+                ..proto::ExtensionRequest::default()
+            };
             ask_if_supported(&self.0.network, validator, AGENT_FEATURE, request).await.ok()?.card?
         };
 

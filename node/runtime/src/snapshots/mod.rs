@@ -3,6 +3,4 @@
 
 pub mod join;
 
-pub use ganglion_persist::snapshots::{
-    BadSnapshot, Checkpoint, Loaded, commit_of, keep, load, make,
-};
+use ganglion_persist::snapshots::Checkpoint;

@@ -163,11 +163,12 @@ pub(crate) fn request(
     commitment: &Digest,
     wanted: Wanted,
 ) -> proto::SubmissionRequest {
-    let mut asked = proto::SubmissionRequest::default();
-    asked.author = author.as_bytes().to_vec();
-    asked.commitment = commitment.as_bytes().to_vec();
-    asked.wanted = Some(wanted);
-    asked
+    proto::SubmissionRequest {
+        author: author.as_bytes().to_vec(),
+        commitment: commitment.as_bytes().to_vec(),
+        wanted: Some(wanted),
+        ..proto::SubmissionRequest::default()
+    }
 }
 
 fn fill(report: &mut ValidatorReport, held: u64, sent: &proto::SubmissionReport) {

@@ -326,10 +326,12 @@ fn mine_for(node: &mut Node, epochs: u64, mean: Option<u32>, reporters: &[u8]) {
     for _ in 0..epochs {
         node.open_round(Role::Miner);
         if let Some(mean) = mean {
-            let mut row = proto::ScoreRow::default();
-            row.epoch = node.view.state().epoch().get() - 1;
-            row.mean = mean;
-            row.tasks = 2;
+            let row = proto::ScoreRow {
+                epoch: node.view.state().epoch().get() - 1,
+                mean,
+                tasks: 2,
+                ..proto::ScoreRow::default()
+            };
             for validator in reporters {
                 receive_rows(&node.view, &hotkey(*validator), std::slice::from_ref(&row));
             }

@@ -17,7 +17,7 @@ pub struct HeaderProof {
 
 impl HeaderProof {
     /// Proves an epoch's result header if it has burned pay, standings or tracks. Otherwise returns
-    /// `None`, so that older verifiers still accept the proof file.
+    /// `None`, because the header then explains nothing about the pay.
     ///
     /// # Errors
     /// If the store fails.

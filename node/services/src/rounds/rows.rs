@@ -65,19 +65,13 @@ fn row(round: &Round, miner: &Hotkey) -> Option<proto::ScoreRow> {
 
     // Answers that make the scorer fail count as 0, even if the round then has no scores at all.
     let score = outcome.score.or(round.unscorable.contains(miner).then_some(0.0));
-    let mut row = proto::ScoreRow::default();
-    row.epoch = round.epoch().get();
+    let mut row = proto::ScoreRow { epoch: round.epoch().get(), ..proto::ScoreRow::default() };
     if let Some(score) = score {
         row.mean = (score * 1e6).round() as u32;
         row.tasks = tasks;
     }
 
-    let reason = |text: &str, count| {
-        let mut reason = proto::ScoreReason::default();
-        reason.text = text.into();
-        reason.count = count;
-        reason
-    };
+    let reason = |text: &str, count| proto::ScoreReason { text: text.into(), count };
     let reasons = round.reasons.get(miner).into_iter().flatten();
     row.reasons = reasons.map(|stored| reason(&stored.text, stored.count)).collect();
     if score.is_none() && row.reasons.is_empty() {

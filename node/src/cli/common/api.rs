@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
 use comfy_table::{Attribute, Cell, CellAlignment, ContentArrangement, Table, presets};
+use ganglion_api::ApiToken;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{FileError, shell_word};
 use ganglion_types::Rao;
@@ -17,7 +18,7 @@ use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::config::{self, ConfigArgs};
-use crate::http::{self, ApiToken};
+use crate::http;
 
 /// Flags that select the node to query.
 #[derive(Clone, Debug, Args)]

@@ -18,8 +18,7 @@ const STALL_MAX: Duration = Duration::from_secs(30);
 
 /// Describes the node's sync progress. Returns `None` if its ledger is current.
 pub(crate) fn progress(report: &Status) -> Option<String> {
-    let status = &report;
-    if let Some(join) = &status.joining {
+    if let Some(join) = &report.joining {
         let received = show_bytes(join.bytes);
         let all = show_bytes(join.bytes_all);
         return Some(format!(
@@ -27,12 +26,12 @@ pub(crate) fn progress(report: &Status) -> Option<String> {
             join.epoch, join.cut
         ));
     }
-    let epoch = status.epoch;
-    match (status.behind, status.sync.and_then(|sync| sync.eta_s)) {
+    let epoch = report.epoch;
+    match (report.behind, report.sync.and_then(|sync| sync.eta_s)) {
         (Some(best), Some(eta)) => Some(format!("syncing: epoch {epoch} of {best}, {eta} s left")),
         (Some(best), None) => Some(format!("syncing: epoch {epoch} of {best}")),
         _ if report.current => None,
-        _ if status.peers == 0 => Some("waiting for the node to connect to a peer".into()),
+        _ if report.peers == 0 => Some("waiting for the node to connect to a peer".into()),
         _ => Some(format!("syncing: epoch {epoch}")),
     }
 }
@@ -45,8 +44,7 @@ pub(crate) fn synced_status(client: &Client) -> Result<Value, Failure> {
     loop {
         let value = unless_busy(|| client.get_value("/v1/status"))?;
         let report: Status = client.typed(value.clone())?;
-        let status = &report;
-        let reached = (status.epoch, status.joining.as_ref().map(|join| (join.cut, join.bytes)));
+        let reached = (report.epoch, report.joining.as_ref().map(|join| (join.cut, join.bytes)));
         if last.replace(reached) != Some(reached) {
             progressed = Instant::now();
         }

@@ -49,10 +49,9 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
 }
 
 fn text(report: &Metagraph, long: bool) -> String {
-    let graph = &report;
     let standings = report.payout.standings;
     let marked: Vec<_> =
-        graph.rows.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
+        report.rows.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
     let has_factors = !marked.is_empty();
     let has_names = !report.names.is_empty();
     let has_tracks = !report.miner_tracks.is_empty();
@@ -72,8 +71,8 @@ fn text(report: &Metagraph, long: bool) -> String {
     headers.extend(has_links.then_some("LINKED"));
 
     let mut rows = Rows::new(&headers);
-    for row in &graph.rows {
-        let mut cells = cells(graph.epoch, row, long, has_factors);
+    for row in &report.rows {
+        let mut cells = cells(report.epoch, row, long, has_factors);
         if has_names {
             let name = report.names.iter().find(|name| name.uid == row.uid);
             cells.insert(NAME_COLUMN, Cell::new(name.map_or("", |shown| &shown.name)));
@@ -95,11 +94,11 @@ fn text(report: &Metagraph, long: bool) -> String {
         rows.add(cells);
     }
 
-    let cut = short_hash(&graph.cut);
+    let cut = short_hash(&report.cut);
     let notes = marking::notes(&marked);
     let lines = payout::lines(&report.payout, &report.tracks).into_iter();
     let lines: String = lines.map(|(name, value)| format!("{name:12} {value}\n")).collect();
-    format!("After epoch {}, cut {cut}\n{lines}\n{}{notes}", graph.epoch, rows.render())
+    format!("After epoch {}, cut {cut}\n{lines}\n{}{notes}", report.epoch, rows.render())
 }
 
 fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<Cell> {

@@ -6,11 +6,11 @@ use std::num::NonZeroU64;
 
 use clap::Subcommand;
 use comfy_table::Cell;
+use ganglion_api::Seen;
 use ganglion_base::diagnostics::Code;
 #[cfg(feature = "substrate")]
 use ganglion_chain::AnchorError;
 use ganglion_config::address::can_sign;
-use ganglion_services::registry_watcher::Seen;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 

@@ -154,16 +154,15 @@ fn duty(own: &OwnOutcomes, now: u64) -> String {
 }
 
 fn epoch(report: &Status) -> String {
-    let status = &report;
-    if status.phase == "joining" {
+    if report.phase == "joining" {
         return "none yet: this node is joining".into();
     }
     let next = if report.current {
-        format!("closing {}", status.closing)
+        format!("closing {}", report.closing)
     } else {
         "NOT CURRENT: the subnet may be further, and all figures are of this epoch".into()
     };
-    format!("{} certified, cut {}; {next}", status.epoch, short_hash(&status.cut))
+    format!("{} certified, cut {}; {next}", report.epoch, short_hash(&report.cut))
 }
 
 fn phase(status: &Status, now: u64) -> String {
@@ -189,8 +188,7 @@ fn signing(status: &Status) -> String {
 }
 
 fn stake(report: &Status) -> String {
-    let status = &report;
-    if status.phase == "joining" {
+    if report.phase == "joining" {
         return "unknown until this node has joined".into();
     }
     let online = match &report.presence {
@@ -201,9 +199,9 @@ fn stake(report: &Status) -> String {
     };
     format!(
         "{} units in the committee, {online}; over {} needed to certify, {} offline halts it",
-        short_units(status.stake_total_rao),
-        short_units(Amount(status.stake_to_certify_rao.0.saturating_sub(1))),
-        short_units(status.stake_to_halt_rao),
+        short_units(report.stake_total_rao),
+        short_units(Amount(report.stake_to_certify_rao.0.saturating_sub(1))),
+        short_units(report.stake_to_halt_rao),
     )
 }
 
@@ -243,38 +241,37 @@ fn findings(report: &Status, ready: &Ready) -> Vec<(&'static str, String)> {
 }
 
 fn text(report: &Status, ready: &Ready, rounds: &Rounds) -> String {
-    let status = &report;
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:10} {}", text::line(&value));
     };
 
-    let uid = status.uid.map_or_default(|uid| format!(" uid {uid}"));
-    let role = match status.phase.as_str() {
+    let uid = report.uid.map_or_default(|uid| format!(" uid {uid}"));
+    let role = match report.phase.as_str() {
         "joining" => "role unknown".into(),
-        _ => format!("{}{uid}", status.role),
+        _ => format!("{}{uid}", report.role),
     };
-    let subnet = short_hash(&status.subnet);
-    line("subnet", format!("{} ({subnet}), task {}", status.name, status.task));
-    line("node", format!("{role}, {}", status.hotkey));
+    let subnet = short_hash(&report.subnet);
+    line("subnet", format!("{} ({subnet}), task {}", report.name, report.task));
+    line("node", format!("{role}, {}", report.hotkey));
     if let Some(own) = &report.outcomes {
         line("meant to", duty(own, now_ms()));
     }
     if let Some(own) = &report.track {
         line("track", track(own));
     }
-    line("version", status.version.clone());
+    line("version", report.version.clone());
 
     line("epoch", epoch(report));
-    line("phase", phase(status, now_ms()));
-    if let Some(join) = &status.joining {
+    line("phase", phase(report, now_ms()));
+    if let Some(join) = &report.joining {
         line("joining", joining(join));
     }
-    if let Some(sync) = &status.sync {
+    if let Some(sync) = &report.sync {
         line("behind", sync_text(sync));
     }
-    line("signing", signing(status));
-    line("worker", worker(status));
+    line("signing", signing(report));
+    line("worker", worker(report));
     let mut reports = rounds.rounds.iter();
     if let Some(round) = reports.find(|round| round.finished) {
         line("round", format!("{}: {}", round.epoch, round.summary));
@@ -283,7 +280,7 @@ fn text(report: &Status, ready: &Ready, rounds: &Rounds) -> String {
         line("score", super::rounds::score_line(latest));
     }
 
-    line("peers", format!("{} connected", status.peers));
+    line("peers", format!("{} connected", report.peers));
     if let Some(reached) = reached_text(report) {
         line("reached", reached);
     }
@@ -298,18 +295,18 @@ fn text(report: &Status, ready: &Ready, rounds: &Rounds) -> String {
     if let Some(stake) = &report.scoring {
         line("scoring", scoring(stake));
     }
-    line("missed", format!("{} since it started", counted(status.missed, "epoch")));
-    for fork in &status.forks {
+    line("missed", format!("{} since it started", counted(report.missed, "epoch")));
+    for fork in &report.forks {
         let cuts = fork.cuts.join(" and ");
         let cuts = if cuts.is_empty() { "the stored proof is damaged".into() } else { cuts };
         line("FORKED", format!("epoch {} has two certified cuts: {cuts}", fork.epoch));
     }
 
     // Link-local addresses are never advertised, and a container host has hundreds.
-    for address in status.listen.iter().filter(|address| !address.starts_with("/ip6/fe80:")) {
+    for address in report.listen.iter().filter(|address| !address.starts_with("/ip6/fe80:")) {
         line("listening", address.clone());
     }
-    if status.is_hidden() && report.network.is_none() {
+    if report.is_hidden() && report.network.is_none() {
         line("hidden", "the node is behind NAT and has no relay yet".into());
     }
     for (label, finding) in findings(report, ready) {

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
+use ganglion_api::ApiToken;
 use ganglion_base::diagnostics::Code;
 use ganglion_types::{Coldkey, Rao, Role};
 
@@ -15,7 +16,6 @@ use crate::cli::wallet::payee::{self, Payee};
 use crate::cli::wallet::record::{self, RecordCommand};
 use crate::cli::wallet::{funds, register, set_track};
 use crate::cli::{output, submit};
-use crate::http::ApiToken;
 use crate::keys::{KeyFile, PasswordSource};
 
 pub(crate) fn flag(name: &str, value: impl Into<OsString>) -> OsString {

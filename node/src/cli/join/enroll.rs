@@ -3,6 +3,7 @@
 
 use std::time::{Duration, Instant};
 
+use ganglion_api::ApiToken;
 use ganglion_api::seats::Seats;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::shell_word;
@@ -24,7 +25,7 @@ use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::worker::self_test;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::http::{self, ApiToken};
+use crate::http;
 use crate::keys::KeyPair;
 use crate::units::{now_ms, show_time};
 
@@ -277,7 +278,7 @@ impl Enrollment {
         let Some(competition) = self.manifest.hyperparameters.extensions.competition else {
             return Ok(());
         };
-        let mut limits = ganglion_runtime::sandbox::limits_of(&competition);
+        let mut limits = ganglion_project::limits_of(&competition);
         // Allow extra time, because the machine is busy while the node starts.
         limits.time = limits.time.max(WORKER_FAILING_MAX);
         let test = crate::doctor::sandbox::test(&self.config, &self.manifest, &limits);

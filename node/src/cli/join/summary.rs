@@ -7,7 +7,7 @@ use ganglion_api::competition::Leaderboard;
 use ganglion_api::seats::Seats;
 use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
-use ganglion_runtime::snapshots::Checkpoint;
+use ganglion_persist::snapshots::Checkpoint;
 use ganglion_types::{Hotkey, Manifest, Rao, Role, Tracks};
 use serde_json::json;
 

@@ -7,8 +7,8 @@ use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access};
+use ganglion_persist::snapshots::{BadSnapshot, Checkpoint, Loaded, commit_of, import_bytes, load};
 use ganglion_persist::{creation_time, restart};
-use ganglion_runtime::snapshots::{self, BadSnapshot, Checkpoint, Loaded, commit_of};
 use ganglion_storage::{SnapshotFiles, Store, snapshots as file};
 use ganglion_types::{Canonical as _, Snapshot, limits};
 use serde_json::json;
@@ -178,9 +178,9 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let bytes = files::read_bytes(&args.file, FILE_BYTES_MAX)?;
     let parts = file::decode(&bytes).ok_or_else(|| invalid_snapshot(&BadSnapshot::Damaged))?;
     drop(bytes);
-    let memory = parts.iter().map(|part| ganglion_persist::snapshots::import_bytes(part)).sum();
+    let memory = parts.iter().map(|part| import_bytes(part)).sum();
     ganglion_base::footprint::require(&args.file, memory)?;
-    let loaded = snapshots::load(&parts, &manifest).map_err(|error| invalid_snapshot(&error))?;
+    let loaded = load(&parts, &manifest).map_err(|error| invalid_snapshot(&error))?;
     if (loaded.cut.epoch, loaded.cut.id()) != (epoch, cut) {
         let found = Checkpoint::Cut(loaded.cut.epoch, loaded.cut.id());
         return Err(Failure::check(

@@ -35,8 +35,6 @@ pub(crate) fn headline(client: &Client) -> String {
 /// A miner's pay from each prize.
 pub(crate) struct Pay {
     pub(super) prizes: Vec<PrizePay>,
-    /// The prizes of a node that is too old to know the pay.
-    untold: Vec<PrizeRow>,
 }
 
 impl Pay {
@@ -49,10 +47,8 @@ impl Pay {
     }
 
     fn ask(client: &Client, query: &str) -> Self {
-        match client.get::<PrizePayReport>(&format!("/v1/prizes/pay?{query}")) {
-            Ok(report) => Self { prizes: report.prizes, untold: Vec::new() },
-            Err(_) => Self { prizes: Vec::new(), untold: list(client).prizes },
-        }
+        let report = client.get::<PrizePayReport>(&format!("/v1/prizes/pay?{query}"));
+        Self { prizes: report.map_or_default(|report| report.prizes) }
     }
 
     pub(super) fn of(&self, chain_id: u64, prize: Account) -> Option<&PrizePay> {
@@ -70,11 +66,6 @@ impl Pay {
 
     /// Returns a paragraph for each prize, each after an empty line.
     pub(crate) fn text(&self) -> String {
-        if !self.untold.is_empty() {
-            return "\nThis node does not tell a prize's pay. `ganglion prize show --rpc URL` does.\n"
-                .into();
-        }
-
         let paragraph = |pay: &PrizePay| {
             let source = match (pay.checked, pay.confirmed) {
                 (true, _) => "checked by this node",

@@ -31,7 +31,6 @@ pub(crate) fn run(global: &Global, command: &SubmissionCommand) -> Result<(), Fa
 /// Fetches the requirements for a new submission. Fails if the subnet is not a competition.
 pub(crate) fn terms(client: &Client) -> Result<SubmissionTerms, Failure> {
     unless_busy(|| client.get("/v1/submissions")).map_err(|error| match error.status() {
-        // A node without this route is too old to run a competition.
         Some(404) => Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"),
         _ => error.into(),
     })

@@ -5,7 +5,7 @@ use ganglion_api::invitation::InvitationReport;
 use ganglion_base::diagnostics::Code;
 use ganglion_config::address_warning;
 use ganglion_config::invitation::{Invitation, InvitationError, PeerAddress, Scope};
-use ganglion_runtime::snapshots::Checkpoint;
+use ganglion_persist::snapshots::Checkpoint;
 use serde_json::json;
 
 use crate::api::types::Status;

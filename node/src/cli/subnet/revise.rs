@@ -61,29 +61,28 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let sender = &voter.sender;
     let before = &voter.report;
     let signer = voter.signer.address();
-    let report: InForce = sender.client.get("/v1/parameters")?;
-    let now = &report;
+    let report: &InForce = &sender.client.get("/v1/parameters")?;
 
-    consequences::check_rules(now, &changes)?;
-    payout::check_revision(now, &changes)?;
-    consequences::check_validators(&report, &changes)?;
-    consequences::check_test_data(&sender.client, now, &changes)?;
-    consequences::warn_of_privacy(now, &changes);
-    consequences::warn_of_raised_rules(now, &changes);
-    consequences::suggest_safer_values(&sender.client, now, &changes);
-    marking::warn_of_revision(now, &changes);
-    consequences::note_durations(&report, &changes);
+    consequences::check_rules(report, &changes)?;
+    payout::check_revision(report, &changes)?;
+    consequences::check_validators(report, &changes)?;
+    consequences::check_test_data(&sender.client, report, &changes)?;
+    consequences::warn_of_privacy(report, &changes);
+    consequences::warn_of_raised_rules(report, &changes);
+    consequences::suggest_safer_values(&sender.client, report, &changes);
+    marking::warn_of_revision(report, &changes);
+    consequences::note_durations(report, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
 
     let params = if args.task_params.is_given() {
-        Some(args.task_params.resolve(sender, now, before)?)
+        Some(args.task_params.resolve(sender, report, before)?)
     } else {
         None
     };
     let tracks =
         if args.tracks.is_given() { Some(tracks::proposal(&voter, &args.tracks)?) } else { None };
 
-    let has_leader_rule = payout::has_leader_rule(now);
+    let has_leader_rule = payout::has_leader_rule(report);
     let owner_decides = !has_leader_rule
         && (params.is_some() || class(&changes) == ParameterClass::Owner)
         && before.owner.as_deref() == Some(signer.as_str());

@@ -48,10 +48,9 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
         return print(value, "ganglion/parameters/1");
     }
     let report: InForce = client.get("/v1/parameters")?;
-    let all = &report;
     let mut rows = Rows::new(&["NAME", ">VALUE", "UNIT", "CHANGED BY", ">AT GENESIS"]);
     let shown = |row: &&crate::api::types::ParameterRow| !args.changed || row.text != row.genesis;
-    for row in all.parameters.iter().filter(shown) {
+    for row in report.parameters.iter().filter(shown) {
         let genesis = if row.text == row.genesis { "" } else { &row.genesis };
         let unit = with_duration(&row.unit, report.duration_ms(row.number));
         rows.add(
@@ -61,8 +60,8 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
                 .chain([Cell::new(genesis)]),
         );
     }
-    let task = task_params::section(all, args.changed)? + &tracks::section(&tracks, "in force");
-    output::print(&format!("In force in epoch {}\n\n{}{task}", all.epoch, rows.render()))
+    let task = task_params::section(&report, args.changed)? + &tracks::section(&tracks, "in force");
+    output::print(&format!("In force in epoch {}\n\n{}{task}", report.epoch, rows.render()))
 }
 
 pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Failure> {
@@ -76,11 +75,10 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     // Keep an unescaped copy for comparing task params, which are escaped when rendered.
     let exact: Revisions = client.typed(value.clone())?;
     let report: Revisions = client.typed(output::escaped(value))?;
-    let all = &report;
     let clock = EpochClock::now(&client)?;
 
     let mut text = String::new();
-    for (revision, row) in all.revisions.iter().zip(&exact.revisions) {
+    for (revision, row) in report.revisions.iter().zip(&exact.revisions) {
         let changes = match tracks::pending(&client, &exact, row.id)? {
             Some(table) if row.task_params.is_some() => {
                 format!("{}  and tracks\n{table}", changes(&client, row)?)
@@ -91,22 +89,22 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
         let _ = write!(text, "revision {}  {changes}", revision.id);
         describe(&mut text, revision, &report, clock);
     }
-    if all.revisions.is_empty() {
+    if report.revisions.is_empty() {
         text.push_str("No revisions are pending.\n");
     }
     if let Some(last) = &report.last_upgrade {
         let _ = writeln!(text, "{}", crate::cli::review::last_upgrade(last, clock));
     }
 
-    let owner = all.owner.as_ref().map_or_else(
+    let owner = report.owner.as_ref().map_or_else(
         || "The subnet has no owner".to_owned(),
         |owner| format!("The owner is {owner}"),
     );
     let _ = writeln!(
         text,
         "\n{owner}. The committee decides with {} of its {} units:",
-        units(all.needed_rao),
-        units(all.committee_rao)
+        units(report.needed_rao),
+        units(report.committee_rao)
     );
     text.push_str(&voters(&report));
     if may_be_stuck(&report) {

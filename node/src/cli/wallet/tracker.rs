@@ -153,7 +153,7 @@ impl Tracker<'_> {
         };
         if self.accepted {
             let id = self.signed.id();
-            // Scripts may wait for the wording of 0.7.0, so only a terminal gets the plain one.
+            // Scripts wait for the second wording, so only a terminal gets the plain one.
             let sent = if std::io::stderr().is_terminal() {
                 let name = self.signed.op.operation.name();
                 format!("Sent the operation `{name}` as {id}; waiting for validators to record it")

@@ -12,8 +12,8 @@ use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
 use ganglion_project::{
     DECLARE_LIVE_DATA, Plan, Started, check_weigh, command_of, failed, first_start, play,
+    worker_spec,
 };
-use ganglion_runtime::workers::worker_spec;
 use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
 use ganglion_worker::{Answer, Program, Role, WorkerHandle, WorkerInfo};
 use serde_json::json;

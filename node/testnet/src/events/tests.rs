@@ -149,12 +149,6 @@ fn an_upgrade_that_would_leave_a_node_on_its_old_script_is_refused() {
 }
 
 #[test]
-fn a_loader_that_would_discard_events_refuses_them() {
-    let parsed = Spec::parse("t", "[[event]]\nepoch = 2\nstop = 'miner-1'", &Flags::default());
-    assert!(parsed.unwrap_err().to_string().starts_with("t:1: event: is not supported"));
-}
-
-#[test]
 fn the_published_scenarios_fit_the_runs_that_their_first_lines_name() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/testnet");
     for name in [

@@ -10,7 +10,7 @@ use std::path::Path;
 use ganglion_base::exit::Failure;
 use ganglion_base::{files, source_of};
 use ganglion_config::package::{local_paths, names_own_package};
-use ganglion_runtime::package::Packed;
+use ganglion_project::Packed;
 use serde_json::json;
 
 use super::output::Output;

@@ -29,7 +29,7 @@ use std::path::PathBuf;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::manifest;
-use ganglion_runtime::package::Packed;
+use ganglion_project::Packed;
 use ganglion_types::Manifest;
 
 use self::container::host_name;

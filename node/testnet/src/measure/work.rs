@@ -288,7 +288,10 @@ impl<'a> Work<'a> {
         if let Some(track) = &assertion.track {
             let shares = epochs.map(|epoch| {
                 let pay = self.history.track_pay.get(&epoch);
-                (format!("epoch {epoch}"), pay.map_or(0.0, |pay| pay.share_of(track)))
+                (
+                    format!("epoch {epoch}"),
+                    pay.map_or(0.0, |pay| crate::tracks::share_of(pay, track)),
+                )
             });
             return Ok(shares.collect());
         }

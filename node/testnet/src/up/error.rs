@@ -10,10 +10,10 @@ use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
+use crate::MissingSubmission;
 use crate::layout::Layout;
 use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
-use crate::{MissingSubmission, trial};
 
 /// An error that prevents a testnet from starting.
 #[derive(Debug, thiserror::Error)]
@@ -177,7 +177,7 @@ impl Diagnose for UpError {
         match self {
             Self::Setup(error) => error.hint(),
             Self::Spec(error) => error.hint(),
-            Self::Worker { reason, .. } => trial::start_hint(reason).into(),
+            Self::Worker { reason, .. } => ganglion_project::start_hint(reason).into(),
             Self::Interrupted(_) => "Run the command again.".into(),
             Self::Running { dir, .. } => {
                 let dir = shell_word(dir);

@@ -40,9 +40,11 @@ impl ProgressReporter {
         let now = units::now_ms();
         for (epoch, detail) in seen.epochs.range(self.epoch + 1..) {
             screen.sentence(&match contest {
-                _ if history.track_pay.contains_key(epoch) => {
-                    table::sentence_with(seen, detail, &history.track_pay[epoch].clause())
-                }
+                _ if history.track_pay.contains_key(epoch) => table::sentence_with(
+                    seen,
+                    detail,
+                    &crate::tracks::clause(&history.track_pay[epoch]),
+                ),
                 Some(_) => table::sentence_with(seen, detail, &contest::describe_pay(seen, detail)),
                 None if self.has_external_weights => {
                     table::sentence_with(seen, detail, &external::describe_pay(seen, detail))

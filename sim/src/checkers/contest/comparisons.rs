@@ -92,12 +92,10 @@ pub(super) fn count(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u
     let is_reached = |least: &i64| {
         step.before.is_majority(count.validators_where(|tally| lead(tally) >= *least))
     };
-    count.scores = leads.into_iter().find(is_reached).map(|lead| {
-        let mut scores = proto::TrialScores::default();
-        scores.own = count.mean(step, |tally| tally.own);
-        scores.leader = count.mean(step, |tally| tally.leader);
-        scores.lead = Some(lead as i32);
-        scores
+    count.scores = leads.into_iter().find(is_reached).map(|lead| proto::TrialScores {
+        own: count.mean(step, |tally| tally.own),
+        leader: count.mean(step, |tally| tally.leader),
+        lead: Some(lead as i32),
     });
     count
 }

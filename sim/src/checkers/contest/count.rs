@@ -69,9 +69,11 @@ impl Count {
             tally.leader += leader;
             tally.squares += own.abs_diff(leader).pow(2);
         }
-        let mut scores = proto::TrialScores::default();
-        scores.own = count.mean(step, |tally| tally.own);
-        scores.leader = count.mean(step, |tally| tally.leader);
+        let scores = proto::TrialScores {
+            own: count.mean(step, |tally| tally.own),
+            leader: count.mean(step, |tally| tally.leader),
+            ..proto::TrialScores::default()
+        };
         count.scores = has_scores.then_some(scores);
         count
     }

@@ -7,18 +7,16 @@ use super::{digest, hotkey, rpc};
 use crate::vectors::Line;
 
 pub(super) fn request(wanted: Wanted) -> proto::SubmissionRequest {
-    let mut request = proto::SubmissionRequest::default();
-    request.author = hotkey(1).as_bytes().to_vec();
-    request.commitment = digest(8).as_bytes().to_vec();
-    request.wanted = Some(wanted);
-    request
+    proto::SubmissionRequest {
+        author: hotkey(1).as_bytes().to_vec(),
+        commitment: digest(8).as_bytes().to_vec(),
+        wanted: Some(wanted),
+        ..proto::SubmissionRequest::default()
+    }
 }
 
 pub(super) fn response(content: Content) -> proto::SubmissionResponse {
-    let mut response = proto::SubmissionResponse::default();
-    response.held = 2_097_152;
-    response.content = Some(content);
-    response
+    proto::SubmissionResponse { held: 2_097_152, content: Some(content) }
 }
 
 fn report() -> proto::SubmissionReport {

@@ -245,7 +245,7 @@ area! { RULES "Ledger rules"
     RULE_NO_TRACK "rule-no-track" "The track does not exist, or is retired."
         "List the subnet's tracks with `ganglion subnet parameters`.";
     RULE_TRACKS_NEED_RULES "rule-tracks-need-rules" "Tracks need rules = 4."
-        "Propose `ganglion subnet revise rules=5`, and wait until it is in force.";
+        "Run `ganglion subnet revise rules=5`, and wait until it is in force.";
     RULE_LEDGER_FULL "rule-ledger-full" "The ledger has the maximum number of accounts and delegations."
         "Use a coldkey that already has an account, or a validator that it already delegates to.";
     RULE_COLDKEY_ONLY "rule-coldkey-only"

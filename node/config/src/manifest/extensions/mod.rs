@@ -63,6 +63,7 @@ fn read_rules(notes: &mut Notes, root: &mut Section<'_>) -> Option<Rules> {
 
 /// Returns the optional tables other than `[marking]`, in the order of the file.
 fn table_names() -> Vec<&'static str> {
+    // A rendered manifest has these tables first, and in this order.
     let mut names = vec![
         "payout",
         "records",

@@ -125,18 +125,17 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
         "",
     ]);
     for entry in &epochs {
-        let epoch = &entry;
-        let latency = epoch.latency_ms.map_or_default(|ms| format!("{ms} ms"));
-        let missed = if epoch.missed { Cell::new("missed").fg(Color::Red) } else { Cell::new("") };
+        let latency = entry.latency_ms.map_or_default(|ms| format!("{ms} ms"));
+        let missed = if entry.missed { Cell::new("missed").fg(Color::Red) } else { Cell::new("") };
         rows.add([
-            Cell::new(epoch.epoch),
-            Cell::new(short_hash(&epoch.cut)),
-            Cell::new(show_time(epoch.time)),
-            Cell::new(epoch.round),
-            Cell::new(epoch.signers),
-            Cell::new(epoch.lists),
-            Cell::new(epoch.items),
-            Cell::new(short_units(paid_out(epoch, &entry.payout))),
+            Cell::new(entry.epoch),
+            Cell::new(short_hash(&entry.cut)),
+            Cell::new(show_time(entry.time)),
+            Cell::new(entry.round),
+            Cell::new(entry.signers),
+            Cell::new(entry.lists),
+            Cell::new(entry.items),
+            Cell::new(short_units(paid_out(entry, &entry.payout))),
             Cell::new(latency),
             missed,
         ]);
@@ -246,8 +245,7 @@ pub(crate) fn wrapped(paragraph: &str) -> String {
 }
 
 fn detail_text(report: &EpochDetail) -> String {
-    let detail = &report;
-    let head = &detail.summary;
+    let head = &report.summary;
     let mut text = String::new();
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:12} {value}");
@@ -267,8 +265,8 @@ fn detail_text(report: &EpochDetail) -> String {
     line("certificate", format!("{} signers with {signed} units of stake{when}", head.signers));
 
     let kinds: Vec<String> =
-        detail.item_kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
-    let kinds = if !detail.items_kept {
+        report.item_kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
+    let kinds = if !report.items_kept {
         format!("{}, no longer kept by this node", head.items)
     } else if kinds.is_empty() {
         "none".into()
@@ -281,12 +279,12 @@ fn detail_text(report: &EpochDetail) -> String {
         line(name, value);
     }
 
-    if !detail.rows.is_empty() {
+    if !report.rows.is_empty() {
         let _ = write!(text, "\n{}", rewards_text(report));
     }
-    if !detail.operations.is_empty() {
+    if !report.operations.is_empty() {
         let mut rows = Rows::new(&["OPERATION", "BY", "OUTCOME"]);
-        for op in &detail.operations {
+        for op in &report.operations {
             let cells = [op.operation.clone(), short(&op.signer), op.outcome.clone()];
             rows.add(cells.map(Cell::new));
         }

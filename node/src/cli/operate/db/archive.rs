@@ -9,7 +9,7 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{Access, FileError};
 use ganglion_persist::archive::{self, ArchiveError, Moved, cut_in};
-use ganglion_runtime::snapshots::Checkpoint;
+use ganglion_persist::snapshots::Checkpoint;
 use ganglion_storage::OpenError;
 use ganglion_types::Manifest;
 use serde_json::json;

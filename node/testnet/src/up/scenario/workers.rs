@@ -7,8 +7,9 @@ use std::sync::Mutex;
 use futures::future::try_join_all;
 use ganglion_api::package::{PackageState, SubnetPackages};
 use ganglion_base::files::{self, Access};
+use ganglion_config::package::{Consent, allow};
 use ganglion_config::settings;
-use ganglion_runtime::package::{Consent, Packed, allow};
+use ganglion_project::Packed;
 use tokio::time::sleep;
 
 use super::stage::{Done, POLL_INTERVAL, Stage, fail, is_up, lock};

@@ -22,7 +22,7 @@ class Shares:
     burn_uid: int | None
     burned_ppb: int
     by_hotkey: Mapping[str, int]
-    #: The same epoch without the leader rule; None if the node is too old to report that.
+    #: The same epoch without the leader rule; None in that result itself.
     incentives: "Shares | None" = None
 
 
