@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from .problems import Misconfigured, Problem
+from .problems import Problem
 from .shares import WHOLE_PPB, Shares
 
 U16_MAX = 65535
