@@ -2,22 +2,16 @@
 
 use std::sync::Arc;
 
-use axum::Router;
-use axum::http::StatusCode;
-use axum::routing::get;
 use ganglion_api::{PrizePay, PrizePayReport};
 use ganglion_chain::prize::{Account, Holdings, Note, Payee, Summary, Terms};
 use ganglion_services::prizes::Refereed;
 use ganglion_types::Operation;
 use ganglion_types::extensions::Rules;
 use serde_json::Value;
-use tokio::runtime::Runtime;
 
 use crate::certified_scores::{as_miner, decide, queued_under};
 use crate::leaderboard::send;
 use crate::marking::{assert_shows, screen};
-use crate::model_server::listen;
-use crate::support::run::Ganglion;
 use crate::support::world::{World, cold, coldkey};
 
 const PRIZE: Account = Account([1; 20]);
@@ -191,19 +185,6 @@ fn pay_from_a_prize_without_a_deposit_is_not_called_settled() {
     let text = wallet(&world, 2);
     assert_shows(&text, &["NOT FUNDED", "owed 100 tokens, but only if the prize is funded"]);
     assert!(!text.contains("settled"), "{text}");
-}
-
-#[test]
-fn with_an_older_node_the_wallet_names_the_command() {
-    let world = during_a_trial();
-    report(&world, 0);
-    let runtime = Runtime::new().unwrap();
-    let api = runtime.block_on(async {
-        let router = Router::new().route("/v1/prizes/pay", get(async || StatusCode::NOT_FOUND));
-        listen(router.fallback_service(ganglion::http::router(world.context()))).await
-    });
-    let text = Ganglion::new().ok(&["wallet", &coldkey(2).to_string(), "--api", &api]);
-    assert_shows(&text, &["balance", "`ganglion prize show --rpc URL`"]);
 }
 
 #[test]

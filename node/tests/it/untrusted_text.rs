@@ -26,7 +26,12 @@ fn with_hostile_strings(value: Value) -> Value {
         Value::String(text) => format!("{HOSTILE}{text}").into(),
         Value::Array(values) => values.into_iter().map(with_hostile_strings).collect(),
         Value::Object(fields) => {
-            fields.into_iter().map(|(key, value)| (key, with_hostile_strings(value))).collect()
+            let field = |(key, value): (String, Value)| match key.as_str() {
+                // A miner's answer must stay JSON.
+                "output_json" => (key, json!(HOSTILE).to_string().into()),
+                _ => (key, with_hostile_strings(value)),
+            };
+            fields.into_iter().map(field).collect()
         }
         other => other,
     }

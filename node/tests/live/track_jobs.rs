@@ -9,7 +9,7 @@ use ganglion::view::View;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_runtime::blobs::Blobs;
-use ganglion_runtime::driver::{Arrived, Driver, DriverMessage};
+use ganglion_runtime::driver::{Arrived, Driver};
 use ganglion_runtime::jobs;
 use ganglion_runtime::workers::{Setup, Workers};
 use ganglion_services::rounds::{Round, assign_worker};

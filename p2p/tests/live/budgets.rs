@@ -68,8 +68,10 @@ async fn free_keys_that_hold_the_public_slots_leave_the_package_to_participants(
     let mut hub = start(HUB, &[]).await;
     hub.handle.set_registered(vec![hotkey(2)]);
     let peers = connect(&hub, 2..6).await;
-    let mut body = proto::ExtensionRequest::default();
-    body.package = Some(proto::PackageRequest::default());
+    let body = proto::ExtensionRequest {
+        package: Some(proto::PackageRequest::default()),
+        ..Default::default()
+    };
     let package = proto::Request { request: Some(Request::Extension(body)) };
     for peer in peers.iter().rev() {
         occupy(&mut hub, peer, &package, limits::UPLOADS_PEER_MAX).await;
