@@ -243,7 +243,7 @@ fn rotate_moves_uid_to_new_hotkey() {
     let rotate = |from, to| ["rotate", "--from", from, "--to", to, "--coldkey", "c0"];
     let text = ok(&ganglion, &world, &rotate("h0", "h20"));
     assert!(text.contains("Uid 0 now belongs to"), "{text}");
-    assert!(text.contains("`ganglion serve --hotkey h20 --role validator`"), "{text}");
+    assert!(text.contains("registers a new task-seed chain by itself"), "{text}");
     assert!(world.participant(0).is_none());
     assert_eq!(world.participant(20).unwrap().stake, units("100"));
     assert_rejected(
