@@ -57,7 +57,8 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
     let mut most = Duty::Accept;
     let (bytes, more, least_context) = if request.route == Route::Embeddings {
         let body = serde_json::to_value(&request.body).ok()?;
-        if request.count() > TEXTS_MAX || !body["dimensions"].is_null() {
+        let has_blank_text = request.texts().any(|(text, _)| text.trim().is_empty());
+        if has_blank_text || request.count() > TEXTS_MAX || !body["dimensions"].is_null() {
             return None;
         }
         (lengths().max()?, MESSAGE_TOKENS, EMBEDDINGS_CONTEXT)
@@ -229,6 +230,7 @@ mod tests {
         }
         assert_eq!(class(Route::Completions, &json!({"prompt": "Hi"}), None), None);
         assert_eq!(class(Route::Embeddings, &json!({"input": vec!["a"; 33]}), None), None);
+        assert_eq!(class(Route::Embeddings, &json!({"input": ["a", " \n"]}), None), None);
     }
 
     #[test]
