@@ -106,6 +106,7 @@ impl Instance {
             track,
             is_first: false,
             data: None,
+            is_strict: false,
         };
 
         let limit = self.subnet.load_time.unwrap_or(self.limits.time);

@@ -244,6 +244,9 @@ pub struct Hello {
     /// For a validator: the path of its test set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<PathBuf>,
+    /// For a validator: whether its author is testing it, so that a mistake should fail the call.
+    #[serde(default, rename = "strict", skip_serializing_if = "std::ops::Not::not")]
+    pub is_strict: bool,
 }
 
 /// The optional features that a worker lists in its reply to `hello`.
@@ -542,6 +545,7 @@ mod tests {
             track: None,
             is_first: false,
             data: None,
+            is_strict: false,
         };
         let hello = Request::Hello(hello);
         let line = RequestLine {

@@ -114,6 +114,9 @@ pub struct WorkerSpec {
     pub queue_max: usize,
     /// Time limits.
     pub limits: Limits,
+    /// See [`crate::protocol::Hello::is_strict`]. A node never sets it, so that no new check can
+    /// stop a running subnet.
+    pub is_strict: bool,
 }
 
 impl WorkerSpec {
@@ -132,6 +135,7 @@ impl WorkerSpec {
             dir: None,
             queue_max: 256,
             limits: Limits::default(),
+            is_strict: false,
         }
     }
 

@@ -6,12 +6,14 @@ import inspect
 import json
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, get_type_hints
 
 from . import _fork, _json, _pydantic
 from ._arrays import PACKED, PLAIN, Codec, packed_form
 from ._cancel import Cancellation
+from ._copies import copier
 from ._hints import Compiler, Converter, converter
 from ._text import describe
 from .context import Context
@@ -35,6 +37,11 @@ _SIGNATURES = {
     "health": (0, 0, ""),
 }
 _Parameter = inspect.Parameter
+_Finish = Callable[[Any], Any]
+
+
+def _unchanged(value: Any) -> Any:
+    return value
 
 
 class Function:
@@ -101,15 +108,17 @@ class Function:
         except DefinitionError as error:
             raise DefinitionError(f"invalid {name} of {self.name}: {error}") from None
 
-    def __call__(self, context: Context, *arguments: Any) -> Any:
-        """Returns the function's result; for a generator, the list of its chunks."""
-        return self.run(Chunks(context), context, *arguments)
+    def __call__(self, context: Context, *arguments: Any, finish: _Finish = _unchanged) -> Any:
+        """Returns what `finish` makes of the function's result, or of the list of its chunks."""
+        result = self.run(Chunks(context), context, *arguments, finish=finish)
+        return finish(result) if isinstance(result, Chunks) else result
 
     def start(self, context: Context, *arguments: Any) -> Any:
         """Returns the function's result, without running a generator or coroutine."""
         positional, keywords = list(arguments[: len(self.hints)]), {}
         if self._context is not None:
             name, position = self._context
+            context = replace(context, params=copier(context.params)())
             if position is None:
                 keywords[name] = context
             else:
@@ -117,26 +126,36 @@ class Function:
         with _fork.user_code():
             return self._function(*positional, **keywords)
 
-    def run(self, chunks: "Chunks", context: Context, *arguments: Any) -> Any:
-        """Returns the function's result; for a generator, `chunks` with what it yielded."""
+    def run(self, chunks: "Chunks", context: Context, *arguments: Any, finish: _Finish) -> Any:
+        """Returns what `finish` makes of the result; for a generator, `chunks` with its values.
+
+        `finish` runs before any other coroutine can change the result.
+        """
+
+        def finish_value(result: Any) -> Any:
+            is_generator = inspect.isgenerator(result) or inspect.isasyncgen(result)
+            return result if is_generator else finish(result)
+
         result = self.start(context, *arguments)
         if inspect.isawaitable(result):
-            result = _wait(_await(result, chunks.cancellation))
+            result = _wait(_await(result, chunks.cancellation, finish_value))
+        else:
+            result = finish_value(result)
         if inspect.isasyncgen(result):
             return _wait(_drain_async(result, chunks))
         return _drain(result, chunks) if inspect.isgenerator(result) else result
 
 
 class Chunks(list[Any]):
-    """Collects the values that a generator yields, and passes each to `send` at once."""
+    """Collects what `keep` makes of each value that a generator yields, before it continues."""
 
     def __init__(
         self,
         context: Context,
         cancellation: Cancellation | None = None,
-        send: Callable[[Any], None] | None = None,
+        keep: _Finish = _unchanged,
     ) -> None:
-        self._context, self._send = context, send
+        self._context, self._keep = context, keep
         self.cancellation = cancellation or Cancellation()
 
     def add(self, chunk: Any) -> None:
@@ -145,9 +164,7 @@ class Chunks(list[Any]):
         self.cancellation.check()
         if not self._context.time_left():
             raise NoAnswer("the deadline passed before the generator finished")
-        if self._send is not None:
-            self._send(chunk)
-        self.append(chunk)
+        self.append(self._keep(chunk))
 
 
 def _drain(generator: Generator[Any, Any, Any], chunks: Chunks) -> Chunks:
@@ -166,9 +183,10 @@ async def _drain_async(generator: AsyncGenerator[Any, Any], chunks: Chunks) -> C
     return chunks
 
 
-async def _await(awaitable: Awaitable[Any], cancellation: Cancellation) -> Any:
+async def _await(awaitable: Awaitable[Any], cancellation: Cancellation, finish: _Finish) -> Any:
     with cancellation.interrupting_task(), _fork.user_code():
-        return await awaitable
+        result = await awaitable
+    return finish(result)
 
 
 def encoder(hint: Any, name: str, codec: Codec = PLAIN) -> Callable[[Any], bytes]:

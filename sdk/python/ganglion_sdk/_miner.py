@@ -11,6 +11,7 @@ from typing import Any, get_args, get_origin
 from . import _chat, _json
 from ._arrays import PLAIN, Codec, contains_packed
 from ._call import Call, reraise_interrupt
+from ._copies import Argument
 from ._decorators import Mark
 from ._function import Chunks, Function, encoder
 from ._hints import Mismatch, converter
@@ -35,12 +36,23 @@ class _Params:
 @dataclass
 class _Task:
     call: Call
-    input: Any
+    input: abc.Callable[[], Any]
     caller: Caller | None
     deadline: float
     stream: bool
     epoch: int | None
     streamed_bytes: int = 0
+
+
+@dataclass(frozen=True)
+class _Encoded:
+    """An output or a chunk as JSON, which the miner's function can no longer change."""
+
+    json: bytes
+
+
+# An output that cannot be encoded is kept as the error, which fails only its own call.
+_Output = _Encoded | Chunks | BaseException
 
 
 def _item_hint(hint: Any, containers: tuple[type, ...]) -> Any:
@@ -88,12 +100,18 @@ class Miner:
         try:
             params = self._read_params(call.params)
             deadline = call.received + params.deadline_ms / 1000
-            input = self._read_input(params.input)
+            input = self._input(params.input)
             return _Task(call, input, params.caller, deadline, params.stream, params.epoch)
         except Mismatch as mismatch:
             is_packed = self._suggests_packing and contains_packed(call.params.get("input"))
             advice = "; packed arrays need serve(packed_arrays=True)" if is_packed else ""
             raise InvalidInput(f"invalid {mismatch}{advice}") from None
+
+    def _input(self, value: Any) -> abc.Callable[[], Any]:
+        if self._batched:  # A failed batch is tried again.
+            return Argument(value, self._read_input).take
+        input = self._read_input(value)
+        return lambda: input
 
     def _run(self, tasks: list[_Task], context: Context) -> None:
         live = []
@@ -125,51 +143,71 @@ class Miner:
         self._run(live[:middle], context)
         self._run(live[middle:], context)
 
-    def _outputs(self, tasks: list[_Task], context: Context) -> list[Any]:
+    def _outputs(self, tasks: list[_Task], context: Context) -> list[_Output]:
         epoch = max((task.epoch for task in tasks if task.epoch is not None), default=None)
         context = replace(context, deadline=min(task.deadline for task in tasks), epoch=epoch)
         if not self._batched:
             return [self._output(tasks[0], context)]
-        outputs = self._function(context, [task.input for task in tasks])
-        if isinstance(outputs, str | bytes | dict) or not isinstance(outputs, abc.Iterable):
-            raise TypeError(f"{self._function.name} is batched, so it must return a list")
-        outputs = list(outputs)
+        chunks = Chunks(context, keep=self._finish)
+        inputs = [task.input() for task in tasks]
+        outputs: list[_Output] = self._function.run(
+            chunks, context, inputs, finish=self._finish_all
+        )
         if len(outputs) != len(tasks):
             raise ValueError(
                 f"{self._function.name} returned {len(outputs)} outputs for {len(tasks)} inputs"
             )
         return outputs
 
-    def _output(self, task: _Task, context: Context) -> Any:
+    def _output(self, task: _Task, context: Context) -> _Output:
         cancellation = task.call.cancellation
         context = replace(context, caller=task.caller, cancel_event=cancellation.event)
-        send = partial(self._send_chunk, task, context) if task.stream else None
-        return self._function.run(Chunks(context, cancellation, send), context, task.input)
+        chunks = Chunks(context, cancellation, partial(self._keep_chunk, task, context))
+        output: _Output = self._function.run(chunks, context, task.input(), finish=self._finish)
+        return output
 
-    def _send_chunk(self, task: _Task, context: Context, chunk: Any) -> None:
-        encoded = self._encode_chunk(chunk)
-        task.streamed_bytes += len(encoded)
-        if task.streamed_bytes > context.max_output_bytes:
-            raise CallError(f"output too large: the chunks exceed {context.max_output_bytes} bytes")
-        task.call.replies.chunk(task.call.id, encoded)
+    def _finish(self, output: Any) -> _Output:
+        try:
+            return _Encoded(self._encode(output))
+        except BaseException as error:
+            reraise_interrupt(error)
+            return error
 
-    def _reply(self, call: Call, output: Any, context: Context) -> None:
+    def _finish_all(self, outputs: Any) -> list[_Output]:
+        if isinstance(outputs, str | bytes | dict) or not isinstance(outputs, abc.Iterable):
+            raise TypeError(f"{self._function.name} is batched, so it must return a list")
+        return [self._finish(output) for output in outputs]
+
+    def _keep_chunk(self, task: _Task, context: Context, chunk: Any) -> str | bytes | _Encoded:
+        """Streams a chunk if the caller wants that. Text and bytes are kept to be joined."""
+        kept = chunk if isinstance(chunk, str | bytes) else _Encoded(self._encode_chunk(chunk))
+        if task.stream:
+            encoded = self._chunk_json(kept)
+            task.streamed_bytes += len(encoded)
+            if task.streamed_bytes > context.max_output_bytes:
+                limit = context.max_output_bytes
+                raise CallError(f"output too large: the chunks exceed {limit} bytes")
+            task.call.replies.chunk(task.call.id, encoded)
+        return kept
+
+    def _chunk_json(self, kept: str | bytes | _Encoded) -> bytes:
+        return kept.json if isinstance(kept, _Encoded) else self._encode_chunk(kept)
+
+    def _reply(self, call: Call, output: _Output, context: Context) -> None:
         try:
             call.cancellation.check()  # The function may have returned early, with a part.
-            if isinstance(output, Chunks):
-                encoded = self._join(output, context)
-            else:
-                encoded = self._encode(output)
+            if isinstance(output, BaseException):
+                raise output
+            encoded = self._join(output, context) if isinstance(output, Chunks) else output.json
         except BaseException as error:
             call.fail(error)
         else:
             call.succeed(b'{"output":%b}' % encoded)
 
     def _join(self, chunks: Chunks, context: Context) -> bytes:
-        if context.task == _chat.TASK:
-            values = json.loads(b"[%b]" % b",".join(map(self._encode_chunk, chunks)))
-            return _json.encode(_chat.join(values))
         kind = type(chunks[0]) if chunks and self._chunk_hint is Any else self._chunk_hint
-        if kind in (str, bytes) and all(isinstance(chunk, kind) for chunk in chunks):
+        is_chat = context.task == _chat.TASK
+        if not is_chat and kind in (str, bytes) and all(isinstance(it, kind) for it in chunks):
             return _json.encode(kind().join(chunks))
-        return b"[%b]" % b",".join(map(self._encode_chunk, chunks))
+        encoded = b"[%b]" % b",".join(map(self._chunk_json, chunks))
+        return _json.encode(_chat.join(json.loads(encoded))) if is_chat else encoded

@@ -6,11 +6,13 @@ import json
 import random
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, fields, is_dataclass, replace
+from functools import partial
 from typing import Any, get_args, get_origin
 
 from . import _json, _pydantic
-from ._arrays import PLAIN, Codec
+from ._arrays import Codec
 from ._call import reraise_interrupt
+from ._copies import Argument
 from ._function import Function, encoder
 from ._hints import Mismatch, converter
 from ._random import SecureRandom
@@ -19,16 +21,23 @@ from .context import Context
 from .errors import CallError, InvalidInput
 from .scoring import METRICS_MAX, Metric, Score
 
-# Single-precision arithmetic can leave a similarity slightly outside 0 to 1.
-_SCORE_TOLERANCE = 1e-4
+# Rounding can leave a similarity outside 0 to 1. This allows for two steps of bfloat16 above 1.
+_SCORE_TOLERANCE = 0.02
 # Bytes of a reason that the node keeps.
 _REASON_BYTES = 256
 # From this magnitude on, the value of a metric counts as infinite.
 _METRIC_INFINITE = 1e30
 # With error codes, this replaces the description of a mismatch, which can quote the answer.
 _MISMATCH = "invalid answer: it does not have the expected type"
-# Only a worker's first tasks are searched for dict keys, because that is slow for large ones.
+# A node's worker searches only its first tasks for dict keys, because that is slow for large ones.
 _KEY_CHECKS = 4
+
+# A score, its reason and its metrics.
+_Outcome = tuple[float | None, str | None, dict[Metric, float | None]]
+
+
+class _ScorerFault(CallError):
+    """A mistake that fails the whole call in an author's local run, and one answer in a node."""
 
 
 @dataclass
@@ -103,9 +112,7 @@ def _columns(answers: list[dict[Metric, float | None]]) -> list[dict[str, Any]]:
     ]
 
 
-def read_outcome(
-    result: Any, name: str, *, may_defer: bool = False
-) -> tuple[float | None, str | None, dict[Metric, float | None]]:
+def read_outcome(result: Any, name: str, *, may_defer: bool = False) -> _Outcome:
     """Returns the score, the reason and the metrics in a result of the function `name`."""
     reason = None
     metrics: dict[Metric, float | None] = {}
@@ -163,31 +170,35 @@ def _count_other_keys(value: Any) -> int:
 
 
 class _KeyCheck:
-    """Warns once if a part of a task has dict keys that its reader gets as strings."""
+    """Finds dict keys in a part of a task that its reader gets as strings."""
 
-    def __init__(self, name: str, hint: Any, codec: Codec) -> None:
-        self._name, self._hint, self._codec = name, hint, codec
+    def __init__(self, name: str, hint: Any, codec: Codec, *, is_scored: bool) -> None:
+        self._name, self._hint, self._codec, self._is_scored = name, hint, codec, is_scored
         self._tasks_left = _KEY_CHECKS
 
-    def check(self, value: Any, encoded: bytes) -> None:
-        """Compares `value` with what the reader's hint makes of its JSON form."""
-        if self._tasks_left <= 0:
-            return
+    def check(self, value: Any, encoded: bytes, *, is_strict: bool) -> None:
+        """Warns once. In an author's local run, it fails if the scorer reads this part."""
+        fails = is_strict and self._is_scored
         self._tasks_left -= 1
+        if (self._tasks_left < 0 and not fails) or not self._loses_keys(value, encoded):
+            return
+        message = (
+            f"a task's {self._name} has dict keys that are not strings, and JSON turns them into "
+            'strings: 1 arrives as "1". Use string keys, or give the parameter that receives it a '
+            "type hint such as dict[int, float]"
+        )
+        if fails:
+            raise _ScorerFault(message)
+        self._tasks_left = 0
+        log(f"warning: {message}")
 
-        # The check must not fail a task; the reader reports a hint that does not fit.
+    def _loses_keys(self, value: Any, encoded: bytes) -> bool:
+        # The reader itself reports a hint that does not fit.
         with contextlib.suppress(Exception):
-            sent = _count_other_keys(value)
-            if not sent:
-                return
-            received = converter(self._hint, self._name, self._codec.values)(json.loads(encoded))
-            if _count_other_keys(received) < sent:
-                self._tasks_left = 0
-                log(
-                    f"warning: a task's {self._name} has dict keys that are not strings, and JSON "
-                    'turns them into strings: 1 arrives as "1". Use string keys, or give the '
-                    "parameter that receives it a type hint such as dict[int, float]"
-                )
+            if sent := _count_other_keys(value):
+                convert = converter(self._hint, self._name, self._codec.values)
+                return _count_other_keys(convert(json.loads(encoded))) < sent
+        return False
 
 
 class TaskMaker:
@@ -197,6 +208,7 @@ class TaskMaker:
         self, function: Function | None, judge: Function | None, codec: Codec, *, episodes: bool
     ) -> None:
         self._function, self._episodes = function, episodes
+        self.is_strict = False
         hint = function.result_hint if function else Any
         hints = get_args(hint)
         if get_origin(hint) is not tuple or len(hints) != 2 or ... in hints:
@@ -210,8 +222,8 @@ class TaskMaker:
         taken = judge.hints[1:] if judge else []
         secret_hint = taken[0] if taken else hints[1]
         input_hint = taken[1] if len(taken) > 1 else hints[0]
-        self._input_keys = _KeyCheck("input", input_hint, codec)
-        self._secret_keys = _KeyCheck("secret", secret_hint, codec)
+        self._input_keys = _KeyCheck("input", input_hint, codec, is_scored=len(taken) > 1)
+        self._secret_keys = _KeyCheck("secret", secret_hint, codec, is_scored=bool(taken))
 
     def make_task(self, params: dict[str, Any], context: Context) -> bytes:
         """Returns the encoded result of the call."""
@@ -232,12 +244,18 @@ class TaskMaker:
             # An input can be published, so with a test set it must not be the episode's seed.
             return _episode_seed(draw, index, "input" if context.data else "episode"), b"null"
         rng = (_private_rng if context.data else task_rng)(draw.seed, draw.round, index)
-        task = self._function(replace(context, index=index), rng)
+        encode = partial(self._encode, self._function.name)
+        task: tuple[bytes, bytes] = self._function(
+            replace(context, index=index), rng, finish=encode
+        )
+        return task
+
+    def _encode(self, name: str, task: Any) -> tuple[bytes, bytes]:
         if not isinstance(task, tuple) or len(task) != 2:
-            raise TypeError(f"{self._function.name} must return a tuple (input, secret)")
+            raise TypeError(f"{name} must return a tuple (input, secret)")
         input, secret = self._encode_input(task[0]), self._encode_secret(task[1])
-        self._input_keys.check(task[0], input)
-        self._secret_keys.check(task[1], secret)
+        self._input_keys.check(task[0], input, is_strict=self.is_strict)
+        self._secret_keys.check(task[1], secret, is_strict=self.is_strict)
         return input, secret
 
 
@@ -248,19 +266,22 @@ class Scorer:
         self, function: Function, codec: Codec, *, may_defer: bool, error_codes: bool
     ) -> None:
         self._function, self._may_defer, self.error_codes = function, may_defer, error_codes
-        hints = [*function.hints, Any, Any]
         self._read_params = converter(_Answers, "params")
-        self._read_answer = function.converter(hints[0], "answer", codec.answers)
-        # An argument that the function does not take is not unpacked.
-        readers = [codec.values] * len(function.hints) + [PLAIN.values] * 2
-        self._read_secret = function.converter(hints[1], "secret", readers[1])
-        self._read_input = function.converter(hints[2], "input", readers[2])
+        self._read_answer = function.converter(function.hints[0], "answer", codec.answers)
+        # A part of the task that the function does not take is not read.
+        self._read_task = {
+            name: function.converter(hint, name, codec.values)
+            for name, hint in zip(("secret", "input"), function.hints[1:], strict=False)
+        }
+        self.is_strict = False
 
     def score(self, params: dict[str, Any], context: Context) -> bytes:
         """Returns the encoded result of the call. A bad answer costs only its own score."""
         try:
             answers = self._read_params(params)
-            task = self._read_secret(answers.secret), self._read_input(answers.input)
+            task = [
+                Argument(getattr(answers, name), read) for name, read in self._read_task.items()
+            ]
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
         scores: list[float | None] = [0.0] * len(answers.responses)
@@ -284,6 +305,8 @@ class Scorer:
                 outcome = self._score_one(answer, task, response, context)
                 scores[position], reasons[position], metrics[position] = outcome
                 scored += 1
+            except _ScorerFault:
+                raise
             except BaseException as error:
                 reraise_interrupt(error)
                 notes.append(f"uid {response.uid} scores 0: {describe(error)}")
@@ -300,13 +323,22 @@ class Scorer:
         return _json.encode(result)
 
     def _score_one(
-        self, answer: Any, task: tuple[Any, Any], response: _Response, context: Context
-    ) -> tuple[float | None, str | None, dict[Metric, float | None]]:
+        self, answer: Any, task: list[Argument], response: _Response, context: Context
+    ) -> _Outcome:
         context = replace(
             context,
             miner_uid=response.uid,
             miner_hotkey=response.hotkey,
             latency_ms=response.latency_ms,
         )
-        result = self._function(context, answer, *task)
-        return read_outcome(result, self._function.name, may_defer=self._may_defer)
+        own = [argument.take() for argument in task]
+        outcome: _Outcome = self._function(context, answer, *own, finish=self._read_outcome)
+        return outcome
+
+    def _read_outcome(self, result: Any) -> _Outcome:
+        try:
+            return read_outcome(result, self._function.name, may_defer=self._may_defer)
+        except ValueError as error:
+            if self.is_strict:
+                raise _ScorerFault(str(error)) from None
+            raise

@@ -10,6 +10,7 @@ from . import _json
 from ._agent import Player
 from ._arrays import PACKED, PLAIN
 from ._call import DEFAULT_LINE_BYTES, Call, reraise_interrupt
+from ._copies import copier
 from ._decorators import CONCURRENCY_MAX, Marked
 from ._environment import Environment
 from ._function import Function
@@ -61,6 +62,7 @@ class _Hello:
     max_line_bytes: int | None = None
     track: str | None = None
     data: str | None = None
+    strict: bool = False
 
 
 def _read(hint: Any, value: Any, name: str = "params") -> Any:
@@ -234,6 +236,9 @@ class Worker:
         )
         if context.data and (judge := self._scorer or self.environment):
             self._error_codes = judge.error_codes = True  # Error texts could quote the test set.
+        for part in (self._maker, self._scorer):
+            if part:
+                part.is_strict = hello.strict
         if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
             context = self._load("setup", context)
             if self.runner and (loaded := load_submission(self.runner, context)) is not None:
@@ -267,7 +272,8 @@ class Worker:
         hook = self._functions.get(kind)
         if hook is None:
             return context
-        params = _read(hook.hints[0] if hook.hints else Any, context.params, "task params")
+        own = copier(context.params)()
+        params = _read(hook.hints[0] if hook.hints else Any, own, "task params")
         state = hook(context, params)
         return context if state is None else replace(context, state=state)
 

@@ -188,6 +188,7 @@ impl<'a> Lineup<'a> {
                 validators: self.validators,
                 startup_ms: self.startup_ms,
                 reader: self.reader.clone(),
+                is_strict: self.is_whole,
                 enough: (ROUNDS, self.time),
                 dir: Some(self.state.clone()),
                 exposure: if self.is_whole {

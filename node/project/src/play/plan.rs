@@ -62,6 +62,8 @@ pub struct Plan {
     pub competition: Competition,
     /// Who reads the advice about limits.
     pub reader: Reader,
+    /// Whether the validator's own mistakes fail the run. Only its author can correct them.
+    pub is_strict: bool,
     /// The runner's command, if a testnet file names it.
     pub runner: Vec<String>,
     /// The directory with one directory of state for each role.
@@ -96,6 +98,7 @@ impl Plan {
             rules: Hyperparameters::default(),
             competition: Competition::DEFAULT,
             reader: Reader::Miner,
+            is_strict: false,
             runner: Vec::new(),
             dir: None,
             exposure: Exposure::default(),

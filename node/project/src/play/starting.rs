@@ -68,6 +68,7 @@ pub(super) fn spawn_as(
     let mut spec = worker_spec(program.command.clone(), role, &plan.subnet, &plan.task);
     spec.dir = plan.dir.as_ref().map(|dir| dir.join(name_of(role)).join(&hotkey));
     spec.hotkey = Some(hotkey);
+    spec.is_strict = plan.is_strict && role == Role::Validator;
     if let Some(ms) = plan.startup_ms {
         spec.limits.hello = Duration::from_millis(ms);
     }

@@ -245,6 +245,7 @@ impl Session {
             track: track.name,
             is_first,
             data,
+            is_strict: spec.is_strict,
         };
         let result = self.exchange(Request::Hello(hello)).await?;
         let info = self.on_hello(&result)?;
