@@ -50,24 +50,15 @@ fn clamped(score: i64) -> f64 {
     score.clamp(0, SCORE_ONE) as f64
 }
 
-/// Returns the stake-weighted median: the highest value that validators with over half of the
-/// reporting stake meet or exceed. Returns `None` unless over a third of the `total` stake has
+/// Returns the stake-weighted median, but `None` unless over a third of the `total` stake has
 /// reported, so that a small validator cannot determine a figure alone.
 pub(super) fn median(values: impl Iterator<Item = (f64, u64)>, total: u64) -> Option<f64> {
-    let mut values: Vec<_> = values.map(|(value, stake)| (value, u128::from(stake))).collect();
-    values.sort_by(|first, other| other.0.total_cmp(&first.0));
-    let reporting = values.iter().map(|(_, stake)| stake).sum::<u128>();
+    let values: Vec<_> = values.collect();
+    let reporting: u128 = values.iter().map(|(_, stake)| u128::from(*stake)).sum();
     if reporting * 3 <= u128::from(total) {
         return None;
     }
-    let mut sum = 0;
-    for (value, stake) in values {
-        sum += stake;
-        if sum * 2 > reporting {
-            return Some(value);
-        }
-    }
-    None
+    ganglion_services::stake_median(values.into_iter())
 }
 
 /// Combines reports, each with its validator's stake. `total` is the committee's stake.

@@ -91,17 +91,16 @@ fn with_scores(round: &Round) -> impl Iterator<Item = &Reported> {
     round.reported.iter().filter(|report| report.score.tasks > 0)
 }
 
-/// Returns the stake-weighted median of the reported mean scores, as in Yuma Consensus.
+/// Returns the median of the reported mean scores.
 fn median(round: &Round) -> Option<f64> {
-    let mut reports: Vec<_> = with_scores(round).collect();
-    reports.sort_by(|report, other| other.score.mean.total_cmp(&report.score.mean));
-    let total = reports.iter().map(|report| u128::from(report.stake)).sum::<u128>();
-    let mut sum = 0;
-    let reaches_half = |report: &&Reported| {
-        sum += u128::from(report.stake);
-        sum * 2 >= total
-    };
-    reports.into_iter().find(reaches_half).map(|report| report.score.mean)
+    crate::stake_median(with_scores(round).map(|report| (report.score.mean, report.stake)))
+}
+
+/// Returns the score that decides whether this miner is paid at all. Unlike on the screens, an even
+/// split gives the higher value, because half of the stake is enough in Yuma Consensus.
+fn paid_score(round: &Round) -> Option<f64> {
+    let negated = with_scores(round).map(|report| (-report.score.mean, report.stake));
+    crate::stake_median(negated).map(|score| -score)
 }
 
 pub(super) fn latest(rounds: &VecDeque<Round>) -> Option<LatestScores> {
@@ -145,7 +144,7 @@ fn majority_median(view: &View, state: &State) -> Option<f64> {
     let rounds = view.rounds().rounds();
     reported_rounds(&rounds)
         .find(|round| is_from_majority(state, with_scores(round)))
-        .and_then(median)
+        .and_then(paid_score)
 }
 
 /// Returns whether most of the stake reports on a recent round without having judged its answers.
@@ -184,7 +183,7 @@ pub(crate) fn is_scored(view: &View, is_subnet_idle: bool) -> bool {
 
 /// Describes how many validators scored this miner 0 and why, if most of the reporting stake did.
 fn zero_text(round: &Round) -> Option<String> {
-    median(round).filter(|median| *median == 0.0)?;
+    paid_score(round).filter(|score| *score == 0.0)?;
     let zeros: Vec<_> = with_scores(round).filter(|report| report.score.mean == 0.0).collect();
     let epoch = round.epoch();
     let all = with_scores(round).count();

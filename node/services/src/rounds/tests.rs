@@ -206,6 +206,21 @@ fn only_reports_from_most_of_the_stake_say_whether_a_miner_is_scored() {
     assert!(!is_scored_after(2, 3, 900_000));
 }
 
+#[test]
+fn an_even_split_shows_the_leaderboards_median_and_raises_no_alarm() {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    let validators = manifest.participants.iter_mut().filter(|it| it.role == Role::Validator);
+    validators.for_each(|validator| validator.stake = ganglion_types::Rao::new(50_000_000_000));
+    let miner = View::new(hotkey(MINER), State::genesis(Arc::new(manifest)).unwrap());
+    open(&miner);
+    (0..5).for_each(|_| certify(&miner, Vec::new()));
+
+    notice(&miner, 1, row(2, 800_000, &[]));
+    assert_eq!(notice(&miner, 2, row(2, 0, &[])), None);
+    assert_eq!(miner.rounds().latest_scores().unwrap().median, Some(0.0));
+    assert!(own_scores::is_scored(&miner, false));
+}
+
 /// Returns a miner whose last certified epoch is 5, and whose immunity ends with epoch 7.
 fn newcomer(external_weights: bool) -> View {
     let mut manifest = Manifest::clone(genesis(true).manifest());
