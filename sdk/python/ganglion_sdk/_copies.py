@@ -4,7 +4,9 @@ import marshal
 from collections.abc import Callable
 from typing import Any
 
-_IMMUTABLE = (str, bytes, int, float, bool, type(None))
+from ._pydantic import is_ndarray
+
+_IMMUTABLE = {str, bytes, int, float, bool, type(None)}
 
 
 def copier(value: Any) -> Callable[[], Any]:
@@ -16,19 +18,18 @@ def copier(value: Any) -> Callable[[], Any]:
     return lambda: marshal.loads(frozen)
 
 
-class Argument:
-    """A JSON value that several calls receive, and that each may change.
+def argument(value: Any, convert: Callable[[Any], Any]) -> Callable[[], Any]:
+    """Returns a function that gives each of several calls its own conversion of a JSON value.
 
     Raises Mismatch if `convert` does not accept the value.
     """
-
-    def __init__(self, value: Any, convert: Callable[[Any], Any]) -> None:
-        # A converted value can share parts with the JSON value, so the copy is taken first.
-        self._copy, self._convert = copier(value), convert
-        self._unused = [convert(value)]
-
-    def take(self) -> Any:
-        """Returns a converted value that no other call can have changed."""
-        if not self._unused:
-            return self._convert(self._copy())
-        return self._unused[0] if type(self._unused[0]) in _IMMUTABLE else self._unused.pop()
+    # A converted value can share parts with the JSON value, so the copy is taken first.
+    copy = copier(value)
+    first = convert(value)
+    if type(first) in _IMMUTABLE:
+        return lambda: first
+    # Copying a long vector takes a small part of the time that converting it again would.
+    if is_ndarray(type(first)) or (type(first) is list and set(map(type, first)) <= _IMMUTABLE):
+        return lambda: first.copy()
+    unused = [first]
+    return lambda: unused.pop() if unused else convert(copy())

@@ -4,7 +4,7 @@ import contextlib
 import hashlib
 import json
 import random
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import asdict, dataclass, fields, is_dataclass, replace
 from functools import partial
 from typing import Any, get_args, get_origin
@@ -12,7 +12,7 @@ from typing import Any, get_args, get_origin
 from . import _json, _pydantic
 from ._arrays import Codec
 from ._call import reraise_interrupt
-from ._copies import Argument
+from ._copies import argument
 from ._function import Function, encoder
 from ._hints import Mismatch, converter
 from ._random import SecureRandom
@@ -280,7 +280,7 @@ class Scorer:
         try:
             answers = self._read_params(params)
             task = [
-                Argument(getattr(answers, name), read) for name, read in self._read_task.items()
+                argument(getattr(answers, name), read) for name, read in self._read_task.items()
             ]
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
@@ -323,7 +323,7 @@ class Scorer:
         return _json.encode(result)
 
     def _score_one(
-        self, answer: Any, task: list[Argument], response: _Response, context: Context
+        self, answer: Any, task: list[Callable[[], Any]], response: _Response, context: Context
     ) -> _Outcome:
         context = replace(
             context,
@@ -331,7 +331,7 @@ class Scorer:
             miner_hotkey=response.hotkey,
             latency_ms=response.latency_ms,
         )
-        own = [argument.take() for argument in task]
+        own = [take() for take in task]
         outcome: _Outcome = self._function(context, answer, *own, finish=self._read_outcome)
         return outcome
 

@@ -28,6 +28,16 @@ def score(answer, secret{hint}, input{hint}):
     assert reply["result"]["scores"] == [1, 1, 1]
 
 
+def test_a_scorer_that_changes_an_array_scores_all_miners_alike(start):
+    source = f"""import numpy\n{DRAW}
+@g.score
+def score(answer, secret: numpy.ndarray):
+    secret /= 2
+    return secret[0]
+"""
+    assert start(source, role="validator").score([0, 0], [1.0])["result"]["scores"] == [0.5, 0.5]
+
+
 def test_no_function_changes_the_params_of_another_call(start):
     source = f"""{DRAW}
 @g.setup
