@@ -244,7 +244,8 @@ pub struct Hello {
     /// For a validator: the path of its test set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<PathBuf>,
-    /// For a validator: whether its author is testing it, so that a mistake should fail the call.
+    /// For a validator: whether this is its project's own local run, in which a mistake should
+    /// fail the call.
     #[serde(default, rename = "strict", skip_serializing_if = "std::ops::Not::not")]
     pub is_strict: bool,
 }

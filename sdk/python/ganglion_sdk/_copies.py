@@ -1,35 +1,41 @@
 """Gives each call of a user's function a value of its own."""
 
 import marshal
+import pickle
 from collections.abc import Callable
 from typing import Any
 
-from ._pydantic import is_ndarray
-
-_IMMUTABLE = {str, bytes, int, float, bool, type(None)}
-
-
-def copier(value: Any) -> Callable[[], Any]:
-    """Returns a function that makes copies of a JSON value as it is now."""
-    if type(value) not in (list, dict):
-        return lambda: value
-    # This is many times faster than `copy.deepcopy`, or than parsing the JSON again.
-    frozen = marshal.dumps(value)
-    return lambda: marshal.loads(frozen)
+_IMMUTABLE = (str, bytes, int, float, bool, type(None))
+_CONTAINERS = (list, dict)
 
 
-def argument(value: Any, convert: Callable[[Any], Any]) -> Callable[[], Any]:
-    """Returns a function that gives each of several calls its own conversion of a JSON value.
+def copy_containers(value: Any) -> Any:
+    """Copies lists and dicts at every depth. Other objects, such as a model, stay shared."""
+    if type(value) is dict:
+        return {key: copy_containers(item) for key, item in value.items()}
+    return list(map(copy_containers, value)) if type(value) is list else value
+
+
+def conversions(value: Any, convert: Callable[[Any], Any]) -> Callable[[], Any]:
+    """Returns a function that gives a new conversion of a JSON value each time.
 
     Raises Mismatch if `convert` does not accept the value.
     """
-    # A converted value can share parts with the JSON value, so the copy is taken first.
-    copy = copier(value)
-    first = convert(value)
+    # A conversion can share parts with the JSON value, and its user can change those.
+    frozen = marshal.dumps(value) if type(value) in _CONTAINERS else None
+    unused = [convert(value)]
+    return lambda: unused.pop() if unused else convert(marshal.loads(frozen) if frozen else value)
+
+
+def copies(value: Any, convert: Callable[[Any], Any]) -> Callable[[], Any]:
+    """Like `conversions`, but for many calls: unpickling is far faster than converting."""
+    converted = conversions(value, convert)
+    first = converted()
     if type(first) in _IMMUTABLE:
         return lambda: first
-    # Copying a long vector takes a small part of the time that converting it again would.
-    if is_ndarray(type(first)) or (type(first) is list and set(map(type, first)) <= _IMMUTABLE):
-        return lambda: first.copy()
-    unused = [first]
-    return lambda: unused.pop() if unused else convert(copy())
+    try:
+        frozen = pickle.dumps(first)
+        pickle.loads(frozen)
+    except Exception:  # For example, its class is local, or it holds a connection.
+        return converted
+    return lambda: pickle.loads(frozen)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, get_type_hints
 from . import _fork, _json, _pydantic
 from ._arrays import PACKED, PLAIN, Codec, packed_form
 from ._cancel import Cancellation
-from ._copies import copier
+from ._copies import copy_containers
 from ._hints import Compiler, Converter, converter
 from ._text import describe
 from .context import Context
@@ -52,6 +52,8 @@ class Function:
         target = inspect.unwrap(getattr(function, "func", function))
         self._globals = getattr(target, "__globals__", scope)
         self._scope = scope
+        # What these hooks add to the params, such as a default, is meant for all later calls.
+        self._prepares_params = kind in ("setup", "configure")
         self.name = f"@{kind} {getattr(target, '__name__', type(target).__name__)}()"
         forms = (function, target, type(target).__call__)
         self.is_async = any(map(inspect.iscoroutinefunction, forms))
@@ -118,7 +120,8 @@ class Function:
         positional, keywords = list(arguments[: len(self.hints)]), {}
         if self._context is not None:
             name, position = self._context
-            context = replace(context, params=copier(context.params)())
+            if not self._prepares_params:
+                context = replace(context, params=copy_containers(context.params))
             if position is None:
                 keywords[name] = context
             else:

@@ -11,7 +11,7 @@ from typing import Any, get_args, get_origin
 from . import _chat, _json
 from ._arrays import PLAIN, Codec, contains_packed
 from ._call import Call, reraise_interrupt
-from ._copies import argument
+from ._copies import conversions
 from ._decorators import Mark
 from ._function import Chunks, Function, encoder
 from ._hints import Mismatch, converter
@@ -109,7 +109,7 @@ class Miner:
 
     def _input(self, value: Any) -> abc.Callable[[], Any]:
         if self._batched:  # A failed batch is tried again.
-            return argument(value, self._read_input)
+            return conversions(value, self._read_input)
         input = self._read_input(value)
         return lambda: input
 

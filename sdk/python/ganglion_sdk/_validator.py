@@ -12,7 +12,7 @@ from typing import Any, get_args, get_origin
 from . import _json, _pydantic
 from ._arrays import Codec
 from ._call import reraise_interrupt
-from ._copies import argument
+from ._copies import copies
 from ._function import Function, encoder
 from ._hints import Mismatch, converter
 from ._random import SecureRandom
@@ -37,7 +37,7 @@ _Outcome = tuple[float | None, str | None, dict[Metric, float | None]]
 
 
 class _ScorerFault(CallError):
-    """A mistake that fails the whole call in an author's local run, and one answer in a node."""
+    """A mistake that fails the whole call in a project's local run, and one answer in a node."""
 
 
 @dataclass
@@ -177,7 +177,7 @@ class _KeyCheck:
         self._tasks_left = _KEY_CHECKS
 
     def check(self, value: Any, encoded: bytes, *, is_strict: bool) -> None:
-        """Warns once. In an author's local run, it fails if the scorer reads this part."""
+        """Warns once. In a project's own local run, it fails if the scorer reads this part."""
         fails = is_strict and self._is_scored
         self._tasks_left -= 1
         if (self._tasks_left < 0 and not fails) or not self._loses_keys(value, encoded):
@@ -279,9 +279,7 @@ class Scorer:
         """Returns the encoded result of the call. A bad answer costs only its own score."""
         try:
             answers = self._read_params(params)
-            task = [
-                argument(getattr(answers, name), read) for name, read in self._read_task.items()
-            ]
+            task = [copies(getattr(answers, name), read) for name, read in self._read_task.items()]
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
         scores: list[float | None] = [0.0] * len(answers.responses)

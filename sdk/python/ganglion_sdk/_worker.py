@@ -10,7 +10,6 @@ from . import _json
 from ._agent import Player
 from ._arrays import PACKED, PLAIN
 from ._call import DEFAULT_LINE_BYTES, Call, reraise_interrupt
-from ._copies import copier
 from ._decorators import CONCURRENCY_MAX, Marked
 from ._environment import Environment
 from ._function import Function
@@ -272,8 +271,7 @@ class Worker:
         hook = self._functions.get(kind)
         if hook is None:
             return context
-        own = copier(context.params)()
-        params = _read(hook.hints[0] if hook.hints else Any, own, "task params")
+        params = _read(hook.hints[0] if hook.hints else Any, context.params, "task params")
         state = hook(context, params)
         return context if state is None else replace(context, state=state)
 

@@ -38,16 +38,36 @@ def score(answer, secret: numpy.ndarray):
     assert start(source, role="validator").score([0, 0], [1.0])["result"]["scores"] == [0.5, 0.5]
 
 
-def test_no_function_changes_the_params_of_another_call(start):
-    source = f"""{DRAW}
-@g.setup
-def load(params): params["left"].pop()
+def test_a_secret_that_cannot_be_pickled_is_converted_for_each_answer(start):
+    source = f"""import dataclasses, sqlite3\n{DRAW}
+@dataclasses.dataclass
+class Database:
+    rows: list
+    def __post_init__(self): self.connection = sqlite3.connect(":memory:")
 
 @g.score
-def score(answer, ctx): return ctx.params["left"].pop()
+def score(answer, secret: Database):
+    secret.connection.execute("create table once (x)")
+    return secret.rows.pop()
+"""
+    reply = start(source, role="validator").score([0, 0, 0], {"rows": [0, 1]})
+    assert reply["result"]["scores"] == [1, 1, 1]
+
+
+def test_only_the_setup_changes_the_params_of_later_calls(start):
+    source = f"""{DRAW}
+@g.setup
+def load(params, ctx):
+    params.setdefault("scale", 0.5)
+    ctx.params["model"] = object()
+
+@g.score
+def score(answer, ctx):
+    assert ctx.params.pop("model")
+    return ctx.params["left"].pop() * ctx.params["scale"]
 """
     worker = start(source, role="validator", params={"left": [0, 0, 1]})
-    assert worker.score([0, 0])["result"]["scores"] == [1, 1]
+    assert worker.score([0, 0])["result"]["scores"] == [0.5, 0.5]
 
 
 @pytest.mark.parametrize("kind", ["def", "async def"])

@@ -81,6 +81,8 @@ pub struct Lineup<'a> {
     pub rivals: Vec<(Option<String>, Rival)>,
     /// Whether the players stand for all miners, so that their shares of pay can be told.
     pub is_whole: bool,
+    /// See [`Plan::is_strict`].
+    pub is_strict: bool,
     /// Who reads the advice about limits.
     pub reader: Reader,
     /// The directory of the workers' state, which is emptied for each track.
@@ -114,6 +116,7 @@ impl<'a> Lineup<'a> {
             installed,
             validators: 1,
             is_whole: false,
+            is_strict: false,
             reader: Reader::Miner,
             state,
             time: PLAY_TIME,
@@ -156,6 +159,7 @@ impl<'a> Lineup<'a> {
         self.keep_track(Plan::of(&self.manifest, track.as_deref()).track);
         self.players.clear();
         self.is_whole = false;
+        self.is_strict = false;
         self.add_own(Entry::Submission(path.into()));
     }
 
@@ -188,7 +192,7 @@ impl<'a> Lineup<'a> {
                 validators: self.validators,
                 startup_ms: self.startup_ms,
                 reader: self.reader.clone(),
-                is_strict: self.is_whole,
+                is_strict: self.is_strict,
                 enough: (ROUNDS, self.time),
                 dir: Some(self.state.clone()),
                 exposure: if self.is_whole {

@@ -92,6 +92,7 @@ impl Project {
     ) -> Result<Vec<Standings>, Failure> {
         let mut lineup = Lineup::of_package(manifest.clone(), installed, data);
         lineup.reader = reader;
+        lineup.is_strict = true;
         let Some(Tested { mut spec, .. }) = self.tested.clone() else {
             adjust(&mut lineup)?;
             return self.play_with_front_page(&lineup).await;
