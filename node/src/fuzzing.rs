@@ -7,7 +7,7 @@ use axum::Router;
 use ganglion_config::wallet::{self, Sr25519Key, WalletError};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
-pub use crate::history::{HistoryFile, Local};
+pub use crate::history::{HistoryError, HistoryFile, Local};
 use crate::http;
 use crate::http::Context;
 use crate::keys::{KeyError, KeyFile, PasswordSource};

@@ -43,6 +43,7 @@ mod doctor;
 mod download;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
+#[allow(unreachable_pub, reason = "the module `fuzzing` exports its decoder")]
 mod history;
 mod last_run;
 mod portable;

@@ -236,7 +236,7 @@ impl Service {
         outage.causes.extend(causes);
     }
 
-    /// See [`crate::handle::unconnectable`].
+    /// See [`crate::Handle::unconnectable`].
     pub(crate) fn unconnectable(&self) -> Vec<Hotkey> {
         let ids = self.registered.iter().filter(|id| match self.peers.get(id) {
             Some(peer) if peer.connected.is_some() => false,

@@ -62,7 +62,7 @@ pub struct StoreWriter {
 }
 
 impl StoreWriter {
-    /// Lets the writes of a decision wait for [`finish_writes`], except the certificate log and the
+    /// Lets the writes of a decision wait for [`Self::finish_writes`], except the certificate log and the
     /// results. They also happen before anything that needs them.
     pub const fn defer_writes(&mut self, may_wait: bool) {
         self.may_defer = may_wait;

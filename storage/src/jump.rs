@@ -69,7 +69,7 @@ impl Reader {
     }
 }
 
-/// The log's format, and the gaps between the [`runs`] of a data directory that a node may be using.
+/// The log's format, and the gaps between the [runs](Reader::runs) of a data directory that a node may be using.
 ///
 /// # Errors
 /// Fails if the certificate log cannot be opened.

@@ -61,7 +61,7 @@ impl ResetWatch {
         Self { genesis: None, mark: settled.last().map(|block| Block { time: written, ..*block }) }
     }
 
-    /// Compares the chain with `settled`, the result of [`settled_blocks`].
+    /// Compares the chain with `settled`, the result of [`Outbox::settled_blocks`].
     ///
     /// # Errors
     /// Fails if an RPC request fails.

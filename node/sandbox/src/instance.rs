@@ -24,7 +24,7 @@ pub struct Answer {
     pub output: Result<Vec<u8>, String>,
     /// Time from the call to the reply.
     pub latency: Duration,
-    /// See [`error_code`].
+    /// See [`Self::error_code`].
     error_code: Option<i64>,
 }
 

@@ -54,7 +54,7 @@ impl Reader {
     }
 }
 
-/// Like [`is_log_pruned`], without opening the store.
+/// Like [`Reader::is_log_pruned`], without opening the store.
 #[must_use]
 pub fn inspect_pruned(dir: &Path, subnet: &[u8; 32]) -> bool {
     Start::read(&crate::disk::ReadOnlyDisk, dir, subnet).is_ok_and(|start| start.ordinal > 0)

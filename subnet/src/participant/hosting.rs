@@ -9,7 +9,7 @@ use crate::close::marks::{
     self, LOCAL_PROVEN, LOCAL_RESTORED, LOCAL_RESUMED, LOCAL_TAKEOVER, LOCAL_VOTED,
 };
 
-/// The keys of the local values that [`restore_marks`] reads.
+/// The keys of the local values that [`Participant::restore_marks`] reads.
 pub const LOCAL_MARKS: [&str; 5] =
     [LOCAL_VOTED, LOCAL_RESUMED, LOCAL_RESTORED, LOCAL_PROVEN, LOCAL_TAKEOVER];
 
@@ -62,7 +62,7 @@ impl Participant {
     }
 
     /// Makes a participant ignore what certified epochs show about its key. This is only for tests, such as
-    /// those in which a Byzantine node shares its key on purpose. Call this after [`restore_marks`].
+    /// those in which a Byzantine node shares its key on purpose. Call this after [`Participant::restore_marks`].
     pub const fn disable_takeover_wait(&mut self) {
         self.signing.takeover.disable();
     }

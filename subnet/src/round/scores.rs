@@ -50,7 +50,7 @@ impl Average {
 /// with the default `activity_cutoff` of 14, this ends the miners' pay within 25 epochs.
 pub const SILENT_EPOCHS: u64 = 8;
 
-/// Maximum number of consecutive rounds that [`Scores::counts`] refuses.
+/// Maximum number of consecutive rounds that `Scores::counts` refuses.
 pub const VOID_ROUNDS: u32 = 8;
 
 impl Scores {

@@ -1,7 +1,7 @@
 //! The one definition of a credential, for what is published, shown or given to a package.
 //!
 //! A credential is known by its form, such as a provider's prefix, or by its place, such as the value
-//! of `--api-key`. A false alarm costs little on a screen, so [`redact`] hides every such place. It
+//! of `--api-key`. A false alarm costs little on a screen, so `redact` hides every such place. It
 //! would block an author's package, so [`find`] also requires the value to look random, and looks only
 //! for forms in data sets, which are full of ids under any name.
 //!

@@ -1,5 +1,5 @@
-//! What a node knows of prizes (`docs/spec/prizes.md`): payout [`notes`], the validators' [`record`]s,
-//! and, if it has a referee's [`setup`], its own reading of the chain.
+//! What a node knows of prizes (`docs/spec/prizes.md`): payout notes, the validators' records,
+//! and, if it has a referee's setup, its own reading of the chain.
 
 pub(crate) mod headline;
 pub(crate) mod key;
