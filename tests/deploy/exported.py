@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tests.harness import REPOSITORY
 from tests.harness.api import Api, Json
-from tests.harness.checks import CheckError, expect, progress, require, until
+from tests.harness.checks import WATCHDOG_SECONDS, CheckError, expect, progress, require, until
 from tests.harness.processes import Cli, run
 
 DOCKER = os.environ.get("DOCKER", "docker")
@@ -94,10 +94,11 @@ def check_subnet(name: str, apis: dict[str, str], prometheus: str) -> None:
     observer = apis["observer"]
     better, worse = ("better", "baseline") if name == "contest" else ("strong", "weak")
     until(f"{worse} is paid", lambda: paid(observer, apis[worse]), 300)
+    # A competition's trial alone takes 16 epochs, or about six minutes.
     until(
         f"{better} is paid more",
         lambda: paid(observer, apis[better]) > paid(observer, apis[worse]),
-        300,
+        WATCHDOG_SECONDS,
     )
     progress(", ".join(f"{miner}: {paid(observer, apis[miner])} rao" for miner in (better, worse)))
     until("a task through the observer is answered", lambda: is_task_answered(observer), 90)
