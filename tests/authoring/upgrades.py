@@ -271,26 +271,26 @@ def last_upgrade(one: Person) -> Any:
 
 
 def rules(world: World) -> None:
-    """The founders raise the rules from 4 to 5, as docs/OLDER-SUBNETS.md says, and pay goes on."""
+    """The founders raise the rules from 4 to 6, as docs/OLDER-SUBNETS.md says, and pay goes on."""
     author, second, miner = everyone = [world.person(it) for it in ("author", "second", "miner")]
     author.create()
-    author.edit("testnet.toml", r"^rules = 5", "rules = 4")
+    author.edit("testnet.toml", r"^rules = 6", "rules = 4")
     author.set("testnet.toml", batch_size=4)
     author.set("launch.toml", notice=f"{3 * EPOCH_SECONDS}s")
-    # Only rules 5 have a period for voting.
+    # Only rules 5 and later have a period for voting.
     author.edit("launch.toml", r"^voting = .*$", "")
     require_pay(miner, miner.type("join", found(author, second), "--mine"))
     subnet = author.get("status")["subnet"]
     expect("it has rules 4", "under rules = 4" in author.cli.call("subnet", "show"))
 
-    author.type("subnet", "revise", "rules=5").finish()
+    author.type("subnet", "revise", "rules=6").finish()
     eventually("the other founder sees the proposal", lambda: second.get("revisions")["revisions"])
     effective = approve(second, str(second.get("revisions")["revisions"][0]["id"]))
     eventually("it takes effect", lambda: all(one.epoch() > effective for one in everyone))
     wealth = miner.wealth()
     eventually("the miner earns more", lambda: miner.wealth() > wealth)
     for one in everyone:
-        expect("it has rules 5", "under rules = 5" in one.cli.call("subnet", "show"))
+        expect("it has rules 6", "under rules = 6" in one.cli.call("subnet", "show"))
         expect_equal("the subnet keeps its id", one.get("status")["subnet"], subnet)
     roots = {one.get(f"epochs/{effective + 1}")["state_root"] for one in everyone}
     expect_equal("all nodes have the same state under the new rules", len(roots), 1)

@@ -78,7 +78,7 @@ fn the_preset_guards_the_committee_from_rules_3_on() {
 fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     let ganglion = Ganglion::new();
     for (flags, cause) in [
-        ("--rules 6", "newer release"),
+        ("--rules 7", "newer release"),
         ("--rules 1 --voting 7d", "--voting needs rules = 2"),
         ("--public --rules 1", "--public needs rules = 2"),
         ("--rules 1 --unbonding 21d", "at most 100000 epochs with rules = 1"),
@@ -91,7 +91,7 @@ fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"));
     let with = |line: &str| manifest::parse("m.toml", &format!("{line}\n{text}"));
     assert_eq!(with("rules = 1").unwrap().subnet_id(), with("").unwrap().subnet_id());
-    assert!(with("rules = 6").unwrap_err().list[0].cure.contains("newer release"));
+    assert!(with("rules = 7").unwrap_err().list[0].cure.contains("newer release"));
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
     };
     assert_eq!(["Payout", "Links", "Timing"].map(in_use), [true, false, true]);
     assert_shows(&run("withdraw 1 --coldkey c0"), &["needs rules = 2"]);
-    assert_shows(&run("revise rules=6 --coldkey c0"), &["newer release"]);
+    assert_shows(&run("revise rules=7 --coldkey c0"), &["newer release"]);
     let raised = run("revise rules=2 revision_delay=360 committee.voting_epochs=8640 --coldkey c0");
     assert_shows(&raised, &["cannot be undone", "revision_delay 2 (20s) -> 360 (1h)"]);
     world.close();

@@ -92,7 +92,7 @@ fn every_template_has_the_newest_rules_and_keeps_the_notes_private() {
         }
 
         let testnet = fs::read_to_string(home.path(&format!("{name}/testnet.toml"))).unwrap();
-        assert!(testnet.contains("rules = 5") && testnet.contains("[[assert]]"), "{testnet}");
+        assert!(testnet.contains("rules = 6") && testnet.contains("[[assert]]"), "{testnet}");
         let packed = json_of(&home, &format!("package pack {name}"))["files"].to_string();
         assert!(packed.contains("README.md") && !packed.contains("NOTES.md"), "{packed}");
     }

@@ -14,13 +14,15 @@ pub enum Rules {
     V3,
     /// The behaviour of release 0.5.0.
     V4,
-    /// The behaviour of release 0.6.0.
+    /// The behaviour of releases 0.6.0 and 0.7.0.
     V5,
+    /// In no release yet, so its behaviour may still change.
+    V6,
 }
 
 impl Rules {
     /// The highest version that this release can execute.
-    pub const LATEST: Self = Self::V5;
+    pub const LATEST: Self = Self::V6;
 
     /// The number in a manifest file and in a revision.
     #[must_use]
@@ -31,6 +33,7 @@ impl Rules {
             Self::V3 => 3,
             Self::V4 => 4,
             Self::V5 => 5,
+            Self::V6 => 6,
         }
     }
 
@@ -43,6 +46,7 @@ impl Rules {
             3 => Some(Self::V3),
             4 => Some(Self::V4),
             5 => Some(Self::V5),
+            6 => Some(Self::V6),
             _ => None,
         }
     }

@@ -431,10 +431,10 @@ declare! {
         hint: "use 0.02",
     }
     180 "rules" Committee Governance => extension!(rules) {
-        unit: Number("version"), bounds: bounds!("1" to "5"), default: "1",
+        unit: Number("version"), bounds: bounds!("1" to "6"), default: "1",
         about: "Version of the ledger's rules. It can be raised, but never lowered. See \
                 docs/OLDER-SUBNETS.md.",
-        hint: "use 5; higher versions need a newer release of Ganglion",
+        hint: "use 6; higher versions need a newer release of Ganglion",
         since: Rules::V2,
     }
     190 "competition.keep_loaded" Committee Competition => competition!(keep_loaded) {
