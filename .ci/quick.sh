@@ -165,13 +165,17 @@ step_quickstart() {
         --validator 'python3 contest/validator.py' --submission contest/better.py -- python3 contest/runner.py
 }
 
-step_sdk() {
+# sdk_tests STEP: runs a step of check.sh.
+sdk_tests() {
     need_binary
     # Without it, the tests of competitions are skipped.
     need bwrap bubblewrap
     venv "$TOOLS"
-    limited 1800 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
+    limited 1800 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" "$1"
 }
+
+step_sdk() { sdk_tests quick; }
+step_sdk_all() { sdk_tests test; }
 
 # A client that is generated from a node's OpenAPI document can call that node.
 step_openapi() {

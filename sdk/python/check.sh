@@ -1,11 +1,12 @@
 #!/bin/sh
-# Checks the Python code: check.sh VENV_DIR [lint] [types] [test]   (default: all three)
+# Checks the Python code: check.sh VENV_DIR [lint] [types] [test] [quick]   (default: the first three)
+# `quick` is `test` without the tests that are marked `slow`.
 #
 # Creates the virtual environment if needed. Tests against a real node use $GANGLION, or
 # `ganglion` on PATH; with GANGLION_TEST_BINARY=required they fail instead of being skipped.
 set -eu
 
-[ $# -ge 1 ] || { echo "usage: $0 VENV_DIR [lint] [types] [test]" >&2; exit 2; }
+[ $# -ge 1 ] || { echo "usage: $0 VENV_DIR [lint] [types] [test] [quick]" >&2; exit 2; }
 sdk=$(cd "$(dirname "$0")" && pwd)
 [ -x "$1/bin/python" ] || python3 -m venv "$1"
 bin=$(cd "$1/bin" && pwd)
@@ -30,6 +31,7 @@ for step; do
       (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor --module _ganglion_hook)
       ;;
     test) "$bin/python" -m pytest -q "$sdk/tests" ;;
-    *) echo "unknown step $step: expected lint, types or test" >&2; exit 2 ;;
+    quick) "$bin/python" -m pytest -q -m "not slow" "$sdk/tests" ;;
+    *) echo "unknown step $step: expected lint, types, test or quick" >&2; exit 2 ;;
   esac
 done

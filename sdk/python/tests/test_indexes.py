@@ -10,7 +10,7 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
@@ -139,13 +139,17 @@ def machine(binary: str, tmp_path: Path) -> Iterator[Machine]:
         yield machine
 
 
-@pytest.mark.parametrize("way", FOR_PIP)
+def slow_except(quick: str, cases: Iterable[str]) -> list[object]:
+    return [pytest.param(case, marks=() if case == quick else pytest.mark.slow) for case in cases]
+
+
+@pytest.mark.parametrize("way", slow_except("user", FOR_PIP))
 def test_only_pip_installs_if_only_it_has_an_index(machine: Machine, way: str) -> None:
     machine.configure(FOR_PIP[way])
     assert (machine.installed(), machine.asked) == ("private", {"pip"})
 
 
-@pytest.mark.parametrize("way", FOR_UV)
+@pytest.mark.parametrize("way", slow_except("user", FOR_UV))
 def test_only_uv_installs_if_only_it_has_an_index(machine: Machine, way: str) -> None:
     machine.configure(FOR_UV[way])
     assert (machine.installed(), machine.asked) == ("private", {"uv"})
@@ -183,7 +187,7 @@ def test_pip_does_not_stand_in_for_a_missing_uv_that_has_the_index(machine: Mach
     assert not machine.asked
 
 
-@pytest.mark.parametrize("place", ["settings", "requirements"])
+@pytest.mark.parametrize("place", slow_except("settings", ["settings", "requirements"]))
 def test_pip_takes_over_from_a_broken_uv_with_the_same_index(machine: Machine, place: str) -> None:
     machine.replace_uv("exit 1")
     if place == "settings":
@@ -206,7 +210,7 @@ def test_a_packages_settings_for_uv_do_not_override_the_operators(machine: Machi
     assert machine.installed() == "private"
 
 
-@pytest.mark.parametrize("installer", ["pip", "uv"])
+@pytest.mark.parametrize("installer", slow_except("uv", ["pip", "uv"]))
 def test_a_changed_index_in_an_included_file_reuses_no_wheel(
     machine: Machine, installer: str
 ) -> None:
@@ -219,14 +223,22 @@ def test_a_changed_index_in_an_included_file_reuses_no_wheel(
         assert (machine.installed(), machine.asked) == (index, {installer})
 
 
-@pytest.mark.parametrize("settings", [FOR_PIP["user"], FOR_UV["user"]], ids=["pip", "uv"])
+@pytest.mark.parametrize(
+    "settings",
+    [pytest.param(FOR_PIP["user"], marks=pytest.mark.slow), FOR_UV["user"]],
+    ids=["pip", "uv"],
+)
 def test_a_changed_setting_reuses_no_wheel(machine: Machine, settings: dict[str, str]) -> None:
     for index in ["private", "other"]:
         machine.configure(settings, index)
         assert machine.installed() == index
 
 
-@pytest.mark.parametrize("settings", [FOR_BOTH, FOR_PIP["user"]], ids=["both", "pip"])
+@pytest.mark.parametrize(
+    "settings",
+    [FOR_BOTH, pytest.param(FOR_PIP["user"], marks=pytest.mark.slow)],
+    ids=["both", "pip"],
+)
 def test_check_warns_of_different_versions(machine: Machine, settings: dict[str, str]) -> None:
     machine.configure(settings, "newer")
     extra = f"--extra-index-url {machine.url}/private"

@@ -149,10 +149,13 @@ def score({parameters}): return 1
     assert ("error" in start(source, role="validator", strict=True).tasks(10)) == fails
 
 
-@pytest.mark.parametrize("is_competition", [False, True])
+@pytest.mark.parametrize("is_competition", [False, pytest.param(True, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("secret", "score", "message"),
-    [("{7: 1}", "1", "dict keys that are not strings"), ("0", "1.5", "returned 1.5")],
+    [
+        pytest.param("{7: 1}", "1", "dict keys that are not strings", marks=pytest.mark.slow),
+        ("0", "1.5", "returned 1.5"),
+    ],
 )
 def test_a_scorers_mistake_fails_dev_and_launch(
     binary, tmp_path, is_competition, secret, score, message
