@@ -26,6 +26,7 @@ class Mark:
     live_data: bool = False
     error_codes: bool = False
     episodes: bool = False
+    shared: bool = False
 
 
 Marked = dict[str, tuple[Callable[..., Any], Mark]]
@@ -155,8 +156,10 @@ def make_task(function: F | None = None, /, *, live_data: bool = False) -> F | C
 @overload
 def score(function: F, /) -> F: ...
 @overload
-def score(*, error_codes: bool = False) -> Callable[[F], F]: ...
-def score(function: F | None = None, /, *, error_codes: bool = False) -> F | Callable[[F], F]:
+def score(*, error_codes: bool = False, shared: bool = False) -> Callable[[F], F]: ...
+def score(
+    function: F | None = None, /, *, error_codes: bool = False, shared: bool = False
+) -> F | Callable[[F], F]:
     """Marks `(answer, secret[, input]) -> float` as the function that scores one answer, 0 to 1.
 
     It may return `(score, reason)` instead. The answer's miner reads the reason, so keep the secret
@@ -165,8 +168,11 @@ def score(function: F | None = None, /, *, error_codes: bool = False) -> F | Cal
 
     With `error_codes`, a competition's reports have fixed codes in place of a submission's own
     error text, which could quote test inputs.
+
+    Under rules 6, each miner is scored in a fork of the worker. `shared` scores all of them in the
+    worker itself, for a function that needs its GPU, pool or connection, or keeps state.
     """
-    mark = Mark("score", error_codes=error_codes)
+    mark = Mark("score", error_codes=error_codes, shared=shared)
     return (lambda function: _mark(function, mark)) if function is None else _mark(function, mark)
 
 

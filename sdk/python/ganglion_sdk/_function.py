@@ -230,6 +230,13 @@ def _event_loop() -> "asyncio.AbstractEventLoop":
     return loop
 
 
+def forget_event_loop() -> None:
+    """Lets a forked process start its own event loop: the worker's has no thread there."""
+    global _loop_lock
+    _loop_lock = threading.Lock()
+    _event_loop.cache_clear()
+
+
 def _wait(coroutine: Coroutine[Any, Any, Any]) -> Any:
     """Runs `coroutine` on the shared event loop and blocks until it finishes."""
     import asyncio

@@ -144,7 +144,7 @@ def parse_call(line: bytes) -> Any:
         )
     params = call.get("params") if isinstance(call, dict) else None
     if isinstance(params, dict):
-        responses = params.get("responses")
+        responses = params.get("responses", params.get("answers"))
         for holder in [params, *(responses if isinstance(responses, list) else [])]:
             for key in ("input", "secret", "output", "action"):
                 if isinstance(holder, dict) and _contains_unreadable(holder.get(key)):

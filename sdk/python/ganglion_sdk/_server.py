@@ -105,7 +105,6 @@ class _Queue:
         self._batch, self._batch_wait = batch, batch_wait
         self._calls: deque[Call] = deque()
         self._changed = threading.Condition()
-        self._taker = threading.Lock()  # One thread fills its batch at a time.
         self._closed = False
 
     def put(self, call: Call) -> None:
@@ -130,7 +129,7 @@ class _Queue:
 
     def take(self) -> list[Call]:
         """Returns the next call or batch; nothing once the queue is closed and empty."""
-        with self._taker, self._changed:
+        with self._changed:
             if not self._wait(None):
                 return []
             calls = [self._calls.popleft()]
@@ -148,12 +147,38 @@ class _Queue:
         return bool(self._calls)
 
 
+class _Gate:
+    """Counts the threads that run user code, because a fork would copy the locks that they hold."""
+
+    def __init__(self) -> None:
+        self._inside = 0
+        self._changed = threading.Condition()
+
+    def enter(self) -> None:
+        with self._changed:
+            self._inside += 1
+
+    def leave(self) -> None:
+        with self._changed:
+            self._inside -= 1
+            self._changed.notify()
+
+    def wait_until_empty(self) -> None:
+        with self._changed:
+            self._changed.wait_for(lambda: not self._inside)
+
+
 class _Server:
     def __init__(self, worker: Worker, source: BinaryIO, sink: BinaryIO) -> None:
         self._worker, self._source, self._sink = worker, source, sink
         self._replies = Replies(self._write)
         miner = worker.miner
         self._queue = _Queue(miner.batch, miner.batch_wait) if miner else _Queue(1, 0)
+        # One thread at a time fills its batch, and passes the gate or forks. So a turn follows
+        # the calls before it, and later calls cannot keep it waiting.
+        self._taker = threading.Lock()
+        self._gate = _Gate()
+        self._turns = worker.turns
         # Queued and running `forward` calls by id. Each use is one atomic dict operation.
         self._forwards: dict[int | str, Call] = {}
         self._never_cancelled = Cancellation()
@@ -190,9 +215,19 @@ class _Server:
             pass
 
     def _step(self) -> bool:
-        calls = self._queue.take()
-        if calls and self._connected:
-            self._worker.handle(calls)
+        with self._taker:
+            calls = self._queue.take()
+            if calls and calls[0].method == "score_miner" and self._turns:
+                if self._turns.is_open(calls[0]):
+                    self._gate.wait_until_empty()
+                    self._turns.begin(calls[0], self._worker.context)
+                return True
+            self._gate.enter()
+        try:
+            if calls and self._connected:
+                self._worker.handle(calls)
+        finally:
+            self._gate.leave()
         for call in calls:
             self._forwards.pop(call.id, None)
         return bool(calls)
@@ -219,6 +254,8 @@ class _Server:
                     self._got_input = True
                     self._accept(line)
         finally:
+            if self._turns:
+                self._turns.close()
             self._queue.close()
 
     def _accept(self, line: bytes) -> None:
@@ -243,12 +280,17 @@ class _Server:
         call = Call(call_id, method, params or {}, self._replies, received, cancellation)
         if is_inline or self._worker.is_instant(call):
             self._worker.handle([call])
+        elif method == "score_miner" and self._turns:
+            if self._turns.accept(call):
+                self._queue.put(call)
         else:
             if method == "forward":
                 self._forwards[call_id] = call
             self._queue.put(call)
 
     def _cancel(self, call_id: object) -> None:
+        if self._turns:
+            self._turns.cancel(call_id)
         call = self._forwards.pop(call_id, None) if isinstance(call_id, int | str) else None
         if call is None:
             return  # The reply and the cancellation may have crossed.

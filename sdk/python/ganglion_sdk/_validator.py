@@ -4,8 +4,9 @@ import contextlib
 import hashlib
 import json
 import random
+import time
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import asdict, dataclass, fields, is_dataclass, replace
+from dataclasses import asdict, dataclass, field, fields, is_dataclass, replace
 from functools import partial
 from typing import Any, get_args, get_origin
 
@@ -34,6 +35,8 @@ _KEY_CHECKS = 4
 
 # A score, its reason and its metrics.
 _Outcome = tuple[float | None, str | None, dict[Metric, float | None]]
+# For each part of a task that the scorer takes, a function that returns a new copy.
+Task = list[Callable[[], Any]]
 
 
 class _ScorerFault(CallError):
@@ -49,7 +52,9 @@ class _Draw:
 
 
 @dataclass
-class _Response:
+class Response:
+    """One miner's answer to one task."""
+
     uid: int
     output: Any = None
     hotkey: str | None = None
@@ -58,9 +63,21 @@ class _Response:
 
 @dataclass
 class _Answers:
-    responses: list[_Response]
+    responses: list[Response]
     input: Any = None
     secret: Any = None
+
+
+@dataclass
+class _Verdict:
+    """What became of one response."""
+
+    score: float | None = 0.0
+    reason: str | None = None
+    metrics: dict[Metric, float | None] = field(default_factory=dict)
+    is_scored: bool = False
+    note: str | None = None
+    error: str | None = None
 
 
 def task_rng(seed: str, round_number: int, index: int) -> random.Random:
@@ -146,6 +163,19 @@ def score_result(
     return result
 
 
+def _result(verdicts: list[_Verdict]) -> dict[str, Any]:
+    """Returns the result for some responses, and logs its notes."""
+    result = score_result(
+        [verdict.score for verdict in verdicts],
+        [verdict.reason for verdict in verdicts],
+        [verdict.metrics for verdict in verdicts],
+    )
+    if notes := [verdict.note for verdict in verdicts if verdict.note]:
+        result["notes"] = printable("; ".join(notes))
+        log(result["notes"])
+    return result
+
+
 def _count_other_keys(value: Any) -> int:
     """Returns how many dict keys in `value` are not strings."""
     count, pending, seen = 0, [value], set[int]()
@@ -162,7 +192,7 @@ def _count_other_keys(value: Any) -> int:
         elif isinstance(item, list | tuple):
             children = item
         elif is_dataclass(item):
-            children = [getattr(item, field.name) for field in fields(item)]
+            children = [getattr(item, part.name) for part in fields(item)]
         elif _pydantic.is_model(type(item)):
             children = vars(item).values()
         pending += [child for child in children if not isinstance(child, str | int | float)]
@@ -260,7 +290,7 @@ class TaskMaker:
 
 
 class Scorer:
-    """Answers `score` calls."""
+    """Answers `score` calls, and scores the answers of a turn."""
 
     def __init__(
         self, function: Function, codec: Codec, *, may_defer: bool, error_codes: bool
@@ -274,55 +304,71 @@ class Scorer:
             for name, hint in zip(("secret", "input"), function.hints[1:], strict=False)
         }
         self.is_strict = False
+        self.is_timed = False
+
+    def read_task(self, holder: object) -> Task:
+        """Converts the `secret` and `input` of `holder`. Raises Mismatch."""
+        return [copies(getattr(holder, name), read) for name, read in self._read_task.items()]
 
     def score(self, params: dict[str, Any], context: Context) -> bytes:
         """Returns the encoded result of the call. A bad answer costs only its own score."""
         try:
             answers = self._read_params(params)
-            task = [copies(getattr(answers, name), read) for name, read in self._read_task.items()]
+            task = self.read_task(answers)
         except Mismatch as mismatch:
             raise InvalidInput(f"invalid {mismatch}") from None
-        scores: list[float | None] = [0.0] * len(answers.responses)
-        reasons: list[str | None] = [None] * len(answers.responses)
-        metrics: list[dict[Metric, float | None]] = [{} for _ in answers.responses]
-        notes: list[str] = []
-        first_failure, scored = None, 0
-        for position, response in enumerate(answers.responses):
-            if response.output is None:
-                continue
-            try:
-                answer = self._read_answer(response.output)
-            except BaseException as error:  # The validators of a model may raise anything.
-                reraise_interrupt(error)
-                problem = f"invalid {error}" if isinstance(error, Mismatch) else describe(error)
-                notes.append(f"uid {response.uid} scores 0: {problem}")
-                problem = _MISMATCH if self.error_codes else problem
-                reasons[position] = problem if isinstance(error, Mismatch) else _raised(error)
-                continue
-            try:
-                outcome = self._score_one(answer, task, response, context)
-                scores[position], reasons[position], metrics[position] = outcome
-                scored += 1
-            except _ScorerFault:
-                raise
-            except BaseException as error:
-                reraise_interrupt(error)
-                notes.append(f"uid {response.uid} scores 0: {describe(error)}")
-                reasons[position] = _raised(error)
-                if first_failure is None:
-                    first_failure = describe(error)
-                    log_traceback(error)
-        if first_failure is not None and not scored:
-            raise CallError(first_failure)
-        result = score_result(scores, reasons, metrics)
-        if notes:
-            result["notes"] = printable("; ".join(notes))
-            log(result["notes"])
-        return _json.encode(result)
 
-    def _score_one(
-        self, answer: Any, task: list[Callable[[], Any]], response: _Response, context: Context
-    ) -> _Outcome:
+        verdicts, seconds = [], []
+        failures: list[str] = []
+        for response in answers.responses:
+            began = time.perf_counter()
+            verdicts.append(self._judge(task, response, context, failures))
+            seconds.append(round(time.perf_counter() - began, 6))
+        if failures and not any(verdict.is_scored for verdict in verdicts):
+            raise CallError(failures[0])
+        result = _result(verdicts)
+        return _json.encode({**result, "seconds": seconds} if self.is_timed else result)
+
+    def score_in_turn(
+        self, task: Task, response: Response, context: Context, failures: list[str]
+    ) -> dict[str, Any]:
+        """Returns the result for one answer. All answers of a turn share `failures`."""
+        try:
+            verdict = self._judge(task, response, context, failures)
+        except _ScorerFault as fault:
+            verdict = _Verdict(reason=_raised(ValueError()), error=printable(str(fault)))
+        if verdict.error is None:
+            return _result([verdict])
+        return {"scores": [0.0], "reasons": [verdict.reason], "error": verdict.error}
+
+    def _judge(
+        self, task: Task, response: Response, context: Context, failures: list[str]
+    ) -> _Verdict:
+        """Adds an exception of the function to `failures`, and logs the first one's traceback."""
+        if response.output is None:
+            return _Verdict()
+        try:
+            answer = self._read_answer(response.output)
+        except BaseException as error:  # The validators of a model may raise anything.
+            reraise_interrupt(error)
+            problem = f"invalid {error}" if isinstance(error, Mismatch) else describe(error)
+            mismatch = _MISMATCH if self.error_codes else problem
+            reason = mismatch if isinstance(error, Mismatch) else _raised(error)
+            return _Verdict(reason=reason, note=f"uid {response.uid} scores 0: {problem}")
+
+        try:
+            return _Verdict(*self._score_one(answer, task, response, context), is_scored=True)
+        except _ScorerFault:
+            raise
+        except BaseException as error:
+            reraise_interrupt(error)
+            if not failures:
+                log_traceback(error)
+            failures.append(problem := describe(error))
+            note = f"uid {response.uid} scores 0: {problem}"
+            return _Verdict(reason=_raised(error), note=note, error=problem)
+
+    def _score_one(self, answer: Any, task: Task, response: Response, context: Context) -> _Outcome:
         context = replace(
             context,
             miner_uid=response.uid,

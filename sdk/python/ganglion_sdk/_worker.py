@@ -4,7 +4,7 @@ import os
 import re
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from . import _json
 from ._agent import Player
@@ -28,6 +28,9 @@ from .errors import (
     NoAnswer,
     UnknownMethod,
 )
+
+if TYPE_CHECKING:
+    from ._turns import Turns
 
 PROTOCOL = 1
 # The task type in hello when `ganglion worker check` accepts whichever the worker serves.
@@ -62,6 +65,7 @@ class _Hello:
     track: str | None = None
     data: str | None = None
     strict: bool = False
+    timed: bool = False
 
 
 def _read(hint: Any, value: Any, name: str = "params") -> Any:
@@ -147,6 +151,11 @@ class Worker:
         self._maker = TaskMaker(draw, judge, codec, episodes=bool(play)) if judge else None
         self.environment = Environment(play, codec, error_codes=codes) if play else None
         self._scorer = Scorer(score, codec, may_defer=weighs, error_codes=codes) if score else None
+        self.turns: Turns | None = None
+        if self._scorer and not weighs and not marked["score"][1].shared and hasattr(os, "fork"):
+            from . import _turns  # It needs modules that only Unix has.
+
+            self.turns = _turns.Turns(self._scorer)
         self._weigher = Weigher(functions["weigh"]) if weighs else None
         self._live_data = "make_task" in marked and marked["make_task"][1].live_data
         self.runner = functions.get("runner")
@@ -199,6 +208,10 @@ class Worker:
         if call.method == "configure" and "configure" in self._functions:
             params = _read(dict[str, Any] | None, call.params.get("params")) or {}
             self.context = self._load("configure", replace(context, params=params))
+        elif call.method == "keep_task" and self.turns:
+            self.turns.keep_task(call.params)
+            if self._functions["score"].is_async:
+                import asyncio  # noqa: F401 (each turn would import it again)
         elif call.method == "check_environment" and self.environment:
             self.environment.close()
             check = self._functions.get("check_environment")
@@ -238,6 +251,8 @@ class Worker:
         for part in (self._maker, self._scorer):
             if part:
                 part.is_strict = hello.strict
+        if self._scorer:
+            self._scorer.is_timed = hello.timed
         if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
             context = self._load("setup", context)
             if self.runner and (loaded := load_submission(self.runner, context)) is not None:
@@ -247,6 +262,7 @@ class Worker:
                     self.miner = as_miner(self.runner, loaded, self._codec)
             self.context = context
         miner = self.miner if hello.role == "miner" else None
+        turns = self.turns if hello.role == "validator" else None
         offered = {
             "configure": "configure" in self._functions,
             "task_ranges": self._maker,
@@ -255,7 +271,8 @@ class Worker:
             "error_codes": hello.role == "validator" and self._error_codes,
             "episodes": self.environment,
             "stream": miner and miner.streams,
-            "cancel": miner and miner.cancellable,
+            "score_miner": turns,
+            "cancel": turns or (miner and miner.cancellable),
         }
         batch = miner.batch if miner else 1
         return {

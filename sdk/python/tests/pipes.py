@@ -117,6 +117,28 @@ class WorkerProcess:
         ]
         return self.call("score", input=input, secret=secret, responses=responses, raw=raw)
 
+    def keep(self, key=0, secret=None, input=None, epoch=1):
+        return self.call("keep_task", epoch=epoch, key=key, input=input, secret=secret)
+
+    def begin_turn(self, outputs, task=0, **params):
+        answers = [{"task": task, "output": output} for output in outputs]
+        miner = {"uid": 4, "hotkey": "key4", "latency_ms": 7}
+        defaults = {"epoch": 1, "concurrency": 1, "deadline_ms": 600_000, "answers": answers}
+        return self.send("score_miner", **{**miner, **defaults, **params})
+
+    def items(self, call_id, count=0):
+        """Returns the results that a turn has sent, once there are at least `count`."""
+        while len(items := [item for chunk in self.chunks[call_id] for item in chunk]) < count:
+            self._receive()
+        return items
+
+    def turn(self, outputs, **params):
+        """Returns the items of a turn that must finish."""
+        call_id = self.begin_turn(outputs, **params)
+        reply = self.reply(call_id)
+        assert reply.get("result") == {}, (reply, self.log())
+        return self.items(call_id)
+
     def log(self):
         return os.pread(self._stderr.fileno(), 1 << 20, 0).decode(errors="replace")
 

@@ -27,7 +27,7 @@ def validator(start):
 
 
 def test_a_task_depends_only_on_seed_round_and_index(validator):
-    assert validator.info["features"] == ["task_ranges"]
+    assert validator.info["features"] == ["task_ranges", "score_miner", "cancel"]
     tasks = validator.tasks(5, round=2)["result"]["tasks"]
     assert validator.tasks(3, round=2, start=2)["result"]["tasks"] == tasks[2:]
     for index, task in enumerate(tasks):

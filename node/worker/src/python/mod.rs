@@ -27,6 +27,7 @@ const SDK: &[(&str, &str)] = sdk_files!(
     "_signed_output.py" "_stdio.py" "_text.py" "_tool_calls.py" "_validator.py" "_weigher.py"
     "_worker.py" "client.py" "context.py" "errors.py" "gateway.py" "receipt.py" "store.py"
     "_base64.py" "_copies.py" "_memory.py" "scoring.py" "testnet.py"
+    "_isolation.py" "_offspring.py" "_turn_pipe.py" "_turns.py"
 );
 const LOADER: &str = include_str!("loader.py");
 const PACKAGE_DIR: &str = "sdk-files/ganglion_sdk";
