@@ -1,7 +1,6 @@
 """Cuts a turn's process off from what a fork would share with the worker and other turns."""
 
 import contextlib
-import ctypes
 import fcntl
 import functools
 import gc
@@ -9,11 +8,21 @@ import os
 import resource
 import stat
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 from ._function import forget_event_loop
 
-_OPENMP_NAMES = ("libgomp", "libomp", "libiomp")
+# A fork copies no pool of threads. GNU's OpenMP would wait for its pool for ever, and OpenBLAS
+# would start one for each turn, which made turns with numpy four times as dear.
+_THREADED_LIBRARIES = ("libgomp", "libomp", "libiomp", "libopenblas", "libscipy_openblas")
+_THREAD_SETTERS = (
+    "omp_set_num_threads",
+    "openblas_set_num_threads",
+    "openblas_set_num_threads64_",
+    "scipy_openblas_set_num_threads",
+    "scipy_openblas_set_num_threads64_",
+)
 # For each version of cgroups, by its name in /proc/self/cgroup: the root, and a limit's file.
 _CGROUPS = {
     "": ("/sys/fs/cgroup", "memory.max"),
@@ -25,7 +34,7 @@ class Isolation:
     """Made in the worker before a fork, so that the slow lookups are cached there."""
 
     def __init__(self) -> None:
-        self._openmp = _openmp_runtimes(len(sys.modules))
+        self._thread_setters = _thread_setters(len(sys.modules))
         self._spare_bytes = _memory_bytes() // 2
 
     def enter(self, results: int) -> None:
@@ -45,9 +54,9 @@ class Isolation:
             torch.set_num_threads(1)
 
     def limit_threads(self) -> None:
-        """Keeps the calling thread from OpenMP's pool, whose threads a fork does not copy."""
-        for runtime in self._openmp:
-            runtime.omp_set_num_threads(1)
+        """Makes libraries compute in the calling thread. OpenMP has a setting for each thread."""
+        for set_threads in self._thread_setters:
+            set_threads(1)
 
     def _limit_memory(self) -> None:
         # A miner that can crash the scorer must not fill the disk with copies of the model.
@@ -67,17 +76,20 @@ class Isolation:
 
 
 @functools.lru_cache(maxsize=1)
-def _openmp_runtimes(_modules: int) -> list[ctypes.CDLL]:
-    """Returns the loaded OpenMP libraries. The argument renews the cache after an import."""
+def _thread_setters(_modules: int) -> list[Callable[[int], object]]:
+    """Returns those of the loaded libraries. The argument renews the cache after an import."""
     if sys.platform != "linux":
-        return []  # Only GNU's library hangs in a fork, and macOS has LLVM's.
+        return []  # Only GNU's OpenMP hangs in a fork, and macOS has LLVM's.
+    import ctypes  # Some builds of Python lack it, and can still score without forks.
+
     lines = os.fsdecode(Path("/proc/self/maps").read_bytes()).splitlines()
-    runtimes = []
+    setters: list[Callable[[int], object]] = []
     for path in {line.split(maxsplit=5)[-1].removesuffix(" (deleted)") for line in lines}:
-        if os.path.basename(path).startswith(_OPENMP_NAMES):
+        if os.path.basename(path).startswith(_THREADED_LIBRARIES):
             with contextlib.suppress(OSError):
-                runtimes.append(ctypes.CDLL(path, os.RTLD_NOLOAD))
-    return [runtime for runtime in runtimes if hasattr(runtime, "omp_set_num_threads")]
+                library = ctypes.CDLL(path, os.RTLD_NOLOAD)
+                setters += [library[name] for name in _THREAD_SETTERS if hasattr(library, name)]
+    return setters
 
 
 @functools.cache

@@ -6,7 +6,7 @@ from the children of `@setup` or `@make_task`, which may start at any time.
 """
 
 import contextlib
-import ctypes
+import functools
 import os
 import resource
 import signal
@@ -21,8 +21,8 @@ _PR_SET_CHILD_SUBREAPER = 36
 _MARK = resource.RLIMIT_RSS
 # Time for a living worker to end a late turn itself.
 _GRACE_SECONDS = 1.0
+_SIGNAL_NAMES = {number.value: number.name for number in signal.Signals}
 
-_libc = ctypes.CDLL(None, use_errno=True)
 _lock = threading.Lock()
 # The processes of the turns that are running.
 _running: set[int] = set()
@@ -72,8 +72,7 @@ def end(pid: int) -> str:
         return "it ended early"
     if code >= 0:
         return f"it exited with code {code}"
-    names = {number.value: number.name for number in signal.Signals}
-    return f"it was killed by {names.get(-code, f'signal {-code}')}"
+    return f"it was killed by {_SIGNAL_NAMES.get(-code, f'signal {-code}')}"
 
 
 def _reap(pid: int) -> int | None:
@@ -84,11 +83,18 @@ def _reap(pid: int) -> int | None:
 
 
 if sys.platform == "linux":
-    _UNMARKED = resource.getrlimit(_MARK)[1]
+
+    @functools.cache
+    def _load_prctl() -> Callable[..., int]:
+        import ctypes  # Some builds of Python lack it, and can still score without forks.
+
+        prctl = ctypes.CDLL(None).prctl
+        prctl.argtypes = [ctypes.c_int, *[ctypes.c_ulong] * 4]
+        return prctl
 
     def _prctl(option: int, value: int) -> None:
-        if _libc.prctl(option, *map(ctypes.c_ulong, (value, 0, 0, 0))):
-            raise OSError(ctypes.get_errno(), "prctl failed")
+        if _load_prctl()(option, value, 0, 0, 0):
+            raise OSError(f"the system refuses prctl({option})")
 
     def _adopt_orphans(adopts: bool) -> None:
         _prctl(_PR_SET_CHILD_SUBREAPER, adopts)
@@ -96,7 +102,8 @@ if sys.platform == "linux":
     def _become_child(worker: int, deadline: float) -> None:
         os.setpgid(0, 0)
         _adopt_orphans(True)
-        mark = (sys.maxsize if _UNMARKED == resource.RLIM_INFINITY else _UNMARKED) // 2
+        unmarked = resource.getrlimit(_MARK)[1]
+        mark = (sys.maxsize if unmarked == resource.RLIM_INFINITY else unmarked) // 2
         resource.setrlimit(_MARK, (mark, mark))
         # Unlike a timer or a thread, this survives `signal.alarm` and a call that holds the GIL.
         _prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
@@ -112,7 +119,7 @@ if sys.platform == "linux":
 
     def _is_marked(pid: int) -> bool:
         try:
-            return resource.prlimit(pid, _MARK)[1] != _UNMARKED
+            return resource.prlimit(pid, _MARK)[1] != resource.getrlimit(_MARK)[1]
         except (ProcessLookupError, PermissionError):
             return False
 

@@ -222,11 +222,12 @@ class _Turn:
             os.set_blocking(pipe, False)
             poll = select.poll()
             poll.register(pipe, select.POLLIN)
-            # The pipe outlives the child if C code has forked it. macOS has no pidfd.
-            with contextlib.suppress(AttributeError, OSError):
-                exited = os.pidfd_open(pid)
-                stack.callback(os.close, exited)
-                poll.register(exited, select.POLLIN)
+            # The pipe outlives the child if C code has forked it. Only Linux 5.3 and later tell.
+            if pidfd_open := getattr(os, "pidfd_open", None):
+                with contextlib.suppress(OSError):
+                    exited = pidfd_open(pid)
+                    stack.callback(os.close, exited)
+                    poll.register(exited, select.POLLIN)
 
             while not receiver.is_complete:
                 if not poll.poll(self._time_left() * 1000):

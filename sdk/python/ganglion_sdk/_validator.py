@@ -6,7 +6,7 @@ import json
 import random
 import time
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import asdict, dataclass, field, fields, is_dataclass, replace
+from dataclasses import dataclass, field, fields, is_dataclass, replace
 from functools import partial
 from typing import Any, get_args, get_origin
 
@@ -124,7 +124,7 @@ def _columns(answers: list[dict[Metric, float | None]]) -> list[dict[str, Any]]:
     """Returns the `metrics` of a result, from those of each answer."""
     metrics = list(dict.fromkeys(metric for answer in answers for metric in answer))
     return [
-        {**asdict(metric), "values": [answer.get(metric) for answer in answers]}
+        {**vars(metric), "values": [answer.get(metric) for answer in answers]}
         for metric in metrics[:METRICS_MAX]
     ]
 

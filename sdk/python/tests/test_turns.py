@@ -1,15 +1,17 @@
 """Each miner's turn is scored in a fork of the worker."""
 
+import json
 import os
 import resource
 import signal
 import sys
 import textwrap
 from pathlib import Path
-from pipes import DEEP_JSON, REPOSITORY, SEED
+from pipes import DEEP_JSON, REPOSITORY, SDK, SEED
 
 import pytest
 
+from projects import Author
 from tests.harness.checks import wait_for
 
 on_linux = pytest.mark.skipif(sys.platform != "linux", reason="macOS lacks the facility")
@@ -409,6 +411,27 @@ def test_the_end_of_a_turn_spares_all_other_processes(scorer):
     assert all(map(exists, own)) and not any(map(exists, pids))
     for pid in own:
         os.kill(int(pid), signal.SIGKILL)
+
+
+@on_linux
+def test_a_confined_worker_takes_turns(binary, script, launch, tmp_path):
+    with Author(binary, tmp_path / "author") as author:
+        author.require_landlock()
+    path = script(f"{SCORER}{STARTERS}data = open('data', 'rb', 0)")
+    (tmp_path / "data").write_text("abcd")
+    read = ["/usr", "/lib", "/lib64", "/bin", "/etc", sys.prefix, sys.base_prefix, SDK, tmp_path]
+    rules = {"read": read, "write": [], "inherited": ["*"], "env": {}, "dir": tmp_path}
+    command = [binary, "--confined", json.dumps(rules, default=str), sys.executable, path]
+    worker = launch(
+        script(f"import os; os.execv({str(binary)!r}, {[*map(str, command)]})"), announce=False
+    )
+    worker.hello(role="validator")
+    worker.keep()
+
+    for _ in range(2):
+        data, pid = said(worker, "said = data.read(2)", "said = daemon()")
+        assert data == "b'ab'" and not exists(pid)
+    assert "PermissionError" in worker.turn(["touch('new')"])[0]["error"]
 
 
 def test_a_turn_ends_if_the_worker_dies(scorer):
