@@ -14,15 +14,9 @@ from pathlib import Path
 from ._function import forget_event_loop
 
 # A fork copies no pool of threads. GNU's OpenMP would wait for its pool for ever, and OpenBLAS
-# would start one for each turn, which made turns with numpy four times as dear.
-_THREADED_LIBRARIES = ("libgomp", "libomp", "libiomp", "libopenblas", "libscipy_openblas")
-_THREAD_SETTERS = (
-    "omp_set_num_threads",
-    "openblas_set_num_threads",
-    "openblas_set_num_threads64_",
-    "scipy_openblas_set_num_threads",
-    "scipy_openblas_set_num_threads64_",
-)
+# would start one for each turn.
+_OPENMP = ("libgomp", "libomp", "libiomp")
+_OPENBLAS = ("libopenblas", "libscipy_openblas")
 # For each version of cgroups, by its name in /proc/self/cgroup: the root, and a limit's file.
 _CGROUPS = {
     "": ("/sys/fs/cgroup", "memory.max"),
@@ -85,10 +79,15 @@ def _thread_setters(_modules: int) -> list[Callable[[int], object]]:
     lines = os.fsdecode(Path("/proc/self/maps").read_bytes()).splitlines()
     setters: list[Callable[[int], object]] = []
     for path in {line.split(maxsplit=5)[-1].removesuffix(" (deleted)") for line in lines}:
-        if os.path.basename(path).startswith(_THREADED_LIBRARIES):
-            with contextlib.suppress(OSError):
-                library = ctypes.CDLL(path, os.RTLD_NOLOAD)
-                setters += [library[name] for name in _THREAD_SETTERS if hasattr(library, name)]
+        name = os.path.basename(path)
+        # A library with a similar name lacks the symbol.
+        with contextlib.suppress(OSError, AttributeError, ValueError):
+            if name.startswith(_OPENMP):
+                setters.append(ctypes.CDLL(path, os.RTLD_NOLOAD).omp_set_num_threads)
+            elif name.startswith(_OPENBLAS):
+                # `openblas_set_num_threads` would start the pool first, whose threads then spin.
+                count = ctypes.c_int.in_dll(ctypes.CDLL(path, os.RTLD_NOLOAD), "blas_cpu_number")
+                setters.append(functools.partial(setattr, count, "value"))
     return setters
 
 

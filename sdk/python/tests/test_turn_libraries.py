@@ -1,6 +1,7 @@
 """Models that the worker has loaded and used, with pools of threads, work in its forks."""
 
 import importlib.util
+import sys
 
 import pytest
 
@@ -60,3 +61,12 @@ def test_a_fork_scores_like_the_worker_and_draws_its_own_numbers(start, library)
         assert [item["scores"][0] for item in items] == pytest.approx(expected, abs=1e-6)
         draws += [item["reasons"][0] for item in items]
     assert len(set(draws)) == len(draws)
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
+def test_numpy_starts_no_threads_in_a_turn(start):
+    source = SCORER.replace("draw()", "len(__import__('os').listdir('/proc/self/task'))")
+    worker = start(MODELS["numpy"] + source, role="validator")
+    worker.tasks(1)
+    worker.keep()
+    assert worker.turn([1])[0]["reasons"] == ["1"]
