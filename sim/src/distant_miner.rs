@@ -1,8 +1,9 @@
 //! Checks how long miners wait for a validator's tasks (`docs/spec/tasks.md`, "Waiting for tasks").
 //!
 //! Four validators and two miners are production participants. The distant miner's delays add up
-//! to more than the margin, so a commit that it sends at its last moment counts nowhere. Each test
-//! gives one validator a faulty `make_task`, and lists the rounds that are lost.
+//! to more than the margin, so a commit that it sends at its last moment counts nowhere, unless it
+//! has been told its round trips. Each test gives one validator a faulty `make_task`, and lists the
+//! rounds that are lost.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -39,6 +40,8 @@ struct Subnet {
     network: Network,
     /// The time that the faulty validator's `make_task` needs in an epoch.
     make_task: fn(u64) -> Option<u64>,
+    /// The first epoch in which the faulty validator's tasks keep the models busy for all their time.
+    endless_from: u64,
 }
 
 impl Subnet {
@@ -54,7 +57,14 @@ impl Subnet {
             Network::new(manifest, (nodes, peers.collect()), link, Random::new(1)).unwrap();
         network.counted = Some(BTreeMap::new());
         network.distances_ms.insert(DISTANT, DISTANCE_MS);
-        Self { network, make_task }
+        Self { network, make_task, endless_from: u64::MAX }
+    }
+
+    /// Tells a miner, in the first round, the same round trip to each of `validators`.
+    fn ping(&mut self, miner: usize, validators: &[usize], round_trip_ms: u64) {
+        self.run_to(1, 1_000);
+        let measured = validators.iter().map(|at| (self.network.nodes[*at].hotkey, round_trip_ms));
+        self.network.feed(miner, 0, Input::RoundTrips(measured.collect()));
     }
 
     /// Runs until `offset_ms` after the start of the window of `epoch`.
@@ -89,8 +99,11 @@ impl Subnet {
                 let inputs = if needs_ms.is_some() { payloads() } else { Vec::new() };
                 self.network.feed(at, needs_ms.unwrap_or(0), Input::TasksMade { job, inputs });
             }
-            Job::Forward { job, .. } => {
-                self.network.feed(at, 10, Input::Forwarded { job, outputs: payloads() });
+            Job::Forward { job, caller, deadline_ms, .. } => {
+                let is_endless = caller.hotkey == self.network.nodes[FAULTY].hotkey
+                    && self.open_epoch(at) >= self.endless_from;
+                let needs_ms = if is_endless { deadline_ms } else { 10 };
+                self.network.feed(at, needs_ms, Input::Forwarded { job, outputs: payloads() });
             }
             Job::Score { job, responses, .. } => {
                 let full_score = |response: &Response| (response.hotkey, vec![Some(1_000_000)]);
@@ -132,6 +145,28 @@ fn manifest() -> Manifest {
         parent: None,
         extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
+    }
+}
+
+#[test]
+fn no_validator_makes_a_miner_late_that_knows_its_round_trip() {
+    let idle = || Subnet::new(|epoch| if epoch < 3 { PROMPT } else { FAILS });
+    let endless = || Subnet { endless_from: 3, ..Subnet::new(|_| PROMPT) };
+    let last_moment = || Subnet::new(|_| Some(2_950));
+    for mut subnet in [idle(), endless(), last_moment()] {
+        subnet.ping(DISTANT, &HEALTHY, 2 * DISTANCE_MS + 20);
+        assert_eq!(subnet.lost_rounds(DISTANT, &HEALTHY), NO_ROUND);
+    }
+    assert_eq!(endless().lost_rounds(DISTANT, &HEALTHY), [3, 4, 5, 6, 7, 8, 9]);
+}
+
+#[test]
+fn only_a_majority_that_delays_pings_takes_time_from_a_miner() {
+    for (delaying, lost) in [(2, 0), (3, ROUNDS.count())] {
+        let mut subnet = Subnet::new(|_| SLOW);
+        subnet.ping(NEAR, &HEALTHY[..delaying], 60_000);
+        assert_eq!(subnet.lost_rounds(NEAR, &[FAULTY]).len(), lost);
+        assert_eq!(subnet.lost_rounds(NEAR, &HEALTHY), NO_ROUND);
     }
 }
 

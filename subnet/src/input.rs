@@ -1,5 +1,7 @@
 //! Inputs: the events that drive a participant.
 
+use std::collections::BTreeMap;
+
 use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, TrackId, Uid, proto};
 
 use crate::catch_up::guard::Guidance;
@@ -140,6 +142,8 @@ pub enum Input {
     Guide(Guidance),
     /// What the connected peers take and offer has changed.
     Routes(Routes),
+    /// The latest round trips to peers, in milliseconds. They apply from the next window.
+    RoundTrips(BTreeMap<Hotkey, u64>),
     /// The scorer may lose this round to a miner, so the round does not age the validator's scores.
     RoundExcused,
     /// The same for some tracks only. The scores of the others age as usual.

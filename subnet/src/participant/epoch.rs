@@ -123,7 +123,7 @@ impl Participant {
         self.as_miner(miner::Miner::resume);
         self.as_validator(Validator::on_window_opened);
         self.as_validator(Validator::start_round);
-        self.miner.schedule_short_wait(&mut self.ctx);
+        self.miner.schedule_commit(&mut self.ctx);
         self.replay_early();
     }
 

@@ -277,6 +277,7 @@ impl Participant {
             }
             Input::Guide(guidance) => self.on_guidance(guidance),
             Input::Routes(routes) => self.ctx.set_routes(routes),
+            Input::RoundTrips(measured) => self.miner.set_round_trips(measured),
             Input::Supply(vector) => self.as_validator(|role, env| role.on_supplied(env, vector)),
             Input::Abstain => self.as_validator(|role, _| role.abstain()),
             Input::RoundExcused => self.as_validator(|role, env| role.excuse_round(env.ctx, None)),

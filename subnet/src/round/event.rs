@@ -17,6 +17,9 @@ pub enum RoundEvent {
         /// The validator.
         validator: Hotkey,
     },
+    /// Miner: all tasks are answered, and the commit waits only for validators that sent none in the
+    /// last round. The model is probably free until the next window.
+    Idle,
     /// Miner: the answers are final; the model is free until the next window.
     Committed {
         /// Batches that were received and are not in the commit.

@@ -3,12 +3,12 @@
 pub(crate) mod stored;
 mod waiting;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::{Body, Hotkey, ItemId, OutputBatch, Payload, Role, TaskBatch, task};
 
 use self::stored::{Committed, LOCAL_ANSWERS};
-use self::waiting::{Waiting, answers_due, short_wait_end};
+use self::waiting::Waiting;
 use super::RoundEnv;
 use super::event::RoundEvent;
 use super::tasks::ROUND;
@@ -62,11 +62,15 @@ impl Miner {
         self.waiting.end_round(ctx, absent);
     }
 
-    /// Moves the commit timer of a window that has just opened to the end of the short wait, if any
-    /// validator gets that.
-    pub(crate) fn schedule_short_wait(&self, ctx: &mut Context) {
-        if answers_tasks(ctx) && self.waiting.has_short_wait() {
-            ctx.set_timer(Timer::Commit, short_wait_end(ctx));
+    pub(crate) fn set_round_trips(&mut self, round_trips: BTreeMap<Hotkey, u64>) {
+        self.waiting.round_trips = round_trips;
+    }
+
+    /// Sets the commit timer of a window that has just opened.
+    pub(crate) fn schedule_commit(&mut self, ctx: &mut Context) {
+        if answers_tasks(ctx) {
+            let at = self.waiting.begin_round(ctx);
+            ctx.set_timer(Timer::Commit, at);
         }
     }
 
@@ -76,7 +80,7 @@ impl Miner {
         }
         let Some(uid) = env.ctx.state().uid_of(&batch.signer) else { return };
         let late = RoundEvent::TasksLate { validator: batch.signer };
-        let due = answers_due(env.ctx);
+        let due = self.waiting.answers_due(env.ctx);
         if env.ctx.now().mono >= due {
             return env.ctx.report_round(late);
         }
@@ -108,6 +112,11 @@ impl Miner {
     pub(crate) fn on_forwarded(&self, env: &mut RoundEnv<'_>, job: JobId, outputs: Vec<Payload>) {
         env.round.answered(job, outputs);
         self.commit_if_complete(env);
+
+        let is_waiting = env.round.committed().is_none() && env.round.unanswered() == 0;
+        if is_waiting && !self.waiting.expects_tasks(env.ctx) {
+            env.ctx.report_round(RoundEvent::Idle);
+        }
     }
 
     fn commit_if_complete(&self, env: &mut RoundEnv<'_>) {
@@ -120,15 +129,14 @@ impl Miner {
     /// is cut off at the deadline returns its finished answers a moment later; without the wait,
     /// one late answer would cost the entire batch.
     pub(crate) fn on_commit_timer(&self, env: &mut RoundEnv<'_>) {
-        let due = answers_due(env.ctx);
+        let due = self.waiting.answers_due(env.ctx);
         if env.ctx.now().mono < due {
             // Only the short wait has ended.
             env.ctx.set_timer(Timer::Commit, due);
             return self.commit_if_complete(env);
         }
 
-        let last = env.ctx.schedule().commit.midpoint(env.ctx.schedule().commit_deadline);
-        let last = env.ctx.window_time(last);
+        let last = due.saturating_add(env.ctx.schedule().margin() / 2);
         if env.round.unanswered() > 0 && env.ctx.now().mono < last {
             env.ctx.set_timer(Timer::Commit, last);
         } else {

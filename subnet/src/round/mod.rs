@@ -211,7 +211,6 @@ impl Validator {
                 }
             }
             Role::Miner => {
-                env.ctx.set_timer(Timer::Commit, commit);
                 env.ctx.set_timer(Timer::Batches, env.round.reveal_at.unwrap_or(batches));
             }
             Role::Validator if permit && env.may_sign() => {

@@ -85,6 +85,22 @@ fn a_job_that_returns_just_after_the_commit_timer_is_still_committed() {
 }
 
 #[test]
+fn a_miner_is_idle_before_its_commit_only_while_a_validator_stays_away() {
+    let mut cluster = cluster(false, &[100]);
+    let mut idle_rounds = Vec::new();
+    for epoch in 1..=7 {
+        // A validator makes its tasks as the window opens, so this applies to the next round.
+        cluster.run_until(EPOCH_MS / 2, |_| false);
+        cluster.workers.without_tasks = if matches!(epoch, 2 | 3) { [3].into() } else { [].into() };
+        run(&mut cluster, epoch);
+        let events = cluster.host(4).round_events.iter();
+        idle_rounds.push(events.filter(|event| **event == RoundEvent::Idle).count());
+    }
+    // The tasks of rounds 3 and 4 are missing. Those of round 5 arrive while the miner still works.
+    assert_eq!(idle_rounds, [0, 0, 0, 1, 1, 1, 1]);
+}
+
+#[test]
 fn a_miner_that_restarts_after_its_commit_reveals_on_time_and_keeps_the_round() {
     // Answers are revealed 4 s into the window, and count until 5 s.
     for outages in [&[100][..], &[1_000, 1_000], &[3_900]] {

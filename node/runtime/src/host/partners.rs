@@ -35,6 +35,14 @@ fn partners(state: &State, me: &Hotkey) -> Vec<Hotkey> {
 }
 
 impl NodeHost {
+    /// Tells a miner's participant how far away its peers are, for the next round.
+    pub(super) fn update_round_trips(&mut self) {
+        let peers = self.network.peers().into_iter();
+        let measured =
+            peers.filter_map(|peer| Some((peer.hotkey, peer.rtt?.as_millis().try_into().ok()?)));
+        self.push(Input::RoundTrips(measured.collect()));
+    }
+
     /// Passes the participant's needs to the network, and queues an input if the peers have changed.
     pub(crate) fn update_routes(&mut self, mut needs: Needs) {
         needs.is_searching |= self.view.read(|view| view.stranded.is_some());

@@ -9,7 +9,9 @@ use ganglion_services::rounds;
 use ganglion_services::rounds::{on_answers_dropped, on_lagged};
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
 use ganglion_subnet::close::SigningState;
-use ganglion_subnet::{Certified, MinerScore, Phase, Rejection, Report, Spoken, SyncProgress};
+use ganglion_subnet::{
+    Certified, MinerScore, Phase, Rejection, Report, RoundEvent, Spoken, SyncProgress,
+};
 use ganglion_types::{Fork, Hotkey, Role};
 
 use super::{LOG, NodeHost};
@@ -74,7 +76,12 @@ impl NodeHost {
                 }
                 self.view.update(|view| view.stranded = stranded);
             }
-            Report::Work(event) => rounds::events::on_event(&self.view, self.clock, event),
+            Report::Work(event) => {
+                if matches!(event, RoundEvent::Committed { .. }) {
+                    self.update_round_trips();
+                }
+                rounds::events::on_event(&self.view, self.clock, event);
+            }
             Report::Odd(what) => tracing::warn!(target: LOG, "{what}"),
         }
     }

@@ -47,9 +47,9 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
             );
             round.problem(Cause::Late, message);
         }),
+        RoundEvent::Idle => release(view),
         RoundEvent::Committed { dropped } => {
-            let (next, closes) = view.read(|now| (now.state.next_epoch().next(), now.deadline));
-            reserve(view, next, closes.map_or_else(Instant::now, Instant::from));
+            release(view);
             if dropped > 0 && view.worker().is_some() {
                 let validators = if dropped == 1 { "validator" } else { "validators" };
                 let message = format!(
@@ -104,6 +104,12 @@ fn open(view: &View, epoch: Epoch, at: Instant) {
     if role.is_some() {
         reserve(view, epoch, at);
     }
+}
+
+/// Opens the worker to external calls until the next round.
+fn release(view: &View) {
+    let (next, closes) = view.read(|now| (now.state.next_epoch().next(), now.deadline));
+    reserve(view, next, closes.map_or_else(Instant::now, Instant::from));
 }
 
 fn reserve(view: &View, epoch: Epoch, opens: Instant) {
