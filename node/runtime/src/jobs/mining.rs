@@ -54,7 +54,7 @@ enum Failure {
     Input(String),
     Storage(String),
     Late,
-    /// The task of a small validator was left out.
+    /// The task was left out, to protect those of other validators.
     LeftOut(String),
     /// The task arrived too late for the model.
     Delayed(String),
@@ -132,14 +132,14 @@ impl JobContext {
 
     fn round_start(&self, worker: &WorkerHandle, deadline: Instant) -> RoundStart {
         let permitted = self.state.participants().filter(|(_, member)| member.permit);
-        let now = Instant::now();
         RoundStart {
             epoch: self.epoch().get(),
             stakes: permitted
                 .map(|(uid, member)| ((uid.get(), member.registered_at.get()), member.stake.get()))
                 .collect(),
             is_blocked: worker.has_overdue_call(),
-            patience_ends: now + deadline.saturating_duration_since(now) * 3 / 4,
+            is_disturbed: self.was_disturbed(),
+            window: deadline.saturating_duration_since(Instant::now()),
         }
     }
 
@@ -373,10 +373,7 @@ fn worker_caller(caller: &Caller) -> WorkerCaller {
 }
 
 fn left_out(caller: &Caller, why: &str) -> Failure {
-    Failure::LeftOut(format!(
-        "tasks of validator uid {}, which has under 5 % of the stake, were left out {why}",
-        caller.uid
-    ))
+    Failure::LeftOut(format!("tasks of validator uid {} were left out {why}", caller.uid))
 }
 
 impl Batch<'_> {
@@ -402,8 +399,14 @@ impl Batch<'_> {
                 self.caller.uid
             ));
         }
+        if self.share.is_yielding {
+            return left_out(self.caller, "because they recently kept the model busy, and go last");
+        }
         if self.share.is_small {
-            return left_out(self.caller, "because time was short and is divided by stake");
+            return left_out(
+                self.caller,
+                "because time was short, and it has under 5 % of the stake",
+            );
         }
         Failure::Late
     }

@@ -1,8 +1,8 @@
 //! Divides a miner's worker time among validators by stake (`docs/spec/tasks.md`, "Time").
 //!
-//! This is weighted fair queueing. A running call cannot be interrupted, so two rules keep a small
-//! validator from occupying the worker: it waits for much larger ones whose tasks are expected, and
-//! it sits out rounds after one of its tasks has crashed or blocked the worker.
+//! This is weighted fair queueing. A running call cannot be interrupted, so further rules keep one
+//! validator from occupying the worker: a small one waits for much larger ones whose tasks are
+//! expected, and one that has harmed the others *yields* to them or sits out, as [`conduct`] decides.
 //!
 //! In order of arrival, a validator with next to no stake could occupy the worker. Strict priority
 //! would starve small validators, and fixed quotas would leave the worker idle.
@@ -18,30 +18,28 @@
 //!   rounds, until its last task has asked for a turn. This wait ends after three quarters of the
 //!   time from the round's first batch to the deadline.
 //! * A batch whose task has crashed the worker goes last in that round.
-//! * A validator with under 5 % of the stake sits out rounds if its task crashed the worker. The
-//!   same holds if its call was cut off by the deadline and the worker is still busy when the next
-//!   round begins, unless it was already busy when that round began. Of several such calls, only
-//!   the longest counts, and only if it took four times the mean. It sits out 1 round, then 3, 7
-//!   and so on up to 255. The count starts again after 255 rounds without an offence. A blocked
-//!   worker is restarted unless the call ends within the worker's startup time. External tasks do
-//!   not count as busy.
+//! * A yielding validator waits while others with 5 % of the stake are *owed* time, and have an
+//!   unfinished task or, in the first half of the round, are expected. A validator is owed time while
+//!   another call fits into its share of the round, or while it is ahead in the fair queue. Yielding
+//!   thus changes the order, but not the shares. Of two that yield, the later offender waits.
+
+mod conduct;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep_until};
+
+use self::conduct::{BARRED_ROUNDS_MAX, Record, Usage};
 
 /// A validator waits for expected ones that together have this many times its stake.
 const PRECEDENCE: f64 = 10.0;
 /// The share of the stake below which a validator is small.
 const SMALL: f64 = 0.05;
-/// A call is unusually long from this multiple of the mean.
-const UNUSUAL: f64 = 4.0;
 /// The number of rounds after its last batch in which a validator is still expected.
 const EXPECTED_ROUNDS: u64 = 2;
-/// The most rounds that a validator sits out, and the rounds without an offence that clear it.
-const BARRED_ROUNDS_MAX: u64 = 255;
 
 /// A uid and the epoch of its registration, which outlast a change of its hotkey or role.
 pub(super) type Validator = (u16, u64);
@@ -57,17 +55,21 @@ pub(super) struct RoundStart {
     pub(super) stakes: BTreeMap<Validator, u64>,
     /// Whether the worker is still busy with earlier calls, or is restarting.
     pub(super) is_blocked: bool,
-    /// When small validators stop waiting for larger ones.
-    pub(super) patience_ends: Instant,
+    /// Whether an external call has recently crashed or blocked the worker.
+    pub(super) is_disturbed: bool,
+    /// The time until the answers are due.
+    pub(super) window: Duration,
 }
 
 #[derive(Debug, Default)]
 struct Queue {
     epoch: u64,
     was_blocked: bool,
-    /// Whether a small validator's call of the last round still occupies the worker.
+    /// Whether the worker is to be restarted, because a call of the last round still occupies it.
     has_blockage: bool,
-    patience_ends: Option<Instant>,
+    /// When the round's first batch arrived, and the time that was left then.
+    began: Option<Instant>,
+    window: Duration,
     validators: BTreeMap<Validator, Account>,
     /// The number of calls that the worker runs at once. One more waits in its own queue.
     concurrency: usize,
@@ -77,6 +79,8 @@ struct Queue {
     clock: f64,
     /// The moving average of a call's seconds.
     mean: f64,
+    /// The same without the calls that the deadline cut off, which may have only just begun.
+    usual: Option<f64>,
     /// The largest share of a validator that ran out of time in the last round, and in this one.
     cut_off_share: f64,
     next_cut_off_share: f64,
@@ -93,10 +97,8 @@ struct Account {
     /// Whether this round's batch has tasks that have not asked for a turn yet, or is expected.
     has_more: bool,
     waiting: VecDeque<(u64, oneshot::Sender<()>)>,
-    /// For how many seconds its longest call had run that the last round's deadline cut off.
-    cut_off: Option<f64>,
-    /// The length of its last suspension in rounds, and the last epoch of that suspension.
-    bar: (u64, u64),
+    usage: Usage,
+    record: Record,
 }
 
 #[derive(Debug)]
@@ -109,87 +111,94 @@ struct Call {
     is_contended: bool,
 }
 
-impl Account {
-    fn offend(&mut self, epoch: u64) {
-        let (rounds, until) = self.bar;
-        if self.share < SMALL && epoch > until {
-            let rounds = if epoch > until + BARRED_ROUNDS_MAX { 0 } else { rounds };
-            let rounds = (2 * rounds + 1).min(BARRED_ROUNDS_MAX);
-            self.bar = (rounds, epoch + rounds);
-        }
-    }
-}
-
 impl Queue {
     fn begin_round(&mut self, round: RoundStart) {
         let is_first = self.validators.is_empty();
         let total = round.stakes.values().map(|stake| *stake as f64).sum::<f64>().max(1.0);
         self.cut_off_share = std::mem::take(&mut self.next_cut_off_share);
-        let suspect = self.take_suspect();
+        self.judge(&round);
 
         // Giving up the permit for a while clears neither a debt nor a suspension.
         self.validators.retain(|validator, account| {
             account.has_more = false;
             round.stakes.contains_key(validator)
-                || account.seen.max(account.bar.1) + BARRED_ROUNDS_MAX >= round.epoch
+                || account.seen.max(account.record.bar.1) + BARRED_ROUNDS_MAX >= round.epoch
         });
         for (validator, stake) in round.stakes {
             let account = self.validators.entry(validator).or_default();
             account.share = stake.max(1) as f64 / total;
             // The first round has no earlier batches to go by, so every validator is expected.
-            account.has_more = is_first || account.seen + EXPECTED_ROUNDS >= round.epoch;
-        }
-
-        let suspect = suspect.and_then(|validator| self.validators.get_mut(&validator));
-        // Calls that waited behind a blocked worker are not to blame.
-        if round.is_blocked
-            && !self.was_blocked
-            && let Some(account) = suspect
-        {
-            account.offend(round.epoch);
-            self.has_blockage = account.share < SMALL;
+            account.has_more = (is_first || account.seen + EXPECTED_ROUNDS >= round.epoch)
+                && round.epoch > account.record.bar.1;
         }
 
         self.epoch = round.epoch;
-        self.was_blocked = round.is_blocked;
-        self.patience_ends = Some(round.patience_ends);
+        self.began = Some(Instant::now());
+        self.window = round.window;
     }
 
-    /// The validator to blame if the last round has left the worker busy: the only one with a call
-    /// that was cut off, or the one whose call had run longest and for unusually long.
-    fn take_suspect(&mut self) -> Option<Validator> {
-        let all: Vec<_> = self
-            .validators
-            .iter_mut()
-            .filter_map(|(validator, account)| Some((account.cut_off.take()?, *validator)))
-            .collect();
-        let (seconds, validator) = *all.iter().max_by(|one, other| one.0.total_cmp(&other.0))?;
-        (all.len() == 1 || seconds > UNUSUAL * self.mean).then_some(validator)
+    /// Returns the middle of the round, and when small validators stop waiting for larger ones.
+    fn waits_end(&self) -> [Instant; 2] {
+        let began = self.began.unwrap_or_else(Instant::now);
+        [began + self.window / 2, began + self.window * 3 / 4]
+    }
+
+    /// Returns the seconds of calls that fit into the round.
+    fn capacity(&self) -> f64 {
+        self.window.as_secs_f64() * self.concurrency as f64
+    }
+
+    /// Returns a validator's part of those seconds.
+    fn due_to(&self, account: &Account) -> f64 {
+        account.share * self.capacity()
+    }
+
+    fn calls_of(&self, validator: &Validator) -> f64 {
+        self.calls.iter().filter(|call| call.validator == *validator).count() as f64
     }
 
     /// The waiting validator whose next call would finish first in virtual time.
     fn next(&self, now: Instant) -> Option<Validator> {
+        let [middle, patience_ends] = self.waits_end();
         let coming =
             self.validators.values().filter(|other| other.has_more && other.waiting.is_empty());
-        let mut awaited: f64 = coming.map(|other| other.share).sum();
-        if self.patience_ends.is_none_or(|end| now >= end) {
-            awaited = 0.0;
-        }
-
-        let ready = self.validators.iter().filter(|(_, account)| {
+        let awaited = if now < patience_ends { coming.map(|other| other.share).sum() } else { 0.0 };
+        let is_ready = |account: &Account| {
             !account.waiting.is_empty() && awaited <= PRECEDENCE * account.share
-        });
-        ready
+        };
+        let is_pending =
+            |account: &Account| is_ready(account) || (account.has_more && now < middle);
+
+        self.validators
+            .iter()
+            .filter(|(_, account)| is_ready(account) && !self.yields_now(account, is_pending))
             .map(|(validator, account)| (self.finish_time(validator, account), *validator))
             .min_by(|one, other| one.0.total_cmp(&other.0))
             .map(|(_, validator)| validator)
     }
 
+    /// Returns whether a validator has to let the pending ones go first.
+    fn yields_now(&self, account: &Account, is_pending: impl Fn(&Account) -> bool) -> bool {
+        let through = account.record.yields_through;
+        if through < self.epoch {
+            return false;
+        }
+        let owed = self.validators.iter().filter(|(validator, other)| {
+            let calls = self.calls_of(validator);
+            let needed = other.usage.spent + (calls + 1.0) * self.usual.unwrap_or(0.0);
+            // A call that has its turn could still be overtaken on its way to the worker.
+            other.record.yields_through < through
+                && (is_pending(other) || calls > 0.0)
+                && (other.used < account.used || needed <= self.due_to(other))
+        });
+        owed.map(|(_, other)| other.share).sum::<f64>() >= SMALL
+    }
+
     /// Returns the virtual time at which the validator's next call would finish.
     fn finish_time(&self, validator: &Validator, account: &Account) -> f64 {
-        let calls = self.calls.iter().filter(|call| call.validator == *validator).count() + 1;
         // While time is short, a share is rounded to the nearest call instead of down.
-        let calls = calls as f64 - if account.share < self.cut_off_share { 0.5 } else { 0.0 };
+        let next = if account.share < self.cut_off_share { 0.5 } else { 1.0 };
+        let calls = self.calls_of(validator) + next;
         // The lower bound lets stake decide before any call has been timed.
         account.used + calls * self.mean.max(1e-3) / account.share
     }
@@ -206,8 +215,9 @@ impl Queue {
     /// Advances the virtual time to that of the active validator that is furthest behind.
     fn advance_clock(&mut self) {
         let active = self.validators.iter().filter(|(validator, account)| {
-            !account.waiting.is_empty()
-                || self.calls.iter().any(|call| call.validator == **validator)
+            // One that yields would otherwise save up time, with which to starve the others later.
+            account.record.yields_through < self.epoch
+                && (!account.waiting.is_empty() || self.calls_of(validator) > 0.0)
         });
         let least = active.map(|(_, account)| account.used).min_by(f64::total_cmp);
         self.clock = self.clock.max(least.unwrap_or(0.0));
@@ -247,15 +257,26 @@ impl Queue {
             let is_late = Instant::now() >= turn.deadline;
             if is_late {
                 self.next_cut_off_share = self.next_cut_off_share.max(account.share);
+                account.usage.was_late = true;
             }
-            if let Some(Call { started: Some(started), is_contended, .. }) = call {
-                let seconds = started.elapsed().as_secs_f64();
+            if let Some(Call { started, is_contended, .. }) = call {
+                let seconds = started.map_or(0.0, |at| at.elapsed().as_secs_f64());
+                let usage = &mut account.usage;
+                usage.spent += seconds;
                 if is_late {
-                    account.cut_off = Some(account.cut_off.map_or(seconds, |at| at.max(seconds)));
+                    usage.cut_off = Some(usage.cut_off.unwrap_or(0.0).max(seconds));
                 }
-                self.mean += (seconds - self.mean) * account.share / 4.0;
+                // The calls of a yielding validator would make its own look usual.
+                if started.is_some() && account.record.yields_through < self.epoch {
+                    let average = |old: f64| old + (seconds - old) * account.share / 4.0;
+                    self.mean = average(self.mean);
+                    if !is_late {
+                        self.usual = Some(self.usual.map_or(seconds, average));
+                    }
+                }
                 // A call that began too late to finish gave its validator nothing.
                 if is_contended && !(is_late && seconds < self.mean) {
+                    usage.contended += seconds;
                     account.used += seconds / account.share;
                 }
             }
@@ -269,7 +290,7 @@ impl Shares {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns, once, whether a small validator has left the worker blocked.
+    /// Returns, once, whether a validator has left the worker blocked.
     pub(super) fn take_blockage(&self) -> bool {
         std::mem::take(&mut self.queue().has_blockage)
     }
@@ -287,9 +308,10 @@ impl Shares {
         // While time is short, a share of less than one call must add up over the rounds.
         let saved = if account.share < cut_off_share { mean / account.share } else { 0.0 };
         account.used = account.used.max(clock - saved);
-        account.has_more = epoch > account.bar.1;
+        account.has_more = epoch > account.record.bar.1;
         let is_small = account.share < SMALL;
-        account.has_more.then(|| Share { shares: self, validator, is_small, epoch })
+        let is_yielding = account.record.yields_through >= epoch;
+        account.has_more.then(|| Share { shares: self, validator, is_small, is_yielding, epoch })
     }
 }
 
@@ -299,6 +321,7 @@ pub(super) struct Share<'a> {
     validator: Validator,
     epoch: u64,
     pub(super) is_small: bool,
+    pub(super) is_yielding: bool,
 }
 
 impl Share<'_> {
@@ -310,24 +333,28 @@ impl Share<'_> {
         deadline: Instant,
     ) -> Turn<'_> {
         let (start, mut started) = oneshot::channel();
-        let (id, patience_ends) = {
+        let (id, waits_end) = {
             let mut queue = self.shares.queue();
             queue.last_id += 1;
             queue.concurrency = concurrency;
             let id = queue.last_id;
+            let waits_end @ [middle, _] = queue.waits_end();
             if let Some(account) = queue.validators.get_mut(&self.validator) {
                 account.waiting.push_back((id, start));
                 account.has_more &= !is_last;
+                account.usage.was_early |= Instant::now() < middle;
             }
             queue.dispatch();
-            (id, queue.patience_ends.unwrap_or(deadline))
+            (id, waits_end)
         };
         let turn = Turn { shares: self.shares, validator: self.validator, id, deadline };
-        tokio::select! {
-            // A turn that is granted at once needs no timer.
-            biased;
-            _ = &mut started => return turn,
-            () = sleep_until(patience_ends) => self.shares.queue().dispatch(),
+        for end in waits_end {
+            tokio::select! {
+                // A turn that is granted at once needs no timer.
+                biased;
+                _ = &mut started => return turn,
+                () = sleep_until(end) => self.shares.queue().dispatch(),
+            }
         }
         let _ = started.await;
         turn
