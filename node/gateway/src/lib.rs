@@ -25,7 +25,7 @@ mod tests;
 mod track;
 pub mod wire;
 
-pub use dispatch::tasks::{TaskOutcome, TaskReply, least_of_a_peer, run_task};
+pub use dispatch::tasks::{TaskOutcome, TaskReply, TaskRequest, least_of_a_peer, run_task};
 pub use dispatch::{Answer, CallError, Dispatcher, Search, Timeouts};
 pub use http::{
     Client, Gateway, GatewaySettings, KeyPermit, KeyRefusal, MINER_HEADER, blames_miner,

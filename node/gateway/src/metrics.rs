@@ -71,7 +71,7 @@ pub fn begin() {
 
 pub(crate) fn miner_failed(failure: Failure) {
     let reason = match failure {
-        Failure::Overloaded => return,
+        Failure::Overloaded | Failure::NoCopies => return,
         Failure::Busy => "busy",
         Failure::Unreachable | Failure::Unsupported | Failure::Disconnected => "unreachable",
         Failure::NotReady | Failure::NoWorker => "not_ready",
@@ -88,7 +88,7 @@ pub(crate) fn miner_failed(failure: Failure) {
 pub fn miner_call_ended(result: Result<(), Failure>) {
     let result = match result {
         Ok(()) => "ok",
-        Err(Failure::Busy | Failure::Throttled) => "busy",
+        Err(Failure::Busy | Failure::Throttled | Failure::NoCopies) => "busy",
         Err(Failure::Invalid | Failure::ContextLength | Failure::Declined | Failure::NoWorker) => {
             "invalid"
         }

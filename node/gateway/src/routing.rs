@@ -398,8 +398,10 @@ impl Lease {
         self.refused = failure == Failure::Busy;
         let is_down = failure.is_unavailable()
             || matches!(failure, Failure::Disconnected | Failure::Protocol | Failure::Receipt);
-        self.is_over = matches!(failure, Failure::Busy | Failure::Throttled | Failure::Declined)
-            || failure.is_unavailable()
+        self.is_over = matches!(
+            failure,
+            Failure::Busy | Failure::Throttled | Failure::Declined | Failure::NoCopies
+        ) || failure.is_unavailable()
             || failure.blames_request();
         self.may_have_harmed &= !self.is_over;
         let is_slow =

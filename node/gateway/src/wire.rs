@@ -29,6 +29,9 @@ pub struct Head {
     /// The call's track. A miner that has just switched to another must refuse the call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track: Option<String>,
+    /// Whether another miner has held this task for long, so that it may block a worker.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_copy: bool,
 }
 
 impl Head {
@@ -144,6 +147,8 @@ pub enum Failure {
     Timeout,
     #[error("the answer is too large")]
     TooLarge,
+    #[error("the miner takes no task that may block its model")]
+    NoCopies,
     // The remaining variants are detected by the caller. A miner cannot send them.
     #[serde(skip_deserializing)]
     #[error("the miner cannot be reached")]

@@ -20,7 +20,7 @@ fn answer(tables: &str) -> Option<Reply> {
         let refusal = network.ask(node, request, WATCHDOG).await.unwrap_err().to_string();
         assert!(refusal.contains("send tasks as calls"), "{refusal}");
 
-        let head = Head { route: None, nonce: 1, deadline_ms: 10_000, track: None };
+        let head = Head { route: None, nonce: 1, deadline_ms: 10_000, track: None, is_copy: false };
         let call = network.call(node, &head.encode()).await.unwrap();
         let reply = tokio::time::timeout(WATCHDOG, call.receive(1_024)).await.unwrap().unwrap();
         Reply::parse(&reply)

@@ -19,8 +19,8 @@ use crate::isolation::NextRound;
 use crate::launch::{Launch, Program, Standby};
 use crate::process::{self, Assignment, Link};
 use crate::protocol::{
-    CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Forward, ForwardReply, Health,
-    MakeTask, MakeTaskReply, Request, Role, TASK_RANGES, TASKS_PER_CALL_MAX, WorkerInfo,
+    CANCEL, CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Forward, ForwardReply,
+    Health, MakeTask, MakeTaskReply, Request, Role, TASK_RANGES, TASKS_PER_CALL_MAX, WorkerInfo,
 };
 use crate::queue::{Call, CallQueue, CallResult, Chunks, Class};
 use crate::spec::{Limits, PayloadLimits, WorkerSpec};
@@ -249,6 +249,11 @@ impl WorkerHandle {
         }
     }
 
+    /// Returns whether an external call that never ends would cost this worker no round.
+    pub fn survives_endless_call(&self) -> bool {
+        self.has_feature(CANCEL) || self.link().isolation().restarts_quickly()
+    }
+
     /// Returns how long the worker last took to load.
     pub fn startup_time(&self) -> Duration {
         self.link().isolation().startup
@@ -371,10 +376,6 @@ impl WorkerHandle {
         limit: Duration,
         chunks: Option<mpsc::Sender<Box<RawValue>>>,
     ) -> Result<Vec<u8>, WorkerError> {
-        if let Some(wait) = self.shared.link.isolation().throttled(caller.as_ref(), Instant::now())
-        {
-            return Err(WorkerError::Throttled { wait });
-        }
         let chunks = chunks.map(|sender| Chunks { sender, bytes: 0 });
         self.forward_as((Class::External, chunks), input, caller, limit).await
     }
@@ -387,6 +388,11 @@ impl WorkerHandle {
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
         let input = payload(INPUT_LABEL, input, self.payloads().input)?;
+        if class == Class::External {
+            let wait =
+                self.link().isolation().throttled(caller.as_ref(), input.get(), Instant::now());
+            wait.map_or(Ok(()), |wait| Err(WorkerError::Throttled { wait }))?;
+        }
         let call = Forward { task: String::new(), input, caller, deadline_ms: 0 };
         let reply = self.call(Request::Forward(call), limit, class, chunks).await?;
         let reply: ForwardReply = read("forward", &reply)?;

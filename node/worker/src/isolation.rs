@@ -7,7 +7,8 @@
 //! * a worker with more slots keeps half of them for the round, and counts as *stalled* if it answers
 //!   no round task while an older external call runs;
 //! * the caller of a call that crashes, overruns or stalls the worker is throttled for twenty times
-//!   the time lost, which bounds the miner's loss to 5 %.
+//!   the time lost, which bounds the miner's loss to 5 %;
+//! * a task that may be blocking another miner's worker is accepted only if it can cost no round.
 //!
 //! # Exact conditions
 //!
@@ -28,8 +29,11 @@
 //!   the round's tasks are sent again. The caller is refused for 20 times the duration of the
 //!   restart, or for 20 epochs if the restart cost the round. This penalty is at least 5 s and
 //!   doubles with each further offence, up to 1 h.
+//! * One bad input must not bar an app, with all its users. After a first offence, the worker refuses
+//!   only that input, and those larger than any that it has answered in time.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -69,6 +73,8 @@ pub(crate) struct Isolation {
     /// Time spent on tasks in this round, and in the last one that had any.
     work: Duration,
     last_work: Option<Duration>,
+    /// The bytes of the largest input that the worker has answered in time.
+    pub(crate) largest_input: usize,
     /// When an external call last crashed or blocked the worker.
     pub(crate) last_offence: Option<Instant>,
     /// Throttled callers by hotkey. Unregistered callers share the key `None`, since new keys cost
@@ -78,8 +84,25 @@ pub(crate) struct Isolation {
 
 #[derive(Clone, Copy, Debug)]
 struct Offender {
+    /// When it last offended, and when its throttle ends.
+    at: Instant,
     until: Instant,
     offences: u32,
+    refused: Refused,
+}
+
+/// The inputs that a throttled caller may not send.
+#[derive(Clone, Copy, Debug)]
+enum Refused {
+    /// The one with this hash, and unusually large ones.
+    Like(u64),
+    All,
+}
+
+fn hash(input: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    input.hash(&mut hasher);
+    hasher.finish()
 }
 
 fn key(caller: Option<&Caller>) -> Option<String> {
@@ -185,33 +208,56 @@ impl Isolation {
         self.round.is_none_or(|round| now + self.startup < round.due)
     }
 
-    /// Throttles the callers whose external calls crashed or blocked the worker.
-    pub(crate) fn throttle<'a>(
-        &mut self,
-        callers: impl Iterator<Item = Option<&'a Caller>>,
-        now: Instant,
-    ) {
-        let lost = self.round.filter(|round| now + self.startup * 2 > round.due);
-        let cost = self.startup.max(lost.map_or(Duration::ZERO, |round| round.period));
-        self.last_offence = Some(now);
-        self.offenders.retain(|_, offender| now < offender.until + THROTTLE_MAX);
-        for caller in callers {
-            let fresh = Offender { until: now, offences: 0 };
-            let offender = self.offenders.entry(key(caller)).or_insert(fresh);
-            // Several calls of one caller are one offence.
-            if offender.until <= now {
-                let first = (cost * 20).max(THROTTLE_MIN);
-                let doubled = first * (1 << offender.offences.min(10));
-                offender.until = now + doubled.min(THROTTLE_MAX).max(first);
-                offender.offences += 1;
-            }
-        }
+    /// Returns whether a restart leaves a round half of its time to spare.
+    pub(crate) fn restarts_quickly(&self) -> bool {
+        let needed = self.restart_time() + self.last_work.unwrap_or_default();
+        self.round.is_none_or(|round| needed <= (round.due - round.opens) / 2)
     }
 
-    /// Returns how much longer a caller is throttled.
-    pub(crate) fn throttled(&self, caller: Option<&Caller>, now: Instant) -> Option<Duration> {
-        let until = self.offenders.get(&key(caller))?.until;
-        (now < until).then(|| until - now)
+    /// Throttles a caller whose external call, `sent` at that time, crashed or blocked the worker.
+    /// Without an `input` to blame, all its calls are refused.
+    pub(crate) fn throttle(
+        &mut self,
+        caller: Option<&Caller>,
+        input: Option<&str>,
+        sent: Instant,
+        now: Instant,
+    ) {
+        self.last_offence = Some(now);
+        self.offenders.retain(|_, offender| now < offender.until + THROTTLE_MAX);
+        let earlier = self.offenders.get(&key(caller));
+        // Calls that were at the worker together are one offence, however often they are blamed.
+        if earlier.is_some_and(|offender| sent <= offender.at) {
+            return;
+        }
+
+        let offences = earlier.map_or(0, |offender| offender.offences);
+        let lost = self.round.filter(|round| now + self.startup * 2 > round.due);
+        let cost = self.startup.max(lost.map_or(Duration::ZERO, |round| round.period));
+        let first = (cost * 20).max(THROTTLE_MIN);
+        let until = now + (first * (1 << offences.min(10))).min(THROTTLE_MAX).max(first);
+        let until = earlier.map_or(until, |offender| offender.until.max(until));
+        let refused = match input {
+            Some(input) if offences == 0 => Refused::Like(hash(input)),
+            _ => Refused::All,
+        };
+        let offender = Offender { at: now, until, offences: offences + 1, refused };
+        self.offenders.insert(key(caller), offender);
+    }
+
+    /// Returns for how much longer a caller may not send this input.
+    pub(crate) fn throttled(
+        &self,
+        caller: Option<&Caller>,
+        input: &str,
+        now: Instant,
+    ) -> Option<Duration> {
+        let offender = self.offenders.get(&key(caller)).filter(|offender| now < offender.until)?;
+        let is_refused = match offender.refused {
+            Refused::Like(blamed) => input.len() > self.largest_input || hash(input) == blamed,
+            Refused::All => true,
+        };
+        is_refused.then(|| offender.until - now)
     }
 }
 
@@ -313,6 +359,18 @@ mod tests {
     }
 
     #[test]
+    fn a_restart_is_quick_if_the_round_keeps_half_of_its_time() {
+        let start = Instant::now();
+        for (startup, work, is_quick) in [(8, 5, true), (8, 6, false), (16, 1, false)] {
+            let mut isolation = Isolation { startup: secs(startup), ..Isolation::default() };
+            isolation.reserve(round(start, 1));
+            isolation.answered(secs(work));
+            isolation.reserve(round(start, 2));
+            assert_eq!(isolation.restarts_quickly(), is_quick);
+        }
+    }
+
+    #[test]
     fn a_slow_health_check_avoids_the_current_and_next_round() {
         let start = Instant::now();
         let mut isolation = Isolation::default();
@@ -335,13 +393,32 @@ mod tests {
         let other = caller("b", None);
         let registered = caller("c", Some(3));
         let mut isolation = Isolation { startup: secs(1), ..Isolation::default() };
-        isolation.throttle([Some(&first), Some(&first)].into_iter(), now);
-        assert_eq!(isolation.throttled(Some(&other), now), Some(secs(20)));
-        assert_eq!(isolation.throttled(Some(&registered), now), None);
+        isolation.throttle(Some(&first), None, now, now);
+        isolation.throttle(Some(&first), None, now, now);
+        assert_eq!(isolation.throttled(Some(&other), "1", now), Some(secs(20)));
+        assert_eq!(isolation.throttled(Some(&registered), "1", now), None);
         let later = now + secs(20);
-        assert_eq!(isolation.throttled(Some(&first), later), None);
-        isolation.throttle([Some(&other)].into_iter(), later);
-        assert_eq!(isolation.throttled(Some(&first), later), Some(secs(40)));
+        assert_eq!(isolation.throttled(Some(&first), "1", later), None);
+        isolation.throttle(Some(&other), None, later, later);
+        assert_eq!(isolation.throttled(Some(&first), "1", later), Some(secs(40)));
+    }
+
+    #[test]
+    fn a_first_offence_bars_only_its_input_and_unusually_large_ones() {
+        let start = Instant::now();
+        let mut isolation =
+            Isolation { startup: secs(1), largest_input: 3, ..Isolation::default() };
+        for (sent, now, expected) in [
+            (0, 1, [None, Some(20), Some(20)]),
+            // The same call is blamed again when the worker is restarted.
+            (0, 2, [None, Some(19), Some(19)]),
+            (3, 4, [Some(40); 3]),
+        ] {
+            let now = start + secs(now);
+            isolation.throttle(None, Some("13"), start + secs(sent), now);
+            let waits = ["100", "13", "1000"].map(|input| isolation.throttled(None, input, now));
+            assert_eq!(waits, expected.map(|wait| wait.map(secs)));
+        }
     }
 
     #[test]
@@ -351,11 +428,11 @@ mod tests {
         isolation.reserve(round(start, 0));
         let now = start + secs(25);
         assert!(!isolation.restart_helps(now));
-        isolation.throttle([None].into_iter(), now);
-        assert_eq!(isolation.throttled(None, now), Some(secs(2_000)));
+        isolation.throttle(None, None, now, now);
+        assert_eq!(isolation.throttled(None, "1", now), Some(secs(2_000)));
         isolation.offenders.clear();
         isolation.reserve(NextRound { period: secs(1_200), ..round(start, 0) });
-        isolation.throttle([None].into_iter(), now);
-        assert_eq!(isolation.throttled(None, now), Some(secs(24_000)), "also beyond an hour");
+        isolation.throttle(None, None, now, now);
+        assert_eq!(isolation.throttled(None, "1", now), Some(secs(24_000)), "also beyond an hour");
     }
 }

@@ -73,6 +73,14 @@ impl Call {
             _ => None,
         }
     }
+
+    /// Returns a task's input, and nothing for other calls.
+    pub(crate) fn input(&self) -> &str {
+        match &self.request {
+            Request::Forward(forward) => forward.input.get(),
+            _ => "",
+        }
+    }
 }
 
 /// A FIFO queue in which external calls come after all others. Abandoned calls do not count towards

@@ -281,7 +281,7 @@ impl SampledCall {
         }
         match failure {
             Failure::Overloaded => None,
-            Failure::Invalid | Failure::ContextLength | Failure::Declined => {
+            Failure::Invalid | Failure::ContextLength | Failure::Declined | Failure::NoCopies => {
                 (self.duty == Duty::Accept).then_some(Outcome::Refused)
             }
             // A late `Busy` may be a legitimate eviction.

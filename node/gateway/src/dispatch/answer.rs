@@ -1,5 +1,6 @@
 //! Receives and checks one miner's answer.
 
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,7 +13,7 @@ use crate::budget::{Budget, Held};
 use crate::receipt::{self, Signed};
 use crate::routing::Lease;
 use crate::wire::{End, Failure, Head, KEPT_ALIVE, Reply, SILENCE};
-use crate::{Link, Subnet};
+use crate::{Link, Subnet, lock};
 
 /// Multiplier from the output limit to the message size limit, to allow for JSON escaping.
 const MESSAGE_FACTOR: usize = 2;
@@ -28,6 +29,8 @@ pub(super) struct Exchange {
     deadline: Instant,
     /// How long the model may go without output.
     stall: Duration,
+    /// Where to note the time of the miner's last heartbeat.
+    pub(super) heard_at: Option<Arc<Mutex<Instant>>>,
 }
 
 impl Exchange {
@@ -51,6 +54,7 @@ impl Exchange {
             limit: MESSAGE_BYTES_MIN + limit * MESSAGE_FACTOR,
             deadline,
             stall,
+            heard_at: None,
         })
     }
 
@@ -73,7 +77,12 @@ impl Exchange {
                 stalled_at = latest.min(Instant::now() + self.stall);
             }
             match Reply::parse(&message).ok_or(Failure::Protocol)? {
-                Reply::Working => tokio::task::yield_now().await,
+                Reply::Working => {
+                    if let Some(heard_at) = &self.heard_at {
+                        *lock(heard_at) = Instant::now();
+                    }
+                    tokio::task::yield_now().await;
+                }
                 Reply::Failure(failure) => return Err(failure),
                 reply => return Ok(reply),
             }
@@ -232,7 +241,16 @@ mod tests {
             limit: MESSAGE_BYTES_MIN,
             deadline: Instant::now() + Duration::from_secs(600),
             stall: Duration::from_secs(61),
+            heard_at: None,
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_time_of_the_last_heartbeat_is_noted() {
+        let heard_at = Arc::new(Mutex::new(Instant::now()));
+        let exchange = Exchange { heard_at: Some(Arc::clone(&heard_at)), ..exchange(b"W") };
+        assert_eq!(exchange.receive(false).await, Err(Failure::Stalled));
+        assert!(lock(&heard_at).elapsed() < HEARTBEAT);
     }
 
     #[tokio::test(start_paused = true)]

@@ -19,6 +19,7 @@ use self::answer::Exchange;
 pub(crate) use self::search::MIN_INCENTIVE_PERCENT;
 use self::search::Plan;
 pub use self::search::Search;
+use self::tasks::TaskRequest;
 use crate::audit::{Outcome, Query, Sample, SampledCall, Sampler};
 use crate::budget::Budget;
 use crate::routing::{Criteria, Lease, Router};
@@ -297,6 +298,7 @@ impl Dispatcher {
             nonce,
             deadline_ms,
             track: self.track_name().map(Into::into),
+            is_copy: false,
         };
         let limits = (subnet.output_limit, self.timeouts.stall);
         let exchange = Exchange::open(self, lease.miner.hotkey, (head, body), limits).await?;
@@ -356,19 +358,22 @@ impl Dispatcher {
     /// Returns the reason why the miner did not answer.
     pub async fn ask_task(
         &self,
-        miner: Hotkey,
+        request: &TaskRequest,
         (input, nonce): (&[u8], u64),
-        limit: Duration,
     ) -> Result<(Bytes, Vec<u8>), Failure> {
+        let miner = request.miner.hotkey;
+        let limit = request.deadline.saturating_duration_since(Instant::now());
         let head = Head {
             route: None,
             nonce,
             deadline_ms: millis(limit),
             track: self.track_name().map(Into::into),
+            is_copy: request.is_copy,
         };
         let output_limit = self.subnet().output_limit;
-        let exchange =
+        let mut exchange =
             Exchange::open(self, miner, (head, input), (output_limit, limit * 2)).await?;
+        exchange.heard_at = Some(Arc::clone(&request.heard_at));
         let (output, end) = exchange.task_output().await?;
         if output.len() > output_limit {
             return Err(Failure::TooLarge);

@@ -66,6 +66,8 @@ pub struct Search {
     /// Miners that rejected the request and are not known to support its features. These rejections
     /// count against neither the miner nor the request.
     unsupported: Vec<Hotkey>,
+    /// Miners that have declined a task only because it was a copy.
+    set_aside: Vec<Miner>,
 }
 
 impl Search {
@@ -91,6 +93,7 @@ impl Search {
             waiting_since: None,
             features: Vec::new(),
             unsupported: Vec::new(),
+            set_aside: Vec::new(),
         }
     }
 
@@ -274,6 +277,17 @@ impl Search {
             self.waiting_since = None;
             self.failures.push((lease.miner.hotkey, failure));
         }
+    }
+
+    /// Records that a miner has declined a copy, which is no failure.
+    pub(super) fn set_aside(&mut self, mut lease: Lease) {
+        lease.failed(Failure::NoCopies);
+        self.set_aside.push(lease.miner);
+    }
+
+    /// Makes the miners that have declined a copy candidates again.
+    pub(super) fn take_back(&mut self) {
+        self.candidates.append(&mut self.set_aside);
     }
 
     /// Records a success, and penalises the miners that failed this call, since the request was

@@ -11,10 +11,15 @@
 //!   adds one. An account starts full, with 160 credits. Requests that only waste work
 //!   therefore add about a tenth to the load. One that answers first returns 20 credits. One that
 //!   fails without a timeout, or that reveals a silent miner, returns 10.
-//! * A miner is found *silent* if it fails after a third of the timeout and after its usual time,
-//!   without answering any other task meanwhile. Until it answers again, its usual time is unknown,
-//!   and it gets a second request only if no other miner is left. If another miner has 80 % of its
-//!   incentive, it also gets only one task at a time.
+//! * A miner is found *silent* if it fails after 2 s or a third of the timeout, and after its usual
+//!   time, without answering any other task meanwhile. Until it answers again, its usual time is
+//!   unknown, and it gets a second request only if no other miner is left. If another miner has 80 %
+//!   of its incentive, it also gets only one task at a time.
+//!
+//! The input itself may be what keeps a miner silent, and must not block a second worker. Once a miner
+//! has *held* it for 2 s or a third of its time, further requests are therefore marked as *copies*,
+//! which a miner may decline. A miner that was already silent, or has missed a heartbeat, says nothing
+//! about the input.
 //!
 //! In the last third of its timeout, a task that waits for a free miner passes over those that need
 //! more time than it has left, because their work would be wasted. It stops waiting once that is
@@ -22,7 +27,7 @@
 //! to that of a slower answer, and moves an eighth of the way toward a faster one.
 
 use std::future::poll_fn;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -32,10 +37,21 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::search::MIN_INCENTIVE_PERCENT;
 use super::{CallError, Dispatcher, Search};
-use crate::Miner;
 use crate::pace::{Pace, Refund};
 use crate::routing::{Lease, RETRY_BUSY, Router};
-use crate::wire::Failure;
+use crate::wire::{Failure, HEARTBEAT};
+use crate::{Miner, lock};
+
+/// A task's request to one miner, for [`Dispatcher::ask_task`].
+#[derive(Debug)]
+pub struct TaskRequest {
+    /// The miner to ask.
+    pub miner: Miner,
+    pub(crate) deadline: Instant,
+    pub(crate) is_copy: bool,
+    /// The time of the miner's last heartbeat, or else of the request.
+    pub(crate) heard_at: Arc<Mutex<Instant>>,
+}
 
 /// One miner's answer, or its failure with the text for the client.
 pub type TaskReply<T> = Result<T, (Failure, String)>;
@@ -67,6 +83,17 @@ struct Attempt<T> {
     paid_by: Option<Hotkey>,
     /// Whether the miner was known to be silent when the request began.
     was_silent: bool,
+    is_copy: bool,
+    heard_at: Arc<Mutex<Instant>>,
+}
+
+impl<T> Attempt<T> {
+    /// Returns whether the input may be what keeps the miner from answering.
+    fn is_held(&self) -> bool {
+        !self.was_silent
+            && is_long(self.lease.age(), self.allowed)
+            && lock(&self.heard_at).elapsed() < HEARTBEAT * 3 / 2
+    }
 }
 
 /// The state of one task.
@@ -78,11 +105,13 @@ struct Task<T, A> {
     limit: Duration,
     deadline: Instant,
     running: Vec<Attempt<T>>,
+    /// Whether a miner has failed after holding the task.
+    was_held: bool,
     outcome: TaskOutcome<T>,
 }
 
 /// Collects the answers of `miners` miners within `limit`. `ask` sends the task to one miner, and
-/// must end by the deadline that it is given.
+/// must end by the request's deadline.
 pub async fn run_task<T, A>(
     dispatcher: &Dispatcher,
     miners: u16,
@@ -91,7 +120,7 @@ pub async fn run_task<T, A>(
 ) -> TaskOutcome<T>
 where
     T: Send + 'static,
-    A: Fn(Miner, Instant) -> BoxFuture<'static, TaskReply<T>>,
+    A: Fn(TaskRequest) -> BoxFuture<'static, TaskReply<T>>,
 {
     let search = dispatcher.search_for_task(miners, limit);
     let outcome = TaskOutcome {
@@ -109,6 +138,7 @@ where
         limit,
         deadline: Instant::now() + limit,
         running: Vec::new(),
+        was_held: false,
         outcome,
     };
     task.run().await
@@ -118,6 +148,12 @@ where
 #[must_use]
 pub const fn least_of_a_peer(miner: &Miner) -> u64 {
     (miner.incentive * MIN_INCENTIVE_PERCENT).div_ceil(100)
+}
+
+/// Returns whether a miner has kept a task for long. The cap is for long timeouts, of which a blocked
+/// worker uses only a small part before it is restarted.
+fn is_long(waited: Duration, allowed: Duration) -> bool {
+    waited >= (allowed / 3).min(HEARTBEAT)
 }
 
 /// Waits until one of the attempts ends, and removes it. Cancel safe.
@@ -138,7 +174,7 @@ fn record<T>(router: &Router, lease: &Lease, reply: &TaskReply<T>, limit: Durati
     let waited = lease.age();
     router.pace(&lease.miner.hotkey, |pace| match reply {
         Ok(_) => pace.answered(waited),
-        Err(_) if waited >= limit / 3 => pace.kept_waiting(waited),
+        Err(_) if is_long(waited, limit) => pace.kept_waiting(waited),
         Err(_) => {}
     });
 }
@@ -146,13 +182,16 @@ fn record<T>(router: &Router, lease: &Lease, reply: &TaskReply<T>, limit: Durati
 impl<T, A> Task<T, A>
 where
     T: Send + 'static,
-    A: Fn(Miner, Instant) -> BoxFuture<'static, TaskReply<T>>,
+    A: Fn(TaskRequest) -> BoxFuture<'static, TaskReply<T>>,
 {
     async fn run(mut self) -> TaskOutcome<T> {
         let mut is_exhausted = false;
         let mut queued = Duration::ZERO;
 
         while self.outcome.answers.len() < self.wanted {
+            if !self.is_held() {
+                self.search.take_back();
+            }
             let now = Instant::now();
             let is_short = self.running.len() + self.outcome.answers.len() < self.wanted;
             let needs_more = is_short && !is_exhausted && now < self.deadline;
@@ -216,11 +255,31 @@ where
 
         let now = Instant::now();
         let allowed = self.deadline.saturating_duration_since(now);
-        let reply = (self.ask)(lease.miner, self.deadline);
+        let is_copy = self.is_held();
+        let heard_at = Arc::new(Mutex::new(now));
+        let reply = (self.ask)(TaskRequest {
+            miner: lease.miner,
+            deadline: self.deadline,
+            is_copy,
+            heard_at: Arc::clone(&heard_at),
+        });
         // A miner that never answers apps keeps its turns, so it would delay every one of them.
         let was_silent = self.is_silent(&lease.miner);
         let second_at = Some(if was_silent { now } else { now + allowed / 3 });
-        self.running.push(Attempt { lease, reply, allowed, second_at, paid_by, was_silent });
+        self.running.push(Attempt {
+            lease,
+            reply,
+            allowed,
+            second_at,
+            paid_by,
+            was_silent,
+            is_copy,
+            heard_at,
+        });
+    }
+
+    fn is_held(&self) -> bool {
+        self.was_held || self.running.iter().any(Attempt::is_held)
     }
 
     fn is_silent(&self, miner: &Miner) -> bool {
@@ -255,7 +314,9 @@ where
     }
 
     fn end(&mut self, attempt: Attempt<T>, reply: TaskReply<T>) {
-        let Attempt { lease, paid_by, was_silent, .. } = attempt;
+        let has_run = reply.as_ref().is_err_and(|(failure, _)| !failure.is_unavailable());
+        self.was_held |= has_run && attempt.is_held();
+        let Attempt { lease, paid_by, was_silent, is_copy, .. } = attempt;
         if self.wanted == 1 {
             record(&self.router, &lease, &reply, self.limit);
         }
@@ -277,6 +338,7 @@ where
                 lease.answered();
                 self.outcome.answers.push((miner, answer));
             }
+            Err((Failure::NoCopies, _)) if is_copy => self.search.set_aside(lease),
             Err((failure, reason)) => {
                 if self.wanted == 1 && was_silent && failure == Failure::Timeout {
                     self.outcome.still_silent.push(miner.uid);

@@ -3,10 +3,11 @@
 use futures::FutureExt as _;
 use futures::future::join_all;
 use tokio::sync::Semaphore;
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::*;
-use crate::{TaskOutcome, run_task};
+use crate::wire::HEARTBEAT;
+use crate::{TaskOutcome, TaskRequest, run_task};
 
 /// The default timeout of a task.
 const LIMIT: Duration = Duration::from_secs(5);
@@ -17,6 +18,11 @@ const SILENT: u64 = 1_000_000;
 struct Model {
     millis: Mutex<u64>,
     refusal: Mutex<Option<Failure>>,
+    /// How its node treats copies, and whether that node has stopped sending heartbeats.
+    takes_copies: Mutex<bool>,
+    is_frozen: Mutex<bool>,
+    /// The error in which its work ends.
+    error: Mutex<Option<Failure>>,
     slots: Semaphore,
     /// The number of tasks that the model has begun to work on.
     begun: AtomicUsize,
@@ -36,6 +42,9 @@ impl Market {
         let model = |(_, millis): &(u64, u64)| Model {
             millis: Mutex::new(*millis),
             refusal: Mutex::default(),
+            takes_copies: Mutex::new(true),
+            is_frozen: Mutex::default(),
+            error: Mutex::default(),
             slots: Semaphore::new(slots),
             begun: AtomicUsize::new(0),
         };
@@ -46,9 +55,10 @@ impl Market {
     }
 
     async fn run(&self, miners: u16, limit: Duration) -> TaskOutcome<()> {
-        let ask = |miner: Miner, deadline: Instant| {
+        let ask = |request: TaskRequest| {
             let models = Arc::clone(&self.models);
-            let reply = async move { models[usize::from(miner.uid)].answer(deadline).await };
+            let reply =
+                async move { models[usize::from(request.miner.uid)].answer(&request).await };
             reply.map(|reply| reply.map_err(|failure| (failure, failure.to_string()))).boxed()
         };
         run_task(&self.dispatcher, miners, limit, ask).await
@@ -74,13 +84,24 @@ impl Market {
 }
 
 impl Model {
-    async fn answer(&self, deadline: Instant) -> Result<(), Failure> {
+    async fn answer(&self, request: &TaskRequest) -> Result<(), Failure> {
+        if request.is_copy && !*lock(&self.takes_copies) {
+            return Err(Failure::NoCopies);
+        }
         let refusal = *lock(&self.refusal);
         refusal.map_or(Ok(()), Err)?;
         let _slot = self.slots.try_acquire().map_err(|_| Failure::Busy)?;
         self.begun.fetch_add(1, SeqCst);
         let time = Duration::from_millis(*lock(&self.millis));
-        timeout_at(deadline, sleep(time)).await.map_err(|_| Failure::Timeout)
+        let mut work = std::pin::pin!(timeout_at(request.deadline, sleep(time)));
+        loop {
+            match timeout(HEARTBEAT, &mut work).await {
+                Ok(Ok(())) => return lock(&self.error).map_or(Ok(()), Err),
+                Ok(Err(_)) => return Err(Failure::Timeout),
+                Err(_) if *lock(&self.is_frozen) => {}
+                Err(_) => *lock(&request.heard_at) = Instant::now(),
+            }
+        }
     }
 }
 
@@ -265,4 +286,54 @@ async fn a_callers_short_timeouts_divert_no_task_from_a_slow_miner() {
         market.run(1, Duration::from_millis(300)).await;
     }
     assert_eq!(market.ask().await, Some(0));
+}
+
+/// Returns a best miner that needs `millis` for a task, and a quick one that declines copies.
+fn beside_one_that_cannot_cancel(millis: u64) -> Market {
+    let market = Market::new(&[(100, millis), (50, 10)], 100);
+    *lock(&market.models[1].takes_copies) = false;
+    market
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_input_reaches_no_second_model_that_it_could_block() {
+    let market = beside_one_that_cannot_cancel(SILENT);
+    let outcome = market.run(1, LIMIT).await;
+    assert_eq!((market.begun(), outcome.failures.len()), (vec![1, 0], 1));
+
+    // A miner that stays silent cannot keep other tasks from being answered.
+    assert_eq!(market.ask().await, Some(1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replacement_is_a_copy_only_if_the_input_may_have_caused_the_wait() {
+    for (millis, error, answerer) in [
+        (2_500, Failure::Failed, None),
+        (2_500, Failure::NotReady, Some(1)),
+        (100, Failure::Failed, Some(1)),
+    ] {
+        let market = beside_one_that_cannot_cancel(millis);
+        *lock(&market.models[0].error) = Some(error);
+        let answers = market.run(1, LIMIT * 100).await.answers;
+        assert_eq!(
+            answers.first().map(|(miner, ())| miner.uid),
+            answerer,
+            "{error:?}, {millis} ms"
+        );
+        assert_eq!(market.ask().await, Some(1));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_miner_that_declined_a_copy_is_asked_again_once_the_first_misses_a_heartbeat() {
+    let market = beside_one_that_cannot_cancel(SILENT);
+    *lock(&market.models[0].is_frozen) = true;
+    assert_eq!(market.ask().await, Some(1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_miner_cannot_keep_a_task_by_calling_it_a_copy() {
+    let market = beside_one_that_cannot_cancel(10);
+    *lock(&market.models[0].refusal) = Some(Failure::NoCopies);
+    assert_eq!(market.ask().await, Some(1));
 }

@@ -288,7 +288,11 @@ fn api_error(NoAnswer { cause, message, .. }: NoAnswer) -> ApiError {
             ApiError::bad_request(format!("{message}; GET /v1/tasks/sample returns a valid input"))
         }
         NoAnswerCause::Busy | NoAnswerCause::Unavailable => ApiError::busy(message),
-        NoAnswerCause::Timeout => ApiError::timeout(message),
+        NoAnswerCause::Timeout => ApiError::timeout(message).with_hint(
+            "Check that the input is not much larger or harder than those of `ganglion task submit \
+             --sample`, because miners throttle a node whose inputs keep blocking their models. If it \
+             is not, allow more time.",
+        ),
         NoAnswerCause::Refused => bad_gateway(message).with_hint(
             "The model declined the task, so more time does not help. Try another input or another \
              node, or ask several miners.",

@@ -128,6 +128,9 @@ impl CallServer {
         if track.is_some() && (*track != call_state.own_track || *track != worker.track()) {
             return Err(Failure::NotReady);
         }
+        if head.is_copy && !worker.survives_endless_call() {
+            return Err(Failure::NoCopies);
+        }
         if let Some(model) = workers.model_server() {
             model.follow(&call_state.subnet.model);
         }

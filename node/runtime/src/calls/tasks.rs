@@ -9,10 +9,11 @@ use futures::FutureExt as _;
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
 use ganglion_api::{NoAnswer, NoAnswerCause};
 use ganglion_gateway::wire::Failure;
-use ganglion_gateway::{Dispatcher, Miner, TaskOutcome, TaskReply, least_of_a_peer, run_task};
+use ganglion_gateway::{
+    Dispatcher, Miner, TaskOutcome, TaskReply, TaskRequest, least_of_a_peer, run_task,
+};
 use ganglion_services::tasks::{MINERS_MAX, TaskClient, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
-use tokio::time::Instant;
 
 /// Sends a task to `miners` miners, replacing any that fail while time remains. Answers are sorted
 /// by descending incentive, and there is at least one.
@@ -32,11 +33,11 @@ pub(crate) async fn ask(
 
     // An overtaken request may outlive this call, so each one owns what it needs.
     let shared = Arc::new((client.clone(), dispatcher.clone(), input));
-    let ask_one = move |miner: Miner, deadline: Instant| {
+    let ask_one = move |request: TaskRequest| {
         let shared = Arc::clone(&shared);
         async move {
             let (client, dispatcher, input) = &*shared;
-            exchange(client, dispatcher, miner, input, deadline).await
+            exchange(client, dispatcher, &request, input).await
         }
         .boxed()
     };
@@ -61,7 +62,7 @@ pub(crate) const fn cause_of(failure: Failure) -> NoAnswerCause {
     match failure {
         Failure::Invalid | Failure::ContextLength => NoAnswerCause::InvalidInput,
         Failure::Busy | Failure::Overloaded => NoAnswerCause::Busy,
-        Failure::Declined | Failure::Throttled => NoAnswerCause::Refused,
+        Failure::Declined | Failure::NoCopies | Failure::Throttled => NoAnswerCause::Refused,
         Failure::Timeout | Failure::Stalled => NoAnswerCause::Timeout,
         Failure::Failed | Failure::TooLarge | Failure::Protocol | Failure::Receipt => {
             NoAnswerCause::ModelFailed
@@ -143,14 +144,12 @@ fn explain(outcome: &TaskOutcome<TaskAnswer>, limit: Duration) -> NoAnswer {
 async fn exchange(
     client: &TaskClient,
     dispatcher: &Dispatcher,
-    miner: Miner,
+    request: &TaskRequest,
     input: &[u8],
-    deadline: Instant,
 ) -> TaskReply<TaskAnswer> {
     let start = std::time::Instant::now();
     let task = (input, fastrand::u64(..));
-    let left = || deadline.saturating_duration_since(Instant::now());
-    let answer = match dispatcher.ask_task(miner.hotkey, task, left()).await {
+    let answer = match dispatcher.ask_task(request, task).await {
         Ok((output, receipt)) => {
             let receipt =
                 Item::from_bytes(&receipt, limits::ITEM_BYTES).ok().map(|item| item.to_proto());
@@ -160,7 +159,7 @@ async fn exchange(
     };
 
     client
-        .checked((miner.uid, miner.hotkey), task, answer, start)
+        .checked((request.miner.uid, request.miner.hotkey), task, answer, start)
         .map_err(|reason| (Failure::Receipt, reason))
 }
 

@@ -4,10 +4,10 @@
 
 use tokio::time::Instant;
 
-use super::Session;
 use super::streams::CANCEL_TIME;
+use super::{InFlight, Session};
 use crate::error::WorkerError;
-use crate::queue::Class;
+use crate::queue::{Call, Class};
 
 impl Session {
     /// Returns when the oldest external call will count as blocking a round, if it is still running
@@ -50,9 +50,14 @@ impl Session {
         Ok(())
     }
 
-    /// Marks the calls that did not keep the round task `id` from being answered in time: those sent
-    /// before it, and those sent after it that were suspected of blocking it.
-    pub(super) fn note_overtaken_by(&mut self, id: u64) {
+    /// Records that the call `id` was answered in time. A round task marks the calls that did not keep
+    /// it from that: those sent before it, and those sent after it that were suspected of blocking it.
+    pub(super) fn note_answered(&mut self, id: u64, call: &Call) {
+        let mut isolation = self.link.isolation();
+        isolation.largest_input = isolation.largest_input.max(call.input().len());
+        if call.class != Class::Round {
+            return;
+        }
         for (other, flight) in &mut self.in_flight {
             if *other < id || flight.tolerated_in.is_some() {
                 flight.is_overtaken = true;
@@ -63,9 +68,12 @@ impl Session {
     pub(super) fn throttle_external(&self) {
         let now = Instant::now();
         let mut isolation = self.link.isolation();
-        isolation.throttle(self.external().map(|flight| flight.call.caller()), now);
+        for InFlight { call, sent, .. } in self.external() {
+            isolation.throttle(call.caller(), Some(call.input()), *sent, now);
+        }
         self.link.queue.reject_external(|call| {
-            isolation.throttled(call.caller(), now).map(|wait| WorkerError::Throttled { wait })
+            let wait = isolation.throttled(call.caller(), call.input(), now)?;
+            Some(WorkerError::Throttled { wait })
         });
     }
 }

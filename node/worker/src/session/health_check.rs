@@ -121,7 +121,7 @@ impl Session {
         let reason = record.fault.clone();
         drop(record);
         if is_repeated {
-            self.link.isolation().throttle(std::iter::once(culprit.as_ref()), now);
+            self.link.isolation().throttle(culprit.as_ref(), None, now, now);
         }
         Err(reason.unwrap_or_default())
     }

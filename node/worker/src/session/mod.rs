@@ -518,8 +518,8 @@ impl Session {
             self.fit_line_limit();
         }
         let result = result(method);
-        if call.class == Class::Round && result.is_ok() && Instant::now() < call.deadline {
-            self.note_overtaken_by(id);
+        if result.is_ok() && Instant::now() < call.deadline {
+            self.note_answered(id, &call);
         }
         if call.class == Class::External && result.is_err() && self.checks.culprit.is_none() {
             self.checks.culprit = call.caller().cloned();

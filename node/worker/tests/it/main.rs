@@ -66,6 +66,15 @@ async fn a_crash_on_an_external_call_throttles_the_caller_without_backoff() {
 }
 
 #[tokio::test]
+async fn an_app_is_still_served_after_one_bad_input() {
+    let worker = WorkerHandle::spawn(spec(1, ""));
+    ask(&worker, "a usual input").await;
+    let crashed = external_call(worker.clone(), None, "crash").await;
+    assert_matches!(crashed, Err(WorkerError::WentDown { .. }));
+    assert_eq!(external_call(worker.clone(), None, "fine").await, Ok(()));
+}
+
+#[tokio::test]
 async fn a_serial_worker_blocked_by_an_external_call_is_restarted_for_the_round() {
     pace_clock();
     let worker = WorkerHandle::spawn(spec(4, ""));
@@ -76,6 +85,15 @@ async fn a_serial_worker_blocked_by_an_external_call_is_restarted_for_the_round(
     let answer = worker.forward_until(b"1".to_vec(), None, deadline).await.expect("answered");
     assert_ne!(answer, process.to_string().into_bytes());
     assert_matches!(hostile.await.expect("ends"), Err(WorkerError::WentDown { .. }));
+}
+
+async fn wait_for_offence(worker: &WorkerHandle) {
+    let offended = async {
+        while worker.last_outside_offence().is_none() {
+            sleep(Duration::from_millis(5)).await;
+        }
+    };
+    timeout(WATCHDOG, offended).await.expect("the caller is throttled");
 }
 
 #[tokio::test]
@@ -99,8 +117,7 @@ async fn a_call_that_only_slowed_a_round_may_run_on() {
 
     // After a quarter of the task's time limit, the worker is stalled and the caller throttled.
     skip(LIMIT / 2).await;
-    let throttled = async { while external_call(worker.clone(), None, "fine").await.is_ok() {} };
-    timeout(WATCHDOG, throttled).await.expect("the caller is throttled");
+    wait_for_offence(&worker).await;
     ask(&worker, "pid").await;
 
     // The other task stalls again, and is answered too late.
@@ -133,8 +150,7 @@ async fn a_call_that_began_during_a_stall_may_run_on_once_the_round_is_answered(
 
     // The stall is noticed, and then ends in time for the task.
     skip(WATCHDOG / 3).await;
-    let throttled = async { while external_call(worker.clone(), None, "fine").await.is_ok() {} };
-    timeout(WATCHDOG, throttled).await.expect("the caller is throttled");
+    wait_for_offence(&worker).await;
     external_call(worker.clone(), Some(1), "release").await.expect("answered");
     blocking.await.expect("ends").expect("answered");
     task.await.expect("ends").expect("answered");
