@@ -3,7 +3,8 @@
 use std::assert_matches;
 
 use ganglion_consensus::ledger::{
-    Assessment, EpochResult, Executed, Inadmissible, MarkingStatus, State, admissible, stages,
+    Assessment, EpochResult, Executed, Inadmissible, MarkingStatus, Measure, State, admissible,
+    stages,
 };
 use ganglion_types::extensions::Rules;
 use ganglion_types::marking::{NO_SCORE, SHEET_BYTES, TOP_SCORE, UNMEASURED};
@@ -237,6 +238,34 @@ fn unmeasured_answers_leave_the_divisor_from_rules_5() {
 
     assert_eq!(average(Rules::V4, UNMEASURED, 3, 6), None);
     assert_eq!(average(Rules::V4, NO_SCORE, 3, 6), missing);
+}
+
+#[test]
+fn an_overloaded_committee_keeps_its_factors_from_rules_6_but_a_copier_does_not() {
+    // Each validator gets to only `lines` of its 32 tasks, and the last one may copy.
+    let factors_under = |version, lines: usize, judges: &[Judge]| {
+        let mut run = MarkedSubnet::new(&STAKES, 6, |manifest| {
+            manifest.hyperparameters.extensions.rules = version;
+        });
+        let epochs = (0..100).map(|_| {
+            let reveals = (0..).zip(judges).map(|(number, judge)| {
+                let mut sheet = run.sheet(number, *judge);
+                sheet.own.as_mut().unwrap().scores[lines * 6..].fill(UNMEASURED);
+                run.reveal(number, sheet.to_bytes())
+            });
+            run.close(reveals.collect(), Vec::new())
+        });
+        let last = assessments(&epochs.last().unwrap());
+        last.iter().map(Assessment::measured_factor).collect::<Vec<_>>()
+    };
+    assert!(factors_under(Rules::V5, 12, &HONEST).iter().all(|factor| *factor < ONE));
+    assert_eq!(factors_under(Rules::V6, 12, &WITH_COPIER), [ONE, ONE, ONE, ONE, 0]);
+}
+
+#[test]
+fn a_standard_of_0_gives_the_factor_1() {
+    let measure = Measure { as_author: Some(0), as_marker: Some(0), standard: 0, floor: 0 };
+    assert_eq!(measure.factor(), ONE);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_consensus::ledger::{Outage, RowRules, relative_weights};
+use ganglion_consensus::ledger::{Outage, RowRules, weights_in_track};
 use ganglion_types::{Epoch, Hotkey, TaskSpec, TrackId, average};
 
 mod rounds;
@@ -91,16 +91,16 @@ impl Scores {
 
     /// Returns the weight vector for these miners, proportional to each average raised to the
     /// task's `score_power`. Apart from rounding, no weight exceeds `limit` / 65535 of the sum. The
-    /// largest weight is scaled to 65535, and zeros are omitted.
-    #[must_use]
-    pub fn weights(
+    /// largest weight is scaled to 65535, and zeros and averages below `least_score` are omitted.
+    fn weights(
         &self,
         miners: &[(u16, Hotkey)],
         task: &TaskSpec,
+        least_score: u32,
         limit: u16,
     ) -> Vec<(u16, u16)> {
         let averages = miners.iter().map(|(uid, hotkey)| (*uid, self.effective(hotkey)));
-        relative_weights(averages, task.score_power, limit)
+        weights_in_track(averages, least_score, task.score_power, limit)
     }
 }
 
@@ -176,8 +176,8 @@ mod tests {
         scores.fold(hotkey(1), 1_000_000, 1_000_000);
         scores.fold(hotkey(2), 500_000, 1_000_000);
         let miners = [(4, hotkey(2)), (2, hotkey(1)), (3, hotkey(3))];
-        assert_eq!(scores.weights(&miners, &task(1), u16::MAX), [(2, 65_535), (4, 32_768)]);
-        assert_eq!(scores.weights(&miners, &task(2), u16::MAX), [(2, 65_535), (4, 16_384)]);
+        assert_eq!(scores.weights(&miners, &task(1), 0, u16::MAX), [(2, 65_535), (4, 32_768)]);
+        assert_eq!(scores.weights(&miners, &task(2), 0, u16::MAX), [(2, 65_535), (4, 16_384)]);
     }
 
     #[test]
@@ -203,7 +203,7 @@ mod tests {
         let averages = averages.iter().map(|value| Average { value: *value, ..Average::default() });
         let averages = miners.iter().map(|(_, key)| *key).zip(averages).collect();
         let scores = Scores { averages, ..Scores::default() };
-        fitted(scores.weights(&miners, &task(power), rules.limit), rules)
+        fitted(scores.weights(&miners, &task(power), 0, rules.limit), rules)
     }
 
     #[test]

@@ -95,8 +95,8 @@ impl Validator {
         let state = ctx.state();
         let freshness = self.freshness(ctx);
         // If all miners are below `least_score`, only an empty vector ends their pay.
-        let may_be_empty = !state.tracks().is_empty()
-            && (freshness == Freshness::Scored || state.has_weights(uid));
+        let may_be_empty =
+            state.filters_scores() && (freshness == Freshness::Scored || state.has_weights(uid));
 
         let rules = RowRules::to_write(state, uid);
         let row = self.admissible_row(ctx, &rules);

@@ -9,6 +9,7 @@ mod chain;
 mod cluster;
 mod commit_reveal;
 mod divergence;
+mod least_score;
 mod locks;
 mod lost_disks;
 mod outage;

@@ -60,7 +60,7 @@ impl CommitteeRules {
     }
 }
 
-/// Rules for halving the emission and for restaking rewards. The default disables both.
+/// The table `[rewards]`. The default has no halving, no restaking and no least score.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RewardRules {
     /// The emission halves after each epoch whose number is a multiple of this; 0 means never.
@@ -69,29 +69,33 @@ pub struct RewardRules {
     pub restaking: bool,
     /// Under `rules = 3`, an era ends with each epoch whose number is a multiple of this.
     pub era_epochs: u32,
+    /// Under `rules = 6`, the score below which a miner earns nothing, in millionths. Tracks have
+    /// their own instead.
+    pub least_score: u32,
 }
 
 impl Default for RewardRules {
     fn default() -> Self {
-        Self { halving_epochs: 0, restaking: false, era_epochs: ERA_EPOCHS }
+        Self { halving_epochs: 0, restaking: false, era_epochs: ERA_EPOCHS, least_score: 0 }
     }
 }
 
 impl RewardRules {
     /// The rules that a new subnet gets.
-    pub const NEW: Self = Self { halving_epochs: 0, restaking: true, era_epochs: ERA_EPOCHS };
+    pub const NEW: Self =
+        Self { halving_epochs: 0, restaking: true, era_epochs: ERA_EPOCHS, least_score: 0 };
 
     pub(super) fn to_proto(self) -> Option<proto::RewardRules> {
-        let Self { halving_epochs, restaking, era_epochs } = self;
+        let Self { halving_epochs, restaking, era_epochs, least_score } = self;
         let era_epochs = if era_epochs == ERA_EPOCHS { 0 } else { era_epochs };
-        let rules = proto::RewardRules { halving_epochs, restaking, era_epochs };
+        let rules = proto::RewardRules { halving_epochs, restaking, era_epochs, least_score };
         (self != Self::default()).then_some(rules)
     }
 
     pub(super) fn from_proto(proto: Option<proto::RewardRules>) -> Self {
-        let proto::RewardRules { halving_epochs, restaking, era_epochs } =
+        let proto::RewardRules { halving_epochs, restaking, era_epochs, least_score } =
             proto.unwrap_or_default();
         let era_epochs = if era_epochs == 0 { ERA_EPOCHS } else { era_epochs };
-        Self { halving_epochs, restaking, era_epochs }
+        Self { halving_epochs, restaking, era_epochs, least_score }
     }
 }

@@ -57,6 +57,10 @@ impl Manifest {
             let rule = "cannot be combined with [competition], whose trials the node runs itself";
             reject(found, "weights.external", rule, "remove it or [competition]");
         }
+        if rules.extensions.rewards.least_score > 0 {
+            let rule = "must be 0 with weights.external, whose weights rest on no scores";
+            reject(found, "rewards.least_score", rule, "remove it");
+        }
         // The leader rule counts only new vectors, and only a reveal distinguishes a new vector
         // from a republished one.
         if rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled {
@@ -277,6 +281,7 @@ mod tests {
             ("committee.absence_epochs", 7, "committee.absence_epochs"),
             ("records.per_uid", 9, "records.per_uid"),
             ("serving.least_stake", 500_001, "serving.least_stake"),
+            ("rewards.least_score", 100_000, "rewards.least_score"),
             ("marking.excuse_unanswered", 1, "marking.excuse_unanswered"),
             ("competition.trials", 0, "competition.trials"),
             ("competition.trials", 4, "competition.time_limit"),

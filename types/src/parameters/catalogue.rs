@@ -424,6 +424,13 @@ declare! {
             later. Use fewer epochs only in tests.",
         since: Rules::V3,
     }
+    167 "rewards.least_score" Committee Rewards => extension!(rewards.least_score) {
+        unit: Decimal, bounds: bounds!("0" to "0.999999"), default: "0",
+        about: "Average score below which a miner earns nothing. Tracks have their own instead, \
+            and it does not apply to weights from `weigh`. Needs rules = 6.",
+        hint: "use a score between those of a useless miner and a good one, such as 0.1",
+        since: Rules::V6,
+    }
     170 "serving.least_stake" Committee Serving => extension!(least_stake) {
         unit: Decimal, bounds: bounds!("0" to "0.5"), default: "0",
         about: "Share of the stake that a validator needs for miners to serve its calls and those \

@@ -91,13 +91,13 @@ impl RoundScores {
     /// The vector that the ledger stores in place of the entries of a reveal of `epoch`, if any.
     ///
     /// Validators cannot scale the tracks themselves: a contestant could then invalidate their
-    /// reveals by switching after the commit.
+    /// reveals by switching after the commit. A revision of the least score could do the same.
     pub(in crate::ledger) fn derived_weights(
         &self,
         state: &State,
         epoch: Epoch,
     ) -> Option<Vec<(u16, u16)>> {
-        if state.has_tracks() {
+        if state.filters_scores() {
             let means = self.means.iter().filter(|(uid, _)| state.scored_since(**uid) < epoch);
             let means =
                 means.map(|(uid, score)| (uid.get(), u64::from(*score).saturating_mul(1_000)));

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Epoch, Marking, Uid, inject};
 
 use super::super::epoch::Share;
@@ -11,7 +12,7 @@ use super::super::state::State;
 use super::{Assessment, MarkingStatus, Measure, ONE, PairSums, fraction, total};
 
 const MILLION: u32 = 1_000_000;
-/// The lowest standard of coverage, in millionths.
+/// The lowest standard of coverage before `rules = 6`, in millionths.
 const MIN_COVERAGE: u32 = 800_000;
 
 /// Assesses every committee member; empty if marking is off. Inactive ones are included because
@@ -24,13 +25,15 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
         |uid| committee.medians(uid, PairSums::agreement),
         Thresholds { min_standard: rules.least_agreement, tolerance: rules.tolerance },
     );
+    // An overloaded scorer lowers everybody's coverage, and a minimum then penalises the honest.
+    let min_standard = if state.rules() >= Rules::V6 { 0 } else { MIN_COVERAGE };
     let coverage = committee.measures(
         |uid| {
             let (as_author, as_marker) = committee.medians(uid, PairSums::coverage);
             let share = as_author.unwrap_or(ONE);
             (Some(scaled(share, committee.completion(uid).into(), ONE.into())), as_marker)
         },
-        Thresholds { min_standard: MIN_COVERAGE, tolerance: rules.slack },
+        Thresholds { min_standard, tolerance: rules.slack },
     );
 
     let factors: BTreeMap<Uid, u16> = agreement

@@ -7,9 +7,8 @@ use ganglion_types::marking::{TOP_SCORE, UNMEASURED};
 use ganglion_types::{Epoch, Sheet, TaskSpec, TrackId, Uid, average};
 
 use super::super::state::State;
-use super::super::tracks::{TrackState, track_weights};
+use super::super::tracks::{TrackState, track_weights, weights_in_track};
 use super::owed::{Owed, Prefix};
-use super::relative::relative_weights;
 use super::{ONE, fraction};
 use crate::yuma::SparseRow;
 
@@ -135,7 +134,7 @@ impl State {
         let weights = if self.has_tracks() {
             track_weights(self, entries)
         } else if has_rules_4 {
-            relative_weights(entries, score_power, limit)
+            weights_in_track(entries, self.track(TrackId::FIRST).least_score(), score_power, limit)
         } else {
             average::weights(entries, score_power, limit)
         };

@@ -5,7 +5,7 @@ use ganglion_types::average::{self, ONE};
 /// Like [`average::weights`], but first scales the largest average to 1, so that the powers of
 /// small averages do not round to 0. The ledger does this only under `rules = 4`.
 #[must_use]
-pub fn relative_weights(
+pub(crate) fn relative_weights(
     averages: impl Iterator<Item = (u16, u64)> + Clone,
     score_power: u32,
     limit: u16,

@@ -73,6 +73,13 @@ impl State {
         &self.tracks.table.tracks
     }
 
+    /// Whether a vector can be empty although miners have scores above 0, because of tracks or a
+    /// least score.
+    #[must_use]
+    pub fn filters_scores(&self) -> bool {
+        self.has_tracks() || self.track(TrackId::FIRST).least_score() > 0
+    }
+
     /// The table of a pending revision, if it is one of tracks.
     #[must_use]
     pub fn proposed_tracks(&self, revision: u64) -> Option<&Tracks> {
@@ -190,7 +197,8 @@ impl<'a> TrackState<'a> {
     /// The score below which a miner earns nothing, in millionths.
     #[must_use]
     pub fn least_score(self) -> u32 {
-        self.track().map_or(0, |track| track.least_score)
+        let of_subnet = self.state.hyperparameters().extensions.rewards.least_score;
+        self.track().map_or(of_subnet, |track| track.least_score)
     }
 
     /// The subnet's task params with the track's own.

@@ -12,15 +12,17 @@ use super::TrackState;
 use crate::yuma::{SparseRow, YumaError};
 
 /// Converts the averages of one track's miners, in billionths, to their weights within that track.
+/// `limit` is `max_weights_limit`.
 #[must_use]
 pub fn weights_in_track(
     averages: impl Iterator<Item = (u16, u64)> + Clone,
     least_score: u32,
     score_power: u32,
+    limit: u16,
 ) -> Vec<(u16, u16)> {
     let least = u64::from(least_score).saturating_mul(1_000);
     inject!(Bug::TrackLeastScoreIgnored, least = 0);
-    relative_weights(averages.filter(|(_, average)| *average >= least), score_power, u16::MAX)
+    relative_weights(averages.filter(|(_, average)| *average >= least), score_power, limit)
 }
 
 /// Converts averages, in billionths, to a vector in which each track has its share of the weight.
@@ -32,7 +34,8 @@ pub fn track_weights(
     let mut row = Vec::new();
     for track in TrackState::active(state) {
         let own = averages.clone().filter(|(uid, _)| track.contains(Uid::new(*uid)));
-        let weights = weights_in_track(own, track.least_score(), state.manifest.task.score_power);
+        let power = state.manifest.task.score_power;
+        let weights = weights_in_track(own, track.least_score(), power, u16::MAX);
 
         let values: Vec<u64> = weights.iter().map(|(_, weight)| (*weight).into()).collect();
         let parts = split(u64::from(track.share()).saturating_mul(1 << 20), &values);

@@ -265,6 +265,25 @@ fn a_leader_that_switches_invalidates_no_reveal_and_one_below_the_least_score_is
 }
 
 #[test]
+fn a_competition_without_tracks_applies_its_least_score_from_the_revision_on() {
+    let mut contest = Contest::of_submissions(4, |manifest| {
+        manifest.hyperparameters.extensions.rules = Rules::V6;
+        payout(manifest).shares = [500_000, 0, 0, 0];
+    });
+    let low = [(A, 100)];
+    contest.run_with(&low, &[contest.submit(A, 1)]);
+    contest.run(30, &low);
+    assert_eq!(contest.paid(A), 50);
+
+    contest.adopt(&low, &[("rewards.least_score", 200_000)]);
+    assert!(contest.reveals.iter().all(|reveal| admissible(&contest.state, reveal).is_ok()));
+    contest.run(2, &low);
+    assert_eq!(contest.paid(A), 0, "neither the leader's share nor that by incentive");
+    contest.run(20, &[(A, 900)]);
+    assert_eq!(contest.paid(A), 50);
+}
+
+#[test]
 fn a_retired_track_stays_retired_across_a_relaunch() {
     let mut contest = two_leaders();
     contest.enter(&ALL, &[B]);

@@ -9,7 +9,7 @@ use ganglion_api::scoreboard::MetricValue;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
-use ganglion_consensus::ledger::{relative_weights, steady_pay, weights_in_track};
+use ganglion_consensus::ledger::{steady_pay, weights_in_track};
 use ganglion_types::{Manifest, average};
 use ganglion_worker::Means;
 use serde_json::{Value, json};
@@ -288,8 +288,8 @@ fn divide_pay(plan: &Plan, rows: &mut [Standing]) {
     let averages = (0..).zip(miners.clone().map(|row| fixed(row.score)));
     let power = plan.task.score_power;
     let weights = BTreeMap::from_iter(match plan.track_rules() {
-        Some(track) => weights_in_track(averages, track.least_score, power),
-        None => relative_weights(averages, power, plan.rules.max_weights_limit),
+        Some(track) => weights_in_track(averages, track.least_score, power, u16::MAX),
+        None => weights_in_track(averages, 0, power, plan.rules.max_weights_limit),
     });
     let weights = (0..).zip(miners).map(|(uid, row)| {
         row.weighed.map_or_else(|| weights.get(&uid).copied().unwrap_or(0).into(), fixed)

@@ -128,7 +128,8 @@ impl Committee {
             let [author, marker] = self.sides(uid, coverage);
             [author.min(WHOLE) * self.completion(uid) / WHOLE, marker]
         };
-        let coverages = self.measures(covered, (800_000, rules.slack));
+        let least = if self.view.extensions().rules >= 6 { 0 } else { 800_000 };
+        let coverages = self.measures(covered, (least, rules.slack));
         let lower = |uid: &u32| factor(&agreements[uid]).min(factor(&coverages[uid]));
         let failing = self.active.iter().filter(|(uid, _)| lower(uid) == 0);
         let failing: u64 = failing.map(|(_, stake)| stake).sum();

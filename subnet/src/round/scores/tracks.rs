@@ -107,7 +107,8 @@ impl Scores {
         limit: u16,
     ) -> Vec<(u16, u16)> {
         if state.tracks().is_empty() {
-            return self.weights(miners, &state.manifest().task, limit);
+            let least_score = TrackState::default_of(state).least_score();
+            return self.weights(miners, &state.manifest().task, least_score, limit);
         }
         let valid = miners.iter().filter(|(uid, _)| {
             !self.is_track_expired(state, TrackState::of_miner(state, Uid::new(*uid)).id)
