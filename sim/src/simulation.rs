@@ -180,7 +180,9 @@ impl Simulation {
         if let Some(rules) = seat_rules {
             let extensions = &mut manifest.hyperparameters.extensions;
             extensions.committee = rules.committee;
+            let least_score = extensions.rewards.least_score;
             extensions.rewards = rules.rewards;
+            extensions.rewards.least_score = least_score;
         }
         if plan.long_absences {
             manifest.hyperparameters.unbonding_epochs = crate::returning::RETAINED;

@@ -49,6 +49,7 @@ impl Users {
             ("runs with external weights", rules.is_external),
             ("runs with a burn uid", rules.burn_uid.is_some()),
             ("runs with an owner", rules.has_owner),
+            ("runs with a least score", rules.least_score > 0),
         ] {
             events.count(runs, has.into());
         }

@@ -1,6 +1,7 @@
-//! Links, serving, external weights, the burn uid and an owner, for some of the plans that have optional
+//! Links, serving, external weights, the burn uid, an owner and a least score, for some of the plans that have optional
 //! rules. They are drawn from a generator of their own, so other seeds keep their runs.
 
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Uid};
 
 use super::Plan;
@@ -11,8 +12,8 @@ use crate::random::Random;
 /// Makes this random stream independent of the others.
 const SALT: u64 = 0x41e_0000_0000;
 
-/// A run's settings for links, serving, external weights, the burn uid and the owner. All are off
-/// by default.
+/// A run's settings for links, serving, external weights, the burn uid, the owner and the least
+/// score. All are off by default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Extras {
     pub(crate) has_links: bool,
@@ -23,6 +24,8 @@ pub(crate) struct Extras {
     pub(crate) burn_uid: Option<Uid>,
     /// Whether the subnet has an owner, which proposes new packages or tracks.
     pub(crate) has_owner: bool,
+    /// The value of `rewards.least_score`.
+    pub(crate) least_score: u32,
 }
 
 impl Extras {
@@ -32,6 +35,7 @@ impl Extras {
         tables.links = self.has_links;
         tables.external_weights = self.is_external;
         tables.least_stake = self.least_stake;
+        tables.rewards.least_score = self.least_score;
         if self.least_stake > 0 {
             tables.records_per_uid = tables.records_per_uid.max(2);
         }
@@ -49,7 +53,7 @@ impl Plan {
         let is_plain = contest.feature != Feature::Competition && !self.has_tracks();
         let may_burn = is_plain && contest.extensions.payout.is_some();
         let first_miner = Uid::new(self.validators.len() as u16);
-        Extras {
+        let mut extras = Extras {
             // Their signatures are slow, and tracks do not affect them.
             has_links: random.permille(400) && !self.has_tracks(),
             least_stake: if random.permille(300) {
@@ -64,6 +68,11 @@ impl Plan {
             burn_uid: (random.permille(400) && may_burn).then_some(first_miner),
             // Packages are named in the task params, which only round format 2 has.
             has_owner: self.bundles.is_some() || self.has_tracks(),
+            least_score: 0,
+        };
+        if self.rules >= Rules::V6 && !extras.is_external && random.permille(400) {
+            extras.least_score = random.between(50_000, 600_000) as u32;
         }
+        extras
     }
 }

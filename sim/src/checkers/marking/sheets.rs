@@ -271,7 +271,9 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
     let largest =
         if step.now.extensions().rules >= 4 { averages.values().copied().max() } else { None };
     let unit = largest.unwrap_or(BILLION);
-    let scaled = averages.iter().map(|(miner, value)| (*miner, value * BILLION / unit)).collect();
+    let least = 1_000 * u64::from(step.now.layout.least_score(0));
+    let paid = averages.iter().filter(|(_, average)| **average >= least);
+    let scaled = paid.map(|(miner, value)| (*miner, value * BILLION / unit)).collect();
     let weights = if step.now.layout.has_tracks() {
         step.now.layout.weights(&averages, task.score_power)
     } else {

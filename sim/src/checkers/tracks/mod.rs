@@ -15,6 +15,7 @@ use super::marking;
 
 /// Ledger table numbers.
 const CHAIN: u8 = 1;
+const PARAMETERS: u8 = 12;
 const REVISIONS: u8 = 13;
 /// The first bit of each set of flags in the sequence number of weights.
 const UNSCORED: usize = 46;
@@ -40,11 +41,17 @@ pub(super) struct Layout {
     pub(super) proposals: Vec<Proposal>,
     pub(super) leads: BTreeMap<u32, proto::LeadRow>,
     placements: BTreeMap<u32, proto::PlacementRow>,
+    /// The value of `rewards.least_score`, which applies without tracks.
+    least_score: u32,
 }
 
 impl Layout {
     pub(super) fn of(rows: &Rows) -> Self {
-        let mut layout = Self::default();
+        let row =
+            rows.get(&(PARAMETERS, Vec::new())).map(|row| decode::<proto::ParametersRow>(row));
+        let rewards = row.and_then(|row| row.hyperparameters?.extensions?.rewards);
+        let least_score = rewards.map_or(0, |rewards| rewards.least_score);
+        let mut layout = Self { least_score, ..Self::default() };
         for (key, row) in table(rows, CHAIN) {
             match *key.as_slice() {
                 [3] => drop(layout.leads.insert(0, decode(row))),
@@ -81,7 +88,7 @@ impl Layout {
     }
 
     pub(super) fn least_score(&self, track: u32) -> u32 {
-        self.get(track).map_or(0, |track| track.least_score)
+        self.get(track).map_or(self.least_score, |track| track.least_score)
     }
 
     pub(super) fn active(&self) -> Vec<u32> {

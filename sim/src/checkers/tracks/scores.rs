@@ -159,9 +159,15 @@ impl Scores {
                 validator.jobs.push(Job { epoch: *epoch, scored, positive, unanswered });
             }
             RoundStep::Counted(miners) => {
-                let setting = self.settings.get(&validator.process.epoch);
-                if let Some(setting) = setting.filter(|setting| setting.layout.has_tracks()) {
+                let Some(setting) = self.settings.get(&validator.process.epoch) else {
+                    return Ok(());
+                };
+                if setting.layout.has_tracks() {
                     validator.count(setting, miners, self.alpha)?;
+                } else if setting.layout.least_score(0) > 0 {
+                    let all = setting.miners.iter();
+                    let round = all.filter_map(|(miner, uid)| Some((*uid, *miners.get(miner)?)));
+                    validator.process.counted = Some(round.collect());
                 }
             }
             RoundStep::CutOff => {
@@ -218,6 +224,9 @@ impl Scores {
             validator.process.paid.insert(setting.layout.track_of(*uid), epoch);
         }
         validator.unrevealed.insert(epoch, round);
+        if !setting.layout.has_tracks() {
+            return Ok(());
+        }
 
         for track in setting.layout.active() {
             validator.check_flags(setting, track, seq, &mut self.events).map_err(|facts| {
