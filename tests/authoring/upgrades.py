@@ -275,6 +275,7 @@ def rules(world: World) -> None:
     author, second, miner = everyone = [world.person(it) for it in ("author", "second", "miner")]
     author.create()
     author.edit("testnet.toml", r"^rules = 6", "rules = 4")
+    author.edit("testnet.toml", r"^least_score = .*$", "")
     author.set("testnet.toml", batch_size=4)
     author.set("launch.toml", notice=f"{3 * EPOCH_SECONDS}s")
     # Only rules 5 and later have a period for voting.

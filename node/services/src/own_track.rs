@@ -10,7 +10,7 @@ use crate::view::{Snapshot, View};
 /// Epochs after which a newcomer's first scores have been revealed and paid.
 const FIRST_PAY_EPOCHS: u64 = 4;
 
-/// The reason why a miner on a track earns nothing.
+/// The reason why a miner on a track, or below the subnet's least score, earns nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unpaid {
     Retired,
@@ -30,14 +30,13 @@ impl Unpaid {
         view.read(|now| {
             let track = track_of(now)?;
             let reason = Self::find(now, track, score)?;
-            Some((
-                reason,
-                format!(
-                    "this miner earns nothing on track {}: {}",
-                    track.name()?,
-                    reason.text(track)
-                ),
-            ))
+            let place = match track.name() {
+                Some(name) => format!(" on track {name}"),
+                None if reason == Self::LowScore => String::new(),
+                // The round report explains the rest, since `status` has no line for a track.
+                None => return None,
+            };
+            Some((reason, format!("this miner earns nothing{place}: {}", reason.text(track))))
         })
     }
 
@@ -97,7 +96,7 @@ impl Unpaid {
 fn track_of(now: &Snapshot) -> Option<TrackState<'_>> {
     let uid = now.uid()?;
     let track = TrackState::of_miner(&now.state, uid);
-    (track.name().is_some() && track.contains(uid)).then_some(track)
+    (now.state.filters_scores() && track.contains(uid)).then_some(track)
 }
 
 fn last_result(now: &Snapshot) -> Option<&EpochResult> {

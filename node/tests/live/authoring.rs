@@ -125,6 +125,28 @@ fn dev_shows_shares_and_warns_when_pay_does_not_follow_quality() {
 }
 
 #[test]
+fn a_least_score_must_separate_the_useless_miner_from_the_best() {
+    let home = project();
+    edit(&home, "wine/testnet.toml", "rules = 4", "rules = 6");
+    json_of(&home, "dev wine --once");
+
+    edit(&home, "wine/testnet.toml", "'wrong'", "'half', 'again'");
+    let launch = format!("{LAUNCH} --address wine.example.org --yes");
+    for line in ["dev wine --once", &launch] {
+        assert_fails(&home, line, "Set least_score = 0.6 under [rewards] in testnet.toml");
+    }
+
+    edit(&home, "wine/testnet.toml", "[testnet]", "[rewards]\nleast_score = 0.6\n[testnet]");
+    assert_eq!(percentages(&json_of(&home, "dev wine --once"))[0], ("strong", 100.0));
+    assert_eq!(run(&home, &launch).code, 0);
+    let shown = json_of(&home, "subnet show wine/subnet.toml");
+    assert_eq!(shown["parameters"]["rewards.least_score"], "0.6");
+
+    edit(&home, "wine/multiply.sh", "$scores,1", "$scores,0.5");
+    assert_fails(&home, "dev wine --once", "strong would earn nothing: it scores 0.500");
+}
+
+#[test]
 fn dev_shows_no_score_where_the_scorer_gave_none() {
     let home = project();
     let useless_score = || {

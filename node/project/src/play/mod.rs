@@ -12,6 +12,7 @@ pub(crate) mod evaluating;
 mod exposure;
 mod forecast;
 pub(crate) mod headroom;
+mod least_score;
 pub(crate) mod limits;
 pub(crate) mod lineup;
 mod metric_advice;

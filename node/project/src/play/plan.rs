@@ -157,6 +157,12 @@ impl Plan {
         self.tracks.get(self.tracks.id_of(self.track.as_ref()?)?)
     }
 
+    /// Returns the score below which a miner earns nothing, in millionths.
+    pub(super) fn least_score(&self) -> u32 {
+        let of_subnet = self.rules.extensions.rewards.least_score;
+        self.track_rules().map_or(of_subnet, |track| track.least_score)
+    }
+
     /// Adds the track to a JSON report, if there is one.
     #[must_use]
     pub fn with_track(&self, mut report: serde_json::Value) -> serde_json::Value {

@@ -340,10 +340,10 @@ impl Outcome {
     }
 
     fn below_least_score(&self, plan: &Plan) -> Option<String> {
-        let track = plan.track_rules()?;
-        let least = f64::from(track.least_score) / 1e6;
-        let warning = format!("below the track's least_score of {least}, a miner earns nothing");
-        (self.mean_score(plan)? < least).then_some(warning)
+        let whose = if plan.track.is_some() { "track" } else { "subnet" };
+        let least = f64::from(plan.least_score()) / 1e6;
+        let warning = format!("below the {whose}'s least_score of {least}, a miner earns nothing");
+        (self.weighing.is_none() && self.mean_score(plan)? < least).then_some(warning)
     }
 
     fn metric_lines(&self) -> Vec<String> {

@@ -21,7 +21,7 @@ use super::noise::Measured;
 use super::plan::Plan;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
-use super::{advice, metric_advice};
+use super::{advice, least_score, metric_advice};
 
 /// The name, or its beginning, of a miner that answers without a model.
 pub(super) const USELESS: &str = "useless";
@@ -110,6 +110,8 @@ pub struct Standings {
     /// The noise and times of a competition's best submission.
     measured: Option<Measured>,
     forecast: Option<Forecast>,
+    /// Why the least score does not fit these miners, if it does not.
+    unfit: Option<Failure>,
     /// What the author should change.
     pub warnings: Vec<String>,
     /// Further warnings, which do not fail `--strict`. They may be harmless: metrics never affect
@@ -138,6 +140,7 @@ impl Standings {
         let pay = is_whole.then(|| track.map_or(1.0, |track| f64::from(track.share) / 1e6));
         let measured = Measured::of(&rows, plan.exposure.repeats());
         let track = plan.track.clone();
+        let unfit = if is_whole { least_score::check(plan, &rows).err() } else { None };
         Self {
             track,
             pay,
@@ -146,6 +149,7 @@ impl Standings {
             saved: None,
             measured,
             forecast: None,
+            unfit,
             warnings,
             notes,
         }
@@ -170,7 +174,9 @@ impl Standings {
     /// # Errors
     /// If the subnet would not work.
     pub fn check(&self) -> Result<(), Failure> {
-        let Some((row, problem)) = self.problem() else { return Ok(()) };
+        let Some((row, problem)) = self.problem() else {
+            return self.unfit.clone().map_or(Ok(()), Err);
+        };
         let failure = Failure::check(problem.code, format!("{}: {}", row.name, problem.message));
         if let Some(hint) = &row.hint {
             return Err(failure.with_hint(hint.clone()));
@@ -287,10 +293,8 @@ fn divide_pay(plan: &Plan, rows: &mut [Standing]) {
     let miners = rows.iter().flat_map(|row| std::iter::repeat_n(row, row.copies as usize));
     let averages = (0..).zip(miners.clone().map(|row| fixed(row.score)));
     let power = plan.task.score_power;
-    let weights = BTreeMap::from_iter(match plan.track_rules() {
-        Some(track) => weights_in_track(averages, track.least_score, power, u16::MAX),
-        None => weights_in_track(averages, 0, power, plan.rules.max_weights_limit),
-    });
+    let limit = if plan.track.is_some() { u16::MAX } else { plan.rules.max_weights_limit };
+    let weights = BTreeMap::from_iter(weights_in_track(averages, plan.least_score(), power, limit));
     let weights = (0..).zip(miners).map(|(uid, row)| {
         row.weighed.map_or_else(|| weights.get(&uid).copied().unwrap_or(0).into(), fixed)
     });

@@ -121,8 +121,8 @@ pub(super) fn scorer(item: &Item, state: &State) -> Option<Uid> {
     let (signer, _, freshness) = Freshness::of(item, state)?;
     let uid = state.uid_behind(&signer)?;
     let counts = match item.body() {
-        // A withdrawal need not be flagged. With tracks, low scores leave no weights.
-        Body::Weights(_) => state.has_weights(uid) || !state.tracks().is_empty(),
+        // A withdrawal need not be flagged. Low scores can leave no weights.
+        Body::Weights(_) => state.has_weights(uid) || state.filters_scores(),
         Body::WeightReveal(_) => true,
         _ => false,
     };

@@ -322,8 +322,8 @@ fn finish_mining(round: &mut Round, unpaid: bool) {
         round.problem(Cause::Unreachable, message);
     } else if unpaid {
         let message = "every task is answered and the incentive is 0: validators score these answers \
-                       0, score them later or do not receive them, or too little stake scores. Check \
-                       `scoring` in `ganglion status`, then try `ganglion dev`";
+                       0, score them later or do not receive them, too little stake scores, or its \
+                       average is still below the least_score. Check `scoring` in `ganglion status`, then try `ganglion dev`";
         round.problem(Cause::NoIncentive, message.into());
     }
 }

@@ -330,6 +330,25 @@ fn a_miner_is_warned_of_a_score_below_the_least_and_of_a_retired_track() {
     assert!(zero_problem(&retired).unwrap().message.contains("track c: the track is retired"));
 }
 
+#[test]
+fn a_miner_is_warned_of_a_score_below_the_least_of_a_subnet_without_tracks() {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    manifest.hyperparameters.extensions.rules = ganglion_types::extensions::Rules::V6;
+    manifest.hyperparameters.extensions.rewards.least_score = 200_000;
+    let miner = View::new(hotkey(MINER), State::genesis(Arc::new(manifest)).unwrap());
+    open(&miner);
+    (0..4).for_each(|_| certify(&miner, Vec::new()));
+    let result = close(&miner.state(), Vec::new()).result;
+    miner.update(|now| now.result = Some(Arc::new(result)));
+    certify(&miner, Vec::new());
+
+    let text = |mean| notice(&miner, 1, row(4, mean, &["wrong"])).map(|(_, text)| text);
+    let warning = "earns nothing: its recent score is below the least_score of 0.2";
+    assert!(text(199_999).unwrap().contains(warning));
+    assert!(zero_problem(&miner).unwrap().message.contains(warning));
+    assert_eq!(text(200_000), None);
+}
+
 #[tokio::test]
 async fn a_round_lost_for_lack_of_consent_stops_asking_for_it_once_it_is_given() {
     use ganglion_worker::{Launch, Role, WorkerHandle, WorkerSpec};

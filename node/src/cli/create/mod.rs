@@ -99,9 +99,8 @@ fn write(
         if dir.file_name().is_some() { dir.into() } else { dir.canonicalize().map_err(io)? };
     let task = task_name(&named);
 
-    let [newest, rules] = [Rules::LATEST.number(), rules].map(|it| format!("\nrules = {it} "));
     for (path, file) in paths.iter().zip(template) {
-        let text = file.text.replace("__NAME__", &task).replace(&newest, &rules);
+        let text = under_rules(file.text, rules).replace("__NAME__", &task);
         files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
 
@@ -116,6 +115,14 @@ fn write(
     let rows = template.iter().map(|file| format!("  {:width$}  {}\n", file.name, file.about));
     let rows: String = rows.collect();
     output::print(&format!("Created the subnet project {task} in {shown}:\n{rows}\n{next}"))
+}
+
+/// Returns a template's text for this version of the rules.
+fn under_rules(text: &str, rules: u32) -> String {
+    let is_known = |line: &&str| rules >= Rules::V6.number() || !line.starts_with("least_score =");
+    let text: String = text.split_inclusive('\n').filter(is_known).collect();
+    let [newest, rules] = [Rules::LATEST.number(), rules].map(|it| format!("\nrules = {it} "));
+    text.replace(&newest, &rules)
 }
 
 /// Derives a valid task type from the last path component, avoiding the built-in types.

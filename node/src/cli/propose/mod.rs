@@ -7,11 +7,12 @@ use std::path::PathBuf;
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_config::package::{self, Consent};
+use ganglion_config::parameters;
 use ganglion_config::settings::HostArgs;
 use ganglion_project::{Host, Reader};
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::{PARAM, PackageId};
-use ganglion_types::{Epoch, Manifest, Operation, TaskParams, Tracks};
+use ganglion_types::{Epoch, Hyperparameters, Manifest, Operation, Parameters, TaskParams, Tracks};
 
 use self::merge::{Merge, Versions};
 use crate::api::types::RevisionRow;
@@ -96,6 +97,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
 
     let changes = describe(&voter, &project, &current, &params)? + &tracks_text;
     let mut manifest = node.manifest.clone();
+    manifest.hyperparameters = decided_rules(&voter, &manifest);
     manifest.task.params = Some(params.clone());
     manifest.extensions.tracks.tracks = tracks.clone();
     // The node's own test set is only for the scorer in force.
@@ -161,6 +163,20 @@ fn decided_params(voter: &Voter<'_>) -> Result<Option<TaskParams>, Failure> {
     let rows = voter.report.revisions.iter().filter(|row| precedes(voter, row));
     let all = rows.filter_map(|row| Some(((row.effective, row.id), row.task_params.as_ref()?)));
     all.max_by_key(|(order, _)| *order).map(|(_, json)| task_params::from_json(json)).transpose()
+}
+
+/// Returns the hyperparameters with the decided revisions that will precede this proposal.
+fn decided_rules(voter: &Voter<'_>, in_force: &Manifest) -> Hyperparameters {
+    let mut rows = Vec::from_iter(voter.report.revisions.iter().filter(|row| precedes(voter, row)));
+    rows.sort_by_key(|row| (row.effective, row.id));
+    let mut values = Parameters::of(in_force);
+    for row in rows.iter().flat_map(|row| &row.changes) {
+        // The node may run a later release, which has more parameters.
+        if let Ok(change) = parameters::parse(&format!("{}={}", row.name, row.to)) {
+            let _ = values.set(&change);
+        }
+    }
+    values.hyperparameters
 }
 
 fn precedes(voter: &Voter<'_>, row: &RevisionRow) -> bool {

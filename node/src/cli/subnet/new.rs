@@ -247,6 +247,8 @@ pub(crate) fn build(
     };
     manifest.extensions.tracks = tracks;
     args.lifecycle.apply(&mut manifest, args.periods.is_guarded());
+    manifest.hyperparameters.extensions.rewards.least_score =
+        base.map_or(0, |base| base.hyperparameters.extensions.rewards.least_score);
 
     let least_stake = if args.periods.is_public() { serving::PUBLIC_LEAST_STAKE } else { 0 };
     manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);

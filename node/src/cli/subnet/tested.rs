@@ -142,8 +142,8 @@ impl Tested {
 /// Says what was not taken from the file, and warns of values that only suit a quick test.
 pub(super) fn report(manifest: &Manifest) {
     output::note(
-        "Took the testnet's rules, task, timing, package, marking, payout and competition. The \
-         emission, periods and other hyperparameters come from this command's flags and defaults.",
+        "Took the testnet's rules, task, timing, package, least score, marking, payout and \
+         competition. The emission, periods and other hyperparameters come from this command's flags and defaults.",
     );
     let tracks = &manifest.extensions.tracks.tracks;
     if !tracks.is_empty() {

@@ -22,6 +22,9 @@ area! { PACKAGES "Packages"
          the task params also fixes which code runs.";
     DEV_WARNING "dev-warning" "A project drew a warning from `ganglion dev --strict`."
         "Follow the advice of each warning, or omit --strict.";
+    LEAST_SCORE "least-score"
+        "With this least_score, a project's useless miner would earn alone, or its best miner would not earn."
+        "Set a least_score between the scores of those two miners.";
     UNCONFIRMED "unconfirmed" "A launch or a vote needs a confirmation that was not given."
         "Run the command on a terminal and answer its question, or add --yes.";
     FOUNDER_LINE "founder-line"

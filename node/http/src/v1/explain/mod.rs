@@ -323,6 +323,12 @@ impl<'a> Explainer<'a> {
             text.push(' ');
             if self.tracks.is_empty() {
                 text.push_str(&self.mining(row));
+                let least = self.rules.extensions.rewards.least_score;
+                if least > 0 && row.consensus == 0 {
+                    let least = ganglion_base::units::show_millionths(least.into());
+                    text +=
+                        &format!(" An average below the least_score of {least} gets no weight.");
+                }
                 text.extend(self.contest.as_ref().map(|contest| contest.explain(row)));
             } else {
                 text.push_str(&self.mining_on_track(row));
