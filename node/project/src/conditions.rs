@@ -7,7 +7,7 @@ use ganglion_packs::{self as models, Pack};
 use ganglion_sandbox::{Limits, Subnet};
 use ganglion_types::{Competition, Hyperparameters, TaskSpec};
 use ganglion_worker as worker;
-use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
+use ganglion_worker::protocol::{LIVE_DATA, SAMPLING, WEIGH};
 use ganglion_worker::{EPISODES, PayloadLimits, WorkerHandle, WorkerSpec};
 
 /// Default of `worker_startup_timeout`: enough to download and load a large model.
@@ -57,6 +57,12 @@ pub fn limits_of(competition: &Competition) -> Limits {
         processes: competition.processes.into(),
         scratch_bytes: competition.scratch_bytes,
     }
+}
+
+/// Returns the feature, if any, with which other validators cannot repeat this worker's scores. The
+/// worker must have answered `hello`.
+pub(crate) fn unmarkable_feature(worker: &WorkerHandle) -> Option<&'static str> {
+    [WEIGH, LIVE_DATA, SAMPLING].into_iter().find(|feature| worker.has_feature(feature))
 }
 
 /// Returns the reason why a validator's worker cannot be used under `rules`, if any. The worker

@@ -48,6 +48,7 @@ pub use play::headroom::Reader;
 pub use play::limits::size_hint;
 pub use play::lineup::{Entry, Lineup, Player, check_track};
 pub use play::plan::{PLAY_TIME, Plan};
+pub use play::repeating::Obstacle;
 pub use play::report::{DECLARE_LIVE_DATA, Started};
 pub use play::rounds::play;
 pub use play::standings::Standings;

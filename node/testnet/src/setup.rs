@@ -252,6 +252,20 @@ impl Diagnose for SetupError {
 /// # Errors
 /// All validation errors, with their lines in the testnet file.
 pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
+    Ok(noted_manifest(spec)?.0)
+}
+
+/// Like [`base_manifest`], with the note of [`Spec::fit_marking`].
+///
+/// # Errors
+/// As [`base_manifest`].
+pub fn noted_manifest(spec: &Spec) -> Result<(Manifest, Option<String>), SetupError> {
+    let mut manifest = unfitted_manifest(spec)?;
+    let note = spec.fit_marking(&mut manifest);
+    Ok((manifest, note))
+}
+
+fn unfitted_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
     let placeholder = KeyPair::from_seed(&[1; 32]);
@@ -290,6 +304,9 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         toml_edit::value(i64::from(ganglion_types::extensions::Rules::LATEST.number()));
     if spec.marking_line.is_some() {
         document[marking::TABLE] = toml_edit::table();
+    }
+    if spec.fits_marking() {
+        document[marking::TABLE]["marks"] = toml_edit::value(0);
     }
     for entry in &spec.overrides {
         let table = match entry.table {
@@ -564,6 +581,24 @@ mod tests {
     }
 
     #[test]
+    fn marking_is_fitted_to_the_file_and_says_what_it_changed() {
+        for (tables, marks, uids, said) in [
+            ("[manifest.task]\nbatch_size = 16", 4, 256, ""),
+            ("[manifest.task]\nbatch_size = 128", 16, 165, "max_allowed_uids is 165"),
+            ("[manifest.task]\nbatch_size = 200", 0, 256, "room for only 112 uids"),
+            ("[manifest.task]\nbatch_size = 3", 0, 256, "fewer than 4 tasks"),
+            ("[manifest.hyperparameters]\nweights_rate_limit = 2", 0, 256, "must be 1"),
+        ] {
+            let spec = Spec::parse("t.toml", &format!("{tables}\n[marking]"), &Flags::default());
+            let (manifest, note) = noted_manifest(&spec.unwrap()).unwrap();
+            let rules = manifest.hyperparameters;
+            assert_eq!((rules.marking.unwrap().marks, rules.max_allowed_uids), (marks, uids));
+            assert_eq!(note.is_none(), said.is_empty(), "{note:?}");
+            assert!(note.unwrap_or_default().contains(said), "{tables}");
+        }
+    }
+
+    #[test]
     fn the_marking_table_reaches_the_manifest() {
         let manifest = |text: &str| {
             let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
@@ -584,11 +619,11 @@ mod tests {
         for (text, start) in [
             ("\n[marking]\nslack = 0.6", "t.toml:3: marking.slack = 0.6: must be 0.001 to 0.5"),
             (
-                "[manifest.task]\nbatch_size = 3\n[marking]",
-                "t.toml:3: marking: needs a task.batch_size",
+                "rules = 5\n[manifest.task]\nbatch_size = 3\n[marking]",
+                "t.toml:4: marking: needs a task.batch_size",
             ),
             (
-                "[manifest.task]\nbatch_size = 128\n[marking]",
+                "[manifest.task]\nbatch_size = 128\n[marking]\nmarks = 16",
                 "t.toml:3: manifest.hyperparameters.max_allowed_uids = 256: must be at most 165",
             ),
         ] {

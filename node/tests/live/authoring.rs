@@ -190,14 +190,49 @@ fn with_marking_dev_warns_of_scores_that_do_not_repeat_and_still_passes() {
 }
 
 #[test]
-fn the_templates_lines_for_marking_work_when_uncommented() {
+fn a_new_project_enforces_marking() {
     let home = Ganglion::new();
     json_of(&home, "create wine");
-    for line in ["[marking]", "enforce = ", "excuse_unanswered = "] {
-        edit(&home, "wine/testnet.toml", &format!("\n# {line}"), &format!("\n{line}"));
-    }
     let new = run(&home, "subnet new --name wine --public --testnet wine/testnet.toml --out -");
-    assert!(new.out.contains("\nenforce = true"), "{new:?}");
+    for line in ["marks = 4", "enforce = true", "excuse_unanswered = true", "slack = 0.5"] {
+        assert!(new.out.contains(&format!("\n{line}")), "{new:?}");
+    }
+}
+
+/// Returns a [`project`] that leaves it to the commands to fit its enforced marking.
+fn marked_project() -> Ganglion {
+    let home = project();
+    edit(&home, "wine/testnet.toml", "rules = 4", "rules = 6");
+    edit(&home, "wine/testnet.toml", "[testnet]", "[marking]\nenforce = true\n[testnet]");
+    home
+}
+
+#[test]
+fn marking_is_fitted_to_a_validator_whose_work_cannot_be_repeated() {
+    let launched = |home: &Ganglion, said: &str| {
+        let output = run(home, &format!("{LAUNCH} --address wine.example.org --yes"));
+        assert!(output.code == 0 && output.err.contains(said), "{output:?}");
+        let marking = &json_of(home, "subnet show wine/subnet.toml")["marking"];
+        (marking["marks"].as_u64().unwrap(), marking["enforce"] == true)
+    };
+
+    let home = marked_project();
+    edit(&home, "wine/multiply.sh", r#"["multiply"]"#, r#"["multiply"],"features":["live_data"]"#);
+    let off = "cross-marking is off, because the validator has the feature `live_data`";
+    let new = run(&home, "subnet new --name wine --public --testnet wine/testnet.toml --out -");
+    assert!(new.err.contains(off) && new.out.contains("\nmarks = 0"), "{new:?}");
+    assert_eq!(launched(&home, off), (0, true));
+
+    // The second process scores the same answers in the opposite order.
+    for (digits, is_enforced) in
+        [("0.9$((9 - calls % 4))", true), ("0.$((9 - calls % 4 * 2))", false)]
+    {
+        let home = marked_project();
+        edit(&home, "wine/multiply.sh", "secret=$value", "secret=$value; calls=$((calls + 1))");
+        edit(&home, "wine/multiply.sh", "$scores,1", &format!("$scores,{digits}"));
+        let said = if is_enforced { "scores do not repeat" } else { "is not enforced" };
+        assert_eq!(launched(&home, said), (1, is_enforced));
+    }
 }
 
 #[test]

@@ -14,14 +14,14 @@ use super::evaluating::evaluate;
 use super::exposure::Exposure;
 use super::headroom::Reader;
 use super::plan::{PLAY_TIME, Plan};
-use super::repeating::RepeatCheck;
+use super::repeating::{Obstacle, RepeatCheck};
 use super::report::Outcome;
 use super::rounds::{make_batch, play, play_all};
 use super::standings::{Standing, Standings};
 use super::starting::{name_of, spawn, start, with_package_hint};
 use super::submission::Contestant;
 use super::{episodes, weighing};
-use crate::conditions::{limits_of, subnet_of};
+use crate::conditions::{limits_of, subnet_of, unmarkable_feature};
 use crate::data::check_marking;
 use crate::disk::{remove_dir, scratch};
 use crate::programs::Installed;
@@ -83,6 +83,8 @@ pub struct Lineup<'a> {
     pub is_whole: bool,
     /// See [`Plan::is_strict`].
     pub is_strict: bool,
+    /// Whether cross-marking will be switched off if the validator's features rule it out.
+    pub fits_marking: bool,
     /// Who reads the advice about limits.
     pub reader: Reader,
     /// The directory of the workers' state, which is emptied for each track.
@@ -117,6 +119,7 @@ impl<'a> Lineup<'a> {
             validators: 1,
             is_whole: false,
             is_strict: false,
+            fits_marking: false,
             reader: Reader::Miner,
             state,
             time: PLAY_TIME,
@@ -187,7 +190,7 @@ impl<'a> Lineup<'a> {
 
             // State from an earlier track would change the scores.
             let _ = remove_dir(&self.state);
-            let plan = Plan {
+            let mut plan = Plan {
                 validator: scorer.clone(),
                 validators: self.validators,
                 startup_ms: self.startup_ms,
@@ -203,10 +206,34 @@ impl<'a> Lineup<'a> {
                 repeat_check: RepeatCheck::new(is_marked && self.is_whole),
                 ..Plan::of(&self.manifest, track.as_deref())
             };
+            if self.fits_marking {
+                plan.rules.marking = None;
+            }
             let table = Box::pin(self.play_track(plan, progress)).await;
             tables.extend(if self.is_whole { table.map_err(with_package_hint)? } else { table? });
         }
         Ok(tables)
+    }
+
+    /// Starts the validator, and returns the feature that rules out cross-marking, if it has one.
+    ///
+    /// # Errors
+    /// If it does not start.
+    pub async fn unmarkable_feature(&self) -> Result<Option<&'static str>, Failure> {
+        let Some((track, scorer)) = self.scorers.iter().find(|(_, it)| !it.command.is_empty())
+        else {
+            return Ok(None);
+        };
+        let plan = Plan {
+            startup_ms: self.startup_ms,
+            dir: Some(self.state.clone()),
+            ..Plan::of(&self.manifest, track.as_deref())
+        };
+        let worker = spawn(&plan, Role::Validator, scorer)?;
+        let started = start(&[("validator", &worker)], &mut ()).await;
+        let feature = unmarkable_feature(&worker);
+        worker.stop().await;
+        started.map(|_| feature)
     }
 
     async fn play_track(
@@ -241,7 +268,7 @@ impl<'a> Lineup<'a> {
         if self.is_whole {
             table.warnings.extend(plan.exposure.warnings(&plan, self.installed));
         }
-        table.notes.extend(plan.repeat_check.warning());
+        table.notes.extend(table.obstacle.map(Obstacle::warning));
         Ok(Some(table))
     }
 

@@ -19,7 +19,7 @@ mod metric_advice;
 mod noise;
 pub(crate) mod plan;
 mod reasons;
-mod repeating;
+pub(crate) mod repeating;
 pub(crate) mod report;
 pub(crate) mod rounds;
 mod sample;

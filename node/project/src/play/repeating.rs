@@ -3,24 +3,23 @@
 //! Cross-marking compares the scores of different validators. If a scorer's scores do not repeat,
 //! honest validators seem to disagree, and can lose pay.
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use ganglion_types::Marking;
 use ganglion_types::marking::TOP_SCORE;
-use ganglion_worker::protocol::SAMPLING;
 use ganglion_worker::{Answer, Assessed, MadeTask, SCORE_ONE, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
 use super::plan::Plan;
+use crate::conditions::unmarkable_feature;
 
 /// Maximum number of tasks that are scored again.
 const TASKS_MAX: usize = 16;
 /// The largest difference that is ignored, in millionths. Validators round their scores to twice
 /// this before they compare them, so the last digits of a float do not matter.
 const ROUNDING: i64 = SCORE_ONE / TOP_SCORE as i64 / 2;
-
-const SAMPLING_WARNING: &str = "the scorer has the feature `sampling`, so validators give no marks, \
-    and copying weights still pays. Remove [marking], or score every answer.";
 
 /// The answers to one task, each with its miner's hotkey.
 type Answers = Vec<(String, Answer)>;
@@ -39,13 +38,66 @@ struct Record {
     obstacle: Option<Obstacle>,
 }
 
-/// Why validators' scores cannot be compared.
+/// What keeps cross-marking from relying on a scorer.
 #[derive(Clone, Copy, Debug)]
-enum Obstacle {
-    /// The scorer verifies only a random sample, so a node gives no marks with it.
-    Sampling,
-    /// The two scores of the first answer that was scored differently.
-    Difference([Option<i64>; 2]),
+pub enum Obstacle {
+    /// With this feature of the worker, validators cannot give marks.
+    Feature(&'static str),
+    /// A second process gives other scores.
+    Noise {
+        /// The two scores of the first answer that was scored differently.
+        example: [Option<i64>; 2],
+        /// About what the ledger would measure between two honest validators, from 0 to 1.
+        agreement: f64,
+    },
+}
+
+impl Obstacle {
+    /// Changes `marking` so that honest validators lose no pay. Returns what it changed, and why.
+    pub fn adjust(self, marking: &mut Marking) -> Option<String> {
+        match self {
+            Self::Feature(name) => {
+                marking.marks = 0;
+                Some(format!(
+                    "cross-marking is off, because the validator has the feature `{name}`, so \
+                     copying weights pays."
+                ))
+            }
+            Self::Noise { agreement, .. } => {
+                let is_tolerated = agreement >= 1.0 - f64::from(marking.tolerance) / 1e6;
+                if is_tolerated || !marking.enforce {
+                    return None;
+                }
+                marking.enforce = false;
+                Some(format!(
+                    "cross-marking is not enforced, because two runs' scores agree by only \
+                     {agreement:.2}, so copying weights pays."
+                ))
+            }
+        }
+    }
+
+    pub(super) fn warning(self) -> String {
+        let example = match self {
+            Self::Feature(name) => {
+                return format!(
+                    "the scorer has the feature `{name}`, so validators give no marks, and copying \
+                     weights still pays. Remove [marking], or that feature."
+                );
+            }
+            Self::Noise { example, .. } => example,
+        };
+        let [first, second] = example.map(|score| match score {
+            Some(millionths) => format!("{:.3}", millionths as f64 / SCORE_ONE as f64),
+            None => "no score".into(),
+        });
+        format!(
+            "scores do not repeat: one answer got {first}, and {second} from a second validator \
+             process. Cross-marking compares validators' scores, so honest ones can lose pay. Make \
+             score() depend only on the task and the answers, or keep marking.enforce false until \
+             `ganglion metagraph` shows that honest validators keep a factor of 1."
+        )
+    }
 }
 
 /// The check of one local run. By default it is off, and keeps nothing.
@@ -87,10 +139,10 @@ impl RepeatCheck {
     /// Has `second` score the kept answers again. As in cross-marking, it scores only tasks that it
     /// has drawn itself, which are those in `drawn`.
     pub(super) async fn compare(&self, second: &WorkerHandle, plan: &Plan, drawn: &[MadeTask]) {
-        if second.has_feature(SAMPLING)
+        if let Some(name) = unmarkable_feature(second)
             && let Some(mut record) = self.record()
         {
-            record.obstacle = Some(Obstacle::Sampling);
+            record.obstacle = Some(Obstacle::Feature(name));
             return;
         }
 
@@ -101,38 +153,39 @@ impl RepeatCheck {
 
         // The order is reversed, so that a score which depends on earlier calls differs too. An
         // example is a random generator that the scorer seeds once, at its start.
+        let mut example = None;
+        let mut by_miner: BTreeMap<String, Vec<[i64; 2]>> = BTreeMap::new();
         for call in calls.into_iter().flatten().rev().filter(|call| drawn.contains(&call.task)) {
+            let miners = Vec::from_iter(call.answers.iter().map(|(miner, _)| miner.clone()));
             let assessed = second.assess(call.task, call.answers, deadline).await;
             let again = assessed.map_or_default(|(scored, ..)| scored.scores);
 
             let again = again.into_iter().chain(std::iter::repeat(None));
-            let mut pairs = call.scores.into_iter().zip(again).map(<[_; 2]>::from);
-            if let Some(pair) = pairs.find(|pair| differs(*pair))
-                && let Some(mut record) = self.record()
-            {
-                record.obstacle = Some(Obstacle::Difference(pair));
-                return;
+            let pairs = call.scores.into_iter().zip(again).map(<[_; 2]>::from);
+            for (miner, pair) in miners.into_iter().zip(pairs) {
+                example = example.or(differs(pair).then_some(pair));
+                by_miner.entry(miner).or_default().push(pair.map(|score| score.unwrap_or(0)));
             }
+        }
+        if let Some((example, mut record)) = example.zip(self.record()) {
+            record.obstacle = Some(Obstacle::Noise { example, agreement: agreement(&by_miner) });
         }
     }
 
-    /// Returns the warning, if cross-marking cannot rely on this scorer.
-    pub(super) fn warning(&self) -> Option<String> {
-        let scores = match self.record()?.obstacle? {
-            Obstacle::Sampling => return Some(SAMPLING_WARNING.into()),
-            Obstacle::Difference(scores) => scores,
-        };
-        let [first, second] = scores.map(|score| match score {
-            Some(millionths) => format!("{:.3}", millionths as f64 / SCORE_ONE as f64),
-            None => "no score".into(),
-        });
-        Some(format!(
-            "scores do not repeat: one answer got {first}, and {second} from a second validator \
-             process. Cross-marking compares validators' scores, so honest ones can lose pay. Make \
-             score() depend only on the task and the answers, or keep marking.enforce false until \
-             `ganglion metagraph` shows that honest validators keep a factor of 1."
-        ))
+    pub(super) fn obstacle(&self) -> Option<Obstacle> {
+        self.record()?.obstacle
     }
+}
+
+/// Returns `1 − miss / chance` (`docs/spec/marking.md`, "The ledger") for each miner's pairs of
+/// scores. It forgives no offset and no outliers, so it errs on the side of honest validators.
+fn agreement(by_miner: &BTreeMap<String, Vec<[i64; 2]>>) -> f64 {
+    let distance = |shift| -> i64 {
+        let all = by_miner.values().flat_map(|it| it.iter().zip(it.iter().cycle().skip(shift)));
+        all.map(|([_, second], [first, _])| (first - second).abs()).sum()
+    };
+    let miss = distance(0);
+    1.0 - miss as f64 / distance(1).max(miss).max(1) as f64
 }
 
 fn differs(scores: [Option<i64>; 2]) -> bool {

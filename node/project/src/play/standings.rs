@@ -19,6 +19,7 @@ use super::forecast::Forecast;
 use super::headroom::{SpaceUse, TimeUse};
 use super::noise::Measured;
 use super::plan::Plan;
+use super::repeating::Obstacle;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
 use super::{advice, least_score, metric_advice};
@@ -112,6 +113,8 @@ pub struct Standings {
     forecast: Option<Forecast>,
     /// Why the least score does not fit these miners, if it does not.
     unfit: Option<Failure>,
+    /// What keeps cross-marking from relying on the scorer, if the subnet has it.
+    pub obstacle: Option<Obstacle>,
     /// What the author should change.
     pub warnings: Vec<String>,
     /// Further warnings, which do not fail `--strict`. They may be harmless: metrics never affect
@@ -150,6 +153,7 @@ impl Standings {
             measured,
             forecast: None,
             unfit,
+            obstacle: plan.repeat_check.obstacle(),
             warnings,
             notes,
         }

@@ -9,13 +9,14 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
 use ganglion_project::{
-    Entry, Host, Installed, Lineup, Packed, Reader, Standings, Workspace, front_page_warnings,
-    note_stand_in, scratch,
+    Entry, Host, Installed, Lineup, Obstacle, Packed, Reader, Standings, Workspace,
+    front_page_warnings, note_stand_in, scratch,
 };
 use ganglion_runtime::package::stored_package;
 use ganglion_testnet::layout::Layout;
+use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Manifest, TaskParams};
+use ganglion_types::{Hyperparameters, Manifest, TaskParams};
 use ganglion_worker::TestData;
 
 use super::joined::{Joined, unusable};
@@ -81,6 +82,12 @@ impl Project {
         workspace.install_own(&self.dir, &self.packed, host, &mut ProgressLine::new()).await
     }
 
+    /// Returns whether cross-marking can still be fitted to the project, as before a launch.
+    fn fits_marking(&self, reader: &Reader) -> bool {
+        matches!(reader, Reader::Author(_))
+            && self.tested.as_ref().is_some_and(|tested| tested.spec.fits_marking())
+    }
+
     /// Runs it in the subnet of `manifest`, with the miners of its testnet file. `adjust` may
     /// change the line-up first.
     pub(super) async fn play(
@@ -91,6 +98,7 @@ impl Project {
         adjust: impl FnOnce(&mut Lineup<'_>) -> Result<(), Failure>,
     ) -> Result<Vec<Standings>, Failure> {
         let mut lineup = Lineup::of_package(manifest.clone(), installed, data);
+        lineup.fits_marking = self.fits_marking(&reader);
         lineup.reader = reader;
         lineup.is_strict = true;
         let Some(Tested { mut spec, .. }) = self.tested.clone() else {
@@ -128,11 +136,12 @@ impl Project {
     }
 
     /// Runs the project, prints the tables to standard error, and fails if the subnet would not
-    /// work. Without `uses_data`, the scorer gets the stand-in.
+    /// work. It completes `manifest` with what the run shows. Without `uses_data`, the scorer gets
+    /// the stand-in.
     pub(crate) fn check(
         &self,
         host: &Host,
-        subnet: (&Manifest, Reader),
+        (manifest, reader): (&mut Manifest, Reader),
         uses_data: bool,
     ) -> Result<(), Failure> {
         output::note("Running the project locally, as nodes will run it.");
@@ -148,8 +157,38 @@ impl Project {
                 lineup.time = CHECK_TIME;
                 Ok(())
             };
-            note_all(&self.play(&installed, data.as_ref(), subnet, shorten).await?)
+            let subnet = (&*manifest, reader.clone());
+            let tables = self.play(&installed, data.as_ref(), subnet, shorten).await?;
+            note_all(&tables)?;
+            self.fit_marking(&mut manifest.hyperparameters, &reader, &tables)
         }))
+    }
+
+    /// Keeps a scorer that cross-marking cannot rely on from costing honest validators their pay.
+    fn fit_marking(
+        &self,
+        rules: &mut Hyperparameters,
+        reader: &Reader,
+        tables: &[Standings],
+    ) -> Result<(), Failure> {
+        let Some(marking) = &mut rules.marking else { return Ok(()) };
+        for obstacle in tables.iter().filter_map(|table| table.obstacle) {
+            if self.fits_marking(reader) {
+                tested::note_fit(obstacle.adjust(marking).as_deref());
+            } else if *reader == Reader::Validator
+                && rules.extensions.rules >= Rules::V6
+                && matches!(obstacle, Obstacle::Noise { .. })
+                && obstacle.adjust(marking).is_some()
+            {
+                // One revision cannot change both the code and a parameter.
+                let message =
+                    "these scores differ too much between runs for enforced cross-marking";
+                return Err(Failure::check(Code::UPGRADE_CONFLICT, message).with_hint(
+                    "Make them repeat, or have `ganglion subnet revise marking.enforce=false` approved first.",
+                ));
+            }
+        }
+        Ok(())
     }
 
     /// Lets this user's node install the package from the project's downloads.

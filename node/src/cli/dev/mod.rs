@@ -61,6 +61,9 @@ With --once, the exit code is 1 if the validator, the package's miner or the bes
 too slow or scores 0, or if make_task is not deterministic. With --json, each local run prints one
 line.
 
+Under rules 6, it is also 1 if the least_score would pay the useless miner while it is alone, or
+would not pay the best miner.
+
 With [marking], a second validator process scores some answers again, and a warning says if its
 scores differ. That may be harmless, so it does not fail --strict. Nor do the warnings about
 metrics, lost rounds, and parts of README.md and sample.json that the explorer cannot show. With
@@ -258,6 +261,7 @@ impl Session<'_> {
         let Some(tested) = &project.tested else {
             return Err(FileError::Missing { path: self.dir.join(tested::FILE_NAME) }.into());
         };
+        tested.note_marking();
         let mut manifest = tested.manifest.clone();
         manifest.task.score_power = self.args.score_power.unwrap_or(manifest.task.score_power);
 

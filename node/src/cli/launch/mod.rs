@@ -88,9 +88,10 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
             require_distinct(&founders)?;
             let name = args.name.unwrap_or_else(|| default_name(&project.dir));
             let time = args.genesis_time.unwrap_or_else(units::now_ms);
-            let manifest = public::manifest(global, (project, tested), (&name, time), founders)?;
+            let mut manifest =
+                public::manifest(global, (project, tested), (&name, time), founders)?;
             let host = host_of(global, &join, project, &manifest)?;
-            project.check(&host, (&manifest, tested::author()), true)?;
+            project.check(&host, (&mut manifest, tested::author()), true)?;
             let about = project.packed.project.description.as_deref().unwrap_or_default();
             output::note(&format!(
                 "Miners will read README.md, and this description from ganglion.toml: {about}"

@@ -169,7 +169,7 @@ pub(crate) fn manifest(
     let tracks =
         GenesisTracks { tracks: base.extensions.tracks.tracks.clone(), ..GenesisTracks::default() };
     let genesis = (Genesis { participants: founders, accounts }, tracks);
-    let mut manifest = new::build(global, &mut args, Some(base), genesis).map_err(in_file)?;
+    let mut manifest = new::build(global, &mut args, Some(tested), genesis).map_err(in_file)?;
 
     if manifest.hyperparameters.extensions.leader_rule().is_some()
         != base.hyperparameters.extensions.leader_rule().is_some()
@@ -181,6 +181,7 @@ pub(crate) fn manifest(
     manifest.task.equal_answers_expected |= base.task.equal_answers_expected;
     project.packed.id().put_into(manifest.task.params.get_or_insert_default());
     keep_tested_values(&mut manifest, tested);
+    tested.fit_marking(&mut manifest);
     tested::warn_of_quick_values(&manifest);
     for period in crate::safety::periods::too_short(&manifest) {
         output::note(&format!(

@@ -103,7 +103,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     // The node's own test set is only for the scorer in force.
     let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
     Host::of(&node.config).check_published(&project.dir, &project.packed.selection.files)?;
-    let subnet = (&manifest, Reader::Validator);
+    let subnet = (&mut manifest, Reader::Validator);
     project.check(&host, subnet, args.host.test_data.is_some()).inspect_err(|_| {
         output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
     })?;

@@ -9,15 +9,33 @@ use ganglion_types::{Change, Manifest, Marking, Parameter, Parameters};
 use serde_json::{Value, json};
 
 use super::current::Current;
+use super::tested::Tested;
 use crate::api::types::InForce;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::models;
 use crate::safety::marking;
 
+/// Completes the cross-marking of a new manifest, which has the table of `tested`, if any.
+pub(super) fn apply(
+    manifest: &mut Manifest,
+    is_asked_for: bool,
+    tested: Option<&Tested>,
+) -> Result<(), Failure> {
+    let table = manifest.hyperparameters.marking;
+    let is_fitted = tested.is_some_and(|tested| tested.spec.fits_marking());
+    if is_asked_for || (manifest.hyperparameters.active_marking().is_some() && !is_fitted) {
+        switch_on(manifest)?;
+    }
+    let rules = &mut manifest.hyperparameters;
+    rules.marking = table.or(rules.marking);
+    rules.extensions.excuse_unanswered = rules.marking.is_some();
+    Ok(())
+}
+
 /// Adds `[marking]` to a new manifest, and lowers the uid limits if a score sheet would exceed its
 /// size limit.
-pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
+fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
     let task = &manifest.task;
     let pack = models::pack_of(&task.task_type, Some(&task.scorer));
     if pack.is_some_and(models::Pack::needs_reference) {
@@ -46,7 +64,6 @@ pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
     let max_uids = u16::try_from(marking.uids_max(task.batch_size)).unwrap_or(u16::MAX);
     let rules = &mut manifest.hyperparameters;
     rules.marking = Some(marking);
-    rules.extensions.excuse_unanswered = true;
     for (name, limit) in [
         ("max_allowed_uids", &mut rules.max_allowed_uids),
         ("max_validators", &mut rules.max_validators),

@@ -8,6 +8,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::Access;
 use ganglion_config::TrackChanges;
 use ganglion_config::manifest::parse_participants;
+use ganglion_testnet::spec::{Flags, Spec};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{
     ConsensusMode, Extensions, GenesisTracks, Hyperparameters, Manifest, Phases, TaskSpec, Tracks,
@@ -170,13 +171,22 @@ fn new_genesis(
 }
 
 pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
-    let tested = args.testnet.as_deref().map(Tested::load).transpose()?;
+    let load = |file: &Path| -> Result<Tested, Failure> {
+        let spec = Spec::load(Some(file), &Flags::default())?;
+        crate::cli::operate::run::runtime()?.block_on(Tested::probed(
+            global,
+            &Default::default(),
+            spec,
+        ))
+    };
+    let tested = args.testnet.as_deref().map(load).transpose()?;
     let base = tested.as_ref().map(|tested| &tested.manifest);
     args.package = args.package.or_else(|| tested.as_ref()?.package());
     let genesis = new_genesis(&args, base)?;
-    let manifest = build(global, &mut args, base, genesis)?;
+    let mut manifest = build(global, &mut args, tested.as_ref(), genesis)?;
 
-    if base.is_some() {
+    if let Some(tested) = &tested {
+        tested.fit_marking(&mut manifest);
         tested::report(&manifest);
     }
     genesis_keys::require_usable(global, &manifest)?;
@@ -205,13 +215,15 @@ pub(crate) fn with_trials(args: &NewArgs, base: &Manifest) -> Result<Manifest, F
     Ok(manifest)
 }
 
-/// Applies the flags to the manifest of a testnet file, or else to the defaults.
+/// Applies the flags to the manifest of a testnet file, or else to the defaults. The caller fits
+/// the file's cross-marking to the result.
 pub(crate) fn build(
     global: &Global,
     args: &mut NewArgs,
-    base: Option<&Manifest>,
+    tested: Option<&Tested>,
     (genesis, tracks): (Genesis, GenesisTracks),
 ) -> Result<Manifest, Failure> {
+    let base = tested.map(|tested| &tested.manifest);
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(no_randomness)?;
     if let Some(base) = base {
@@ -252,11 +264,7 @@ pub(crate) fn build(
 
     let least_stake = if args.periods.is_public() { serving::PUBLIC_LEAST_STAKE } else { 0 };
     manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);
-    let tested_marking = manifest.hyperparameters.marking;
-    if args.marking || tested_marking.is_some() {
-        marking::switch_on(&mut manifest)?;
-        manifest.hyperparameters.marking = tested_marking.or(manifest.hyperparameters.marking);
-    }
+    marking::apply(&mut manifest, args.marking, tested)?;
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
     if base.is_none() && args.periods.is_guarded() && !args.lifecycle.open {
         args.payout.default_to_private();

@@ -5,14 +5,16 @@ use std::sync::Once;
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access};
-use ganglion_project::Reader;
+use ganglion_config::settings::HostArgs;
+use ganglion_project::{Host, Lineup, Packed, Reader, Workspace};
 use ganglion_testnet::behaviour::Behaviour;
-use ganglion_testnet::setup::base_manifest;
+use ganglion_testnet::setup::noted_manifest;
 use ganglion_testnet::spec::{Flags, Model, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
 
+use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::output;
+use crate::cli::{Global, output};
 
 /// The name of a project's testnet file.
 pub(crate) const FILE_NAME: &str = "testnet.toml";
@@ -102,12 +104,70 @@ pub(crate) struct Tested {
     /// Its manifest, with placeholders for the participants.
     pub(crate) manifest: Manifest,
     pub(crate) spec: Spec,
+    /// What fitting cross-marking to the project has changed.
+    marking_note: Option<String>,
 }
 
 impl Tested {
     pub(crate) fn load(path: &Path) -> Result<Self, Failure> {
-        let spec = Spec::load(Some(path), &Flags::default())?;
-        Ok(Self { manifest: base_manifest(&spec)?, spec })
+        Self::of(Spec::load(Some(path), &Flags::default())?)
+    }
+
+    fn of(spec: Spec) -> Result<Self, Failure> {
+        let (manifest, marking_note) = noted_manifest(&spec)?;
+        Ok(Self { manifest, spec, marking_note })
+    }
+
+    /// Like [`Self::of`] for a command without a local run, which would show the validator's
+    /// features. If they matter, this starts the project's validator.
+    pub(crate) async fn probed(
+        global: &Global,
+        host: &HostArgs,
+        spec: Spec,
+    ) -> Result<Self, Failure> {
+        let mut tested = Self::of(spec)?;
+        let is_open = tested.spec.fits_marking()
+            && tested.manifest.hyperparameters.active_marking().is_some();
+        let dir = tested.package().and_then(|dir| dir.canonicalize().ok());
+        let Some(dir) = dir.filter(|dir| is_open && !is_downloaded(&dir.join(FILE_NAME))) else {
+            return Ok(tested);
+        };
+
+        match Box::pin(tested.unmarkable_feature(global, host, &dir)).await {
+            Ok(feature) => tested.spec.unmarkable_feature = feature,
+            Err(failure) => output::note(&format!(
+                "Warning: cross-marking stays on, but stops a validator with `weigh` or \
+                 `live_data`, and this one could not be asked: {}",
+                output::cause_of(&failure)
+            )),
+        }
+        Self::of(tested.spec)
+    }
+
+    async fn unmarkable_feature(
+        &self,
+        global: &Global,
+        host: &HostArgs,
+        dir: &Path,
+    ) -> Result<Option<&'static str>, Failure> {
+        let host = Host::resolve(host, global.home().path(), None)?;
+        let packed = Packed::of(dir)?;
+        let workspace = Workspace::of_author(&host.home, dir)?;
+        let installed =
+            workspace.install_own(dir, &packed, &host, &mut ProgressLine::new()).await?;
+        let mut lineup = Lineup::of_package(self.manifest.clone(), &installed, None);
+        lineup.startup_ms = self.spec.worker_startup_ms;
+        lineup.unmarkable_feature().await
+    }
+
+    /// Says what fitting cross-marking to the project has changed.
+    pub(crate) fn note_marking(&self) {
+        note_fit(self.marking_note.as_deref());
+    }
+
+    /// Fits cross-marking to a manifest that was made from this one, and says what that changed.
+    pub(crate) fn fit_marking(&self, manifest: &mut Manifest) {
+        note_fit(self.spec.fit_marking(manifest).as_deref());
     }
 
     pub(crate) fn package(&self) -> Option<PathBuf> {
@@ -136,6 +196,13 @@ impl Tested {
             }
         }
         paths
+    }
+}
+
+/// Prints a note on how cross-marking was fitted to a project.
+pub(crate) fn note_fit(note: Option<&str>) {
+    if let Some(note) = note {
+        output::note(&format!("Note: {note}"));
     }
 }
 

@@ -53,10 +53,10 @@ fn repository(text: &str) -> Result<String, String> {
     image_name(text)
 }
 
-pub(super) fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
+pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
     let spec = Spec::load(args.file.as_deref(), &Flags::default())?;
     let export = Export {
-        spec,
+        spec: super::fitted(global, &Default::default(), spec).await?,
         target: if args.compose.is_some() { Target::Compose } else { Target::Kubernetes },
         dir: args.compose.or(args.kubernetes).unwrap_or_default(),
         genesis_ms: deployment::genesis_in(args.genesis_in),

@@ -254,13 +254,23 @@ pub(crate) fn run(global: &Global, command: TestnetCommand) -> Result<(), Failur
             TestnetCommand::Load(args) => load(global, &args),
             TestnetCommand::Logs(args) => logs::run(global, &args).await,
             TestnetCommand::Down(args) => down(global, &args).await,
-            TestnetCommand::Export(args) => export::run(global, args),
+            TestnetCommand::Export(args) => export::run(global, args).await,
             TestnetCommand::Keys(args) => keys::run(global, args),
         }
     });
     // Do not wait for requests to a hung node.
     runtime.shutdown_timeout(Duration::from_millis(100));
     done
+}
+
+/// Returns the file's testnet, with cross-marking fitted to its project.
+async fn fitted(global: &Global, host: &HostArgs, spec: Spec) -> Result<Spec, Failure> {
+    if !spec.fits_marking() {
+        return Ok(spec);
+    }
+    let tested = crate::cli::subnet::tested::Tested::probed(global, host, spec).await?;
+    tested.note_marking();
+    Ok(tested.spec)
 }
 
 /// Runs the testnet. Returns a report if it has a fixed number of epochs.
@@ -288,7 +298,7 @@ async fn up(
     epochs.map_or(Ok(()), |epochs| spec.fits(epochs))?;
     let options = Options {
         layout: args.dir.layout()?,
-        spec,
+        spec: fitted(global, &args.host, spec).await?,
         genesis_in: args.genesis_in.map(Duration::from_millis),
         epochs,
         show: Show::choose(global.json),

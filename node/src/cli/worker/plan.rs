@@ -92,6 +92,10 @@ impl RoundArgs {
         }
         if let Some(tested) = &tested {
             take_nodes(&mut plan, &tested.spec);
+            if tested.spec.fits_marking() {
+                // It would be switched off for a validator that conflicts with it.
+                plan.rules.marking = None;
+            }
             plan.reader = Reader::Author(testnet.unwrap_or(Path::new("")).display().to_string());
             plan.validator.data = stand_in_of(&tested.spec);
         }

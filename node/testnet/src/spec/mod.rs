@@ -191,6 +191,8 @@ pub struct Spec {
     pub overrides: Vec<Override>,
     /// The line of `[marking]`, if the file has that table. Its values are among `overrides`.
     pub marking_line: Option<usize>,
+    /// The feature of the project's validator that rules out cross-marking, once that is known.
+    pub unmarkable_feature: Option<&'static str>,
     /// Conditions that a run with a fixed number of epochs must meet.
     pub assertions: Vec<Assertion>,
     /// The plan for sending random operations during the run.
@@ -335,6 +337,7 @@ impl Spec {
             nodes,
             overrides,
             marking_line,
+            unmarkable_feature: None,
             assertions,
             load,
             settings,
