@@ -44,6 +44,7 @@ pub use installer::PIP_INSTALL;
 pub use pack::{Packed, describe, index_of, parts};
 pub use play::comparison::{Comparison, Rival, RivalFiles, compare};
 pub use play::evaluating::evaluate;
+pub use play::fingerprint::Fingerprint;
 pub use play::headroom::Reader;
 pub use play::limits::size_hint;
 pub use play::lineup::{Entry, Lineup, Player, check_track};

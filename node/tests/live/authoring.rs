@@ -529,6 +529,35 @@ fn code_and_tracks_are_played_proposed_and_undone_together() {
 }
 
 #[test]
+fn a_machine_that_draws_other_tasks_is_stopped_before_it_registers_or_votes() {
+    let home = marked_project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
+    // The variable stands for what differs between two machines.
+    edit(&home, "wine/multiply.sh", "input=$value", "input=$((value + ${SHIFT:-0}))");
+    let as_author = |line: &str| {
+        let output = home.run_with(&Vec::from_iter(line.split(' ')), &[("SHIFT", "2")], "");
+        assert_eq!(output.code, 0, "{output:?}");
+        output.out
+    };
+    let api = format!("127.0.0.1:{}", free_port());
+    let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
+    let launched = as_author(&format!("{LAUNCH} --yes {flags} --package-env SHIFT"));
+    let invitation = launched.split_whitespace().find(|it| it.starts_with("ganglion:")).unwrap();
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until_epoch(1);
+
+    let ports = "--listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0";
+    let join = format!("join {invitation} --validate --yes --no-password --allow-code all {ports}");
+    assert_fails(&Ganglion::new(), &join, "round the inputs in make_task");
+    assert_eq!(node.get("/v1/metagraph").unwrap()["rows"].as_array().unwrap().len(), 1);
+
+    assert_fails(&home, "propose wine --yes", "nothing to propose");
+    as_author("propose wine --yes --param factor=5");
+    assert_fails(&home, "review --try 1", "draws other tasks than the author's");
+    as_author("review --try 1");
+}
+
+#[test]
 fn proposing_code_keeps_a_param_whose_revision_is_decided() {
     let home = project();
     edit(&home, "wine/testnet.toml", "'1m'", "'2s'");

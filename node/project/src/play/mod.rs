@@ -10,6 +10,7 @@ mod distinct;
 mod episodes;
 pub(crate) mod evaluating;
 mod exposure;
+pub(crate) mod fingerprint;
 mod forecast;
 pub(crate) mod headroom;
 mod least_score;

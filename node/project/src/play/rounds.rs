@@ -90,7 +90,8 @@ pub(super) async fn make_batch(
     round: u32,
     index: u32,
 ) -> Result<Vec<MadeTask>, Failure> {
-    // Fixed seeds, so that two miners are compared on the same tasks.
+    // Fixed seeds, so that two miners are compared on the same tasks. Stored fingerprints depend on
+    // them, and on the subnet id, hotkey and epoch of a default plan, so none of these may change.
     let seed = blake3::hash(format!("ganglion worker check {round} {index}").as_bytes());
     let deadline = Instant::now() + plan.patience.max(Duration::from_millis(plan.times.answer_ms));
     let count = plan.task.batch_size;

@@ -6,6 +6,7 @@ use ganglion_api::{params_json, track_changes};
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_config::parameters;
 use ganglion_consensus::ledger::{Revision, State};
+use ganglion_types::package::PackageId;
 use ganglion_types::{Change, Epoch, Parameter, TaskParams};
 
 /// The task parameter that identifies the package. The notice `upgrade_pending` reports its changes
@@ -83,12 +84,12 @@ pub(super) fn summary(state: &State, id: u64, revision: &Revision) -> String {
         revision.changes.iter().map(|change| parameter_change(state, change)).collect();
     if let Some(new) = &revision.task_params {
         let old = state.task_params();
-        if old.and_then(|old| old.0.get(PACKAGE)) != new.0.get(PACKAGE) {
+        if old.and_then(PackageId::of) != PackageId::of(new) {
             changes.push("another package".into());
         }
         let replaces = |other: &Revision| {
-            let package = other.task_params.as_ref().map(|params| params.0.get(PACKAGE));
-            other.approved_at.is_some() && package.is_some_and(|own| own != new.0.get(PACKAGE))
+            let package = other.task_params.as_ref().map(PackageId::of);
+            other.approved_at.is_some() && package.is_some_and(|own| own != PackageId::of(new))
         };
         if let Some((id, _)) = state.revisions().iter().find(|(_, other)| replaces(other)) {
             changes.push(format!("not the package of approved revision {id}"));

@@ -9,14 +9,14 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
 use ganglion_project::{
-    Entry, Host, Installed, Lineup, Obstacle, Packed, Reader, Standings, Workspace,
+    Entry, Fingerprint, Host, Installed, Lineup, Obstacle, Packed, Reader, Standings, Workspace,
     front_page_warnings, note_stand_in, scratch,
 };
 use ganglion_runtime::package::stored_package;
 use ganglion_testnet::layout::Layout;
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Hyperparameters, Manifest, TaskParams};
+use ganglion_types::{Hyperparameters, Manifest, Role};
 use ganglion_worker::TestData;
 
 use super::joined::{Joined, unusable};
@@ -27,6 +27,7 @@ use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::worker::until_stopped;
+use crate::config::Config;
 
 /// Runs every track, and shows the workers' output if that fails.
 pub(super) async fn play(lineup: &Lineup<'_>) -> Result<Vec<Standings>, Failure> {
@@ -160,7 +161,8 @@ impl Project {
             let subnet = (&*manifest, reader.clone());
             let tables = self.play(&installed, data.as_ref(), subnet, shorten).await?;
             note_all(&tables)?;
-            self.fit_marking(&mut manifest.hyperparameters, &reader, &tables)
+            self.fit_marking(&mut manifest.hyperparameters, &reader, &tables)?;
+            Fingerprint::record(manifest, &installed).await
         }))
     }
 
@@ -206,14 +208,14 @@ fn note_all(tables: &[Standings]) -> Result<(), Failure> {
     tables.iter().try_for_each(Standings::check)
 }
 
-/// Runs the package that `params` name, which the node must hold, with those params. It runs
+/// Runs the package of `manifest`, which the node must hold, in that subnet. It runs
 /// confined, and the caller must have the user's consent. Returns whether answers were scored.
 pub(crate) fn try_confined(
     node: &Joined,
-    params: TaskParams,
+    manifest: Manifest,
     submission: Option<&Path>,
 ) -> Result<bool, Failure> {
-    let Some(id) = PackageId::of(&params) else {
+    let Some(id) = manifest.task.params.as_ref().and_then(PackageId::of) else {
         return Err(Failure::input(Code::PACKAGE_UNKNOWN, "these params name no package to try"));
     };
     let packed = stored_package(&node.config, &id.digest).map_err(unusable)?;
@@ -224,8 +226,6 @@ pub(crate) fn try_confined(
     ));
     let scratch = scratch()?;
 
-    let mut manifest = node.manifest.clone();
-    manifest.task.params = Some(params);
     let mut has_scored = false;
     until_stopped(Box::pin(async {
         let workspace = Workspace::for_review(scratch.path());
@@ -240,8 +240,38 @@ pub(crate) fn try_confined(
 
         let tables = play(&lineup).await?;
         has_scored = !tables.is_empty();
-        note_all(&tables)
+        note_all(&tables)?;
+        let Some(fingerprint) = Fingerprint::of(&lineup.manifest) else { return Ok(()) };
+        fingerprint.check(&lineup.manifest, &installed).await
     }))?;
     node.warn_of_unfit_data(&packed.project);
     Ok(has_scored)
+}
+
+/// Fails if the node's validator would draw other tasks than the author's in the subnet of
+/// `manifest`. The node must hold that package, and the caller must have the user's consent.
+pub(crate) fn require_same_tasks(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
+    let id = manifest.task.params.as_ref().and_then(PackageId::of);
+    let Some((fingerprint, id)) = Fingerprint::of(manifest).zip(id) else { return Ok(()) };
+    if config.package_worker() != Some(Role::Validator) {
+        return Ok(());
+    }
+
+    let check = async {
+        let packed = stored_package(config, &id.digest).map_err(unusable)?;
+        let host = Host::of(config);
+        let workspace = Workspace::of_node(&host.home, &config.data_dir)?;
+        let installed = workspace.install(&packed, &host, &mut ()).await.map_err(unusable)?;
+        fingerprint.check(manifest, &installed).await
+    };
+    match crate::cli::operate::run::runtime()?.block_on(Box::pin(check)) {
+        Ok(()) => output::note("This machine draws the same tasks as the author's."),
+        Err(failure) if failure.has_code(Code::OTHER_TASKS) => return Err(failure),
+        // A machine may lack the memory for a second validator process, and still validate well.
+        Err(failure) => output::note(&format!(
+            "Warning: this machine's tasks could not be compared with the author's: {}",
+            output::cause_of(&failure)
+        )),
+    }
+    Ok(())
 }

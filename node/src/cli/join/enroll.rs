@@ -17,7 +17,9 @@ use crate::api::types::{Metagraph, MetagraphRow, Ready, Registration, Status};
 use crate::api::{Client, reachable};
 use crate::cli::common::api::units;
 use crate::cli::common::{key_cache, syncing};
+use crate::cli::dev::lineup::require_same_tasks;
 use crate::cli::exit::Failure;
+use crate::cli::subnet::current::Current;
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::payee;
 use crate::cli::wallet::sending::unless_busy;
@@ -159,7 +161,11 @@ impl Enrollment {
         package::obtain_consent(self, client, package.as_ref())?;
         self.test_sandbox()?;
         self.test_entry(client)?;
-        match (self.member(client)?, self.role) {
+        let member = self.member(client)?;
+        if member.is_none() || self.args.stake.is_some() {
+            self.test_tasks(client)?;
+        }
+        match (member, self.role) {
             (Some(row), _) => self.check_member(&row)?,
             (None, Some(_)) if self.manifest.registry.is_some() => {
                 output::note(
@@ -283,6 +289,16 @@ impl Enrollment {
         limits.time = limits.time.max(WORKER_FAILING_MAX);
         let test = crate::doctor::sandbox::test(&self.config, &self.manifest, &limits);
         Ok(crate::cli::operate::run::runtime()?.block_on(test)?)
+    }
+
+    /// Tests that a validator draws the same tasks as the author, before it has anything to lose.
+    pub(crate) fn test_tasks(&self, client: &Client) -> Result<(), Failure> {
+        if self.config.package_worker() != Some(Role::Validator) {
+            return Ok(());
+        }
+        package::wait_until_prepared(self, client)?;
+        let Some(now) = Current::in_force(client, &self.manifest)? else { return Ok(()) };
+        require_same_tasks(&self.config, &now.manifest)
     }
 
     pub(super) fn member(&self, client: &Client) -> Result<Option<MetagraphRow>, Failure> {

@@ -50,7 +50,7 @@ pub(super) struct Merge {
     path: PathBuf,
     proposed: BTreeMap<String, Change>,
     /// The names of the values that stay as they are in force, although the project has others.
-    pub(super) kept: Vec<String>,
+    kept: Vec<String>,
 }
 
 impl Merge {
@@ -58,6 +58,15 @@ impl Merge {
         let path = data_dir.join(FILE);
         let text = files::read_text(&path, FILE_BYTES_MAX).unwrap_or_default();
         Self { path, proposed: serde_json::from_str(&text).unwrap_or_default(), kept: Vec::new() }
+    }
+
+    pub(super) fn note_kept(&self) {
+        if !self.kept.is_empty() {
+            crate::cli::output::note(&format!(
+                "Note: these stay as they were revised, since the project has not changed them: {}.",
+                ganglion_base::text::line(&self.kept.join(", "))
+            ));
+        }
     }
 
     /// Records that the merged values were proposed.

@@ -11,7 +11,7 @@ use ganglion_config::parameters;
 use ganglion_config::settings::HostArgs;
 use ganglion_project::{Host, Reader};
 use ganglion_types::extensions::Rules;
-use ganglion_types::package::{PARAM, PackageId};
+use ganglion_types::package::{PackageId, without_package};
 use ganglion_types::{Epoch, Hyperparameters, Manifest, Operation, Parameters, TaskParams, Tracks};
 
 use self::merge::{Merge, Versions};
@@ -84,13 +84,9 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let mut merge = Merge::begin(&node.config.data_dir);
     let params = params_of(args, &project, (&launched, &current), &mut merge)?;
     let (tracks, tracks_text) = tracks_of(args, &project, (&launched, &voter), &mut merge)?;
-    if !merge.kept.is_empty() {
-        output::note(&format!(
-            "Note: these stay as they were revised, since the project has not changed them: {}.",
-            ganglion_base::text::line(&merge.kept.join(", "))
-        ));
-    }
-    let has_new_code = params != current;
+    merge.note_kept();
+    let [new, old] = [&params, &current].map(|it| (PackageId::of(it), without_package(it)));
+    let has_new_code = new != old;
     let has_new_tracks = args.tracks && !tracks_text.is_empty();
     let rules = node.manifest.hyperparameters.extensions.rules;
     require_change(has_new_code, has_new_tracks, rules, &tracks_text)?;
@@ -98,7 +94,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let changes = describe(&voter, &project, &current, &params)? + &tracks_text;
     let mut manifest = node.manifest.clone();
     manifest.hyperparameters = decided_rules(&voter, &manifest);
-    manifest.task.params = Some(params.clone());
+    manifest.task.params = Some(params);
     manifest.extensions.tracks.tracks = tracks.clone();
     // The node's own test set is only for the scorer in force.
     let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
@@ -108,6 +104,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
         output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
     })?;
     node.warn_of_unfit_data(&project.packed.project);
+    let params = manifest.task.params.unwrap_or_default();
 
     let delay = voter.report.revision_delay;
     let notice = show_ms(delay.saturating_mul(manifest.epoch_ms));
@@ -295,10 +292,6 @@ fn describe(
 
 /// Formats the change of all params but the package, with later lines indented by `indent`.
 pub(crate) fn params_change(from: &TaskParams, to: &TaskParams, indent: usize) -> String {
-    let [from, to] = [from, to].map(|params| {
-        let mut params = params.clone();
-        params.0.remove(PARAM);
-        params
-    });
+    let [from, to] = [from, to].map(without_package);
     task_params::difference(&from, &to, &" ".repeat(indent)).trim().into()
 }

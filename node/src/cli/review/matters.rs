@@ -9,7 +9,7 @@ use ganglion_api::types::{Revisions, Status};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_types::package::PackageId;
-use ganglion_types::{Digest, Hotkey, TaskParams, Tracks};
+use ganglion_types::{Digest, Hotkey, Manifest, TaskParams, Tracks};
 use serde_json::{Value, json};
 
 use super::diff::{self, Diff};
@@ -264,6 +264,17 @@ impl Matter {
             }
             Change::Other(_) => None,
         }
+    }
+
+    /// Returns the subnet with this revision's task params and tracks.
+    pub(super) fn applied_to(&self, in_force: &Manifest) -> Manifest {
+        let mut manifest = in_force.clone();
+        let (params, tracks) = self.to_play().unzip();
+        manifest.task.params = params.cloned();
+        if let Some(tracks) = tracks.flatten() {
+            manifest.extensions.tracks.tracks = tracks.clone();
+        }
+        manifest
     }
 
     pub(super) fn digest(&self) -> Option<Digest> {

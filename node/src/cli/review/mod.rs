@@ -37,7 +37,9 @@ const DIFF_LINES: usize = 60;
 Shows each pending revision (governance proposal) with its diff, the last upgrade while it can be
 undone, and validators that ask to be admitted. On a terminal it asks about each; the flags give the
 same answers. It runs no code unless you try an upgrade, or allow your node to run it. Approving an
-upgrade also allows your node to run it, unless the new code would no longer be confined.
+upgrade also allows your node to run it, unless the new code would no longer be confined. With
+enforced cross-marking, that code first draws some tasks, and no vote is sent if they differ from
+the author's.
 
 Validators with over 2/3 of the stake can undo a revision (in subnets with rules 4 or later). If it
 is decided but not yet in force, it is cancelled. If it is in force and changed the code or params,
@@ -180,13 +182,9 @@ impl Review<'_> {
             Answer::Diff if self.global.json => output::print_json(&matter.json(&self.client)),
             Answer::Diff => matter.print(&self.client, usize::MAX),
             Answer::Try => {
-                let mut node = Joined::running(self.global, &self.args.sign.sign.send.api)?;
-                let (params, tracks) = matter.to_play().unzip();
-                if let Some(tracks) = tracks.flatten() {
-                    node.manifest.extensions.tracks.tracks = tracks.clone();
-                }
-                let params = params.cloned().unwrap_or_default();
-                if lineup::try_confined(&node, params, self.args.submission.as_deref())? {
+                let node = Joined::running(self.global, &self.args.sign.sign.send.api)?;
+                let manifest = matter.applied_to(&node.manifest);
+                if lineup::try_confined(&node, manifest, self.args.submission.as_deref())? {
                     return self.report(matter, "tried", "works on this machine");
                 }
                 let text =
@@ -197,6 +195,7 @@ impl Review<'_> {
                 let voter = Voter::new(self.global, &self.args.sign)?;
                 upgrade::warn_voter(&voter, matter.id)?;
                 matter.warn_of_unread(&self.client);
+                self.require_same_tasks(matter)?;
                 revise::send_approval(&voter, matter.id)?;
                 self.allow(matter, answer).map(drop)
             }
@@ -208,6 +207,16 @@ impl Review<'_> {
             }
             Answer::Undo => self.undo(matter.id),
         }
+    }
+
+    /// Draws the revision's tasks before a vote, if that vote would allow the node to run its code.
+    fn require_same_tasks(&self, matter: &Matter) -> Result<(), Failure> {
+        let send = &self.args.sign.sign.send;
+        if matter.digest().is_none() || matter.needs_care || send.dry_run {
+            return Ok(());
+        }
+        let Some(node) = Joined::find(self.global, &send.api) else { return Ok(()) };
+        lineup::require_same_tasks(&node.config, &matter.applied_to(&node.manifest))
     }
 
     fn report(&self, matter: &Matter, outcome: &str, text: &str) -> Result<(), Failure> {

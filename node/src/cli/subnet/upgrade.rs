@@ -92,7 +92,8 @@ pub(super) fn describe(from: &TaskParams, to: &TaskParams) -> String {
 fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
     let mut names = current.0.keys().chain(proposed.0.keys());
     let differs = |name: &str| current.0.get(name) != proposed.0.get(name);
-    differs(PARAM) && names.any(|name| name != PARAM && differs(name))
+    PackageId::of(current) != PackageId::of(proposed)
+        && names.any(|name| name != PARAM && differs(name))
 }
 
 /// Warns of a revision's consequences, and returns the parameters in force.
