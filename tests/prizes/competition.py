@@ -23,6 +23,7 @@ def launch(net: Subnet) -> None:
     author, *others = net.founders
     prepare(author, downloads, passes=2)
     author.set("testnet.toml", rules=5, time_limit="2s")
+    author.edit("testnet.toml", r"^least_score = .*$", "")
     author.edit("testnet.toml", r"\Z", '[testnet]\nanswer_time = "4s"\nscoring_time = "1s"\n')
     author.set("launch.toml", hold=1, submission_work=10_000, fetch_epochs=1)
     for one in others:
