@@ -255,7 +255,7 @@ fn an_overloaded_committee_keeps_its_factors_from_rules_6_but_a_copier_does_not(
             });
             run.close(reveals.collect(), Vec::new())
         });
-        let last = assessments(&epochs.last().unwrap());
+        let last = assessments(&Vec::from_iter(epochs)[99]);
         last.iter().map(Assessment::measured_factor).collect::<Vec<_>>()
     };
     assert!(factors_under(Rules::V5, 12, &HONEST).iter().all(|factor| *factor < ONE));

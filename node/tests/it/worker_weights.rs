@@ -250,8 +250,13 @@ fn a_failed_check_names_the_feature_or_the_weight() {
     for (features, result, subnet, cause) in [
         (&["weigh"][..], keep, "", "declare the feature `live_data`"),
         (&["weigh", "live_data"], unknown, "", "unknown hotkey \\\"nobody\\\""),
-        (&["weigh"], keep, "[marking]", "`weigh` cannot be used with cross-marking"),
-        (&["live_data"], keep, "[marking]", "`live_data` cannot be used with cross-marking"),
+        (&["weigh"], keep, "[marking]\nmarks = 4", "`weigh` cannot be used with cross-marking"),
+        (
+            &["live_data"],
+            keep,
+            "[marking]\nmarks = 4",
+            "`live_data` cannot be used with cross-marking",
+        ),
     ] {
         let (code, report, err) = check(features, result, subnet);
         let output = format!("{report} {err}");

@@ -16,9 +16,11 @@ pub(super) const SECRET: &str = "a private label that no backup may hold";
 const TRACKS: &str = "
 [manifest.tracks.calm]
 share = 0.6
+least_score = 0.1
 params = { noise = 5 }
 [manifest.tracks.wild]
 share = 0.4
+least_score = 0.1
 params = { noise = 20 }
 ";
 
