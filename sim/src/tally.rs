@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use ganglion_subnet::Response;
+use ganglion_subnet::queue::BatchResult;
 use ganglion_subnet::scoring::{Reply, RoundResult, ScoreRows, ScoringRules, Tally};
-use ganglion_subnet::triage::BatchResult;
 
 /// Returns the result of a batch in which the scorer gave `scores`, and never failed. The miners
 /// that `scores` leaves out are on tracks without a scorer.

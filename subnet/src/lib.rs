@@ -33,7 +33,7 @@ pub mod schedule;
 pub use catch_up::{divergence, sync};
 pub use close::{evidence, voting};
 pub use exchange::{fetch, intake, pool, reconciliation};
-pub use round::{commit_reveal, event as round_event, scores, scoring, supplied, tasks, triage};
+pub use round::{commit_reveal, event as round_event, queue, scores, scoring, supplied, tasks};
 
 pub use behaviour::{Behaviour, Twice};
 pub use catch_up::guard::Guidance;

@@ -95,6 +95,9 @@ pub struct MinerOutcome {
     /// has no probes.
     #[serde(default)]
     pub service: Option<f64>,
+    /// The scorer's time for the miner's answers, in milliseconds; null if it was not measured.
+    #[serde(default)]
+    pub scoring_ms: Option<f64>,
     /// Why answers are missing, were rejected, or count less.
     pub problem: Option<String>,
 }

@@ -60,6 +60,6 @@ pub use programs::{Installed, command_line};
 pub use progress::Progress;
 pub use readme::readme;
 pub use readme::warnings::front_page_warnings;
-pub use replies::{disqualification_text, record_call, replies_of};
+pub use replies::{disqualification_text, is_forking, record_call, replies_of};
 pub use variables::{Variables, configures_workers};
 pub use workspace::{Workspace, shared_cache, workspaces};

@@ -3,11 +3,20 @@
 
 use ganglion_subnet::Response;
 use ganglion_subnet::scoring::{Reply, Tally};
-use ganglion_worker::Assessed;
+use ganglion_types::Hyperparameters;
+use ganglion_types::extensions::Rules;
+use ganglion_worker::protocol::SCORE_MINER;
+use ganglion_worker::{Assessed, WorkerHandle};
 
 /// The start of the reason that every released SDK gives after it has caught an exception. The
 /// worker protocol has no field for that, so this is the one place that reads the text.
 const SDK_EXCEPTION: &str = "the scorer raised ";
+
+/// Returns whether `scorer` scores each miner in a fork, in a subnet with these `rules`.
+#[must_use]
+pub fn is_forking(scorer: &WorkerHandle, rules: &Hyperparameters) -> bool {
+    rules.extensions.rules >= Rules::V6 && scorer.has_feature(SCORE_MINER)
+}
 
 /// Returns the scorer's reply about each answer of one call.
 #[must_use]

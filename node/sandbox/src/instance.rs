@@ -107,6 +107,7 @@ impl Instance {
             is_first: false,
             data: None,
             is_strict: false,
+            is_timed: false,
         };
 
         let limit = self.subnet.load_time.unwrap_or(self.limits.time);

@@ -24,7 +24,7 @@ def make_task(rng: random.Random, ctx: ganglion_sdk.Context) -> tuple[list[int],
 # Replace this function with your metric: 1 is a perfect answer, 0 a worthless one.
 # An answer that is missing or does not fit the type hint scores 0 without reaching it.
 # The miner reads the reason that comes with a score, so keep the secret out of it.
-# One process scores all miners. If an answer can run code, run it in a new child process.
+# Each miner is scored in a fork, so load models in @setup. A GPU needs @score(shared=True).
 @ganglion_sdk.score
 def score(answer: float, secret: int) -> ganglion_sdk.Score:
     error = abs(answer - secret)

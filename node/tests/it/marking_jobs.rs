@@ -241,7 +241,7 @@ async fn an_answer_that_crashes_the_marker_bars_its_miner_from_the_markers_own_t
     let own = Job::Score { job: JobId(4), made: OWN, responses, deadline_ms: WATCHDOG_MS };
     assert_eq!(validator.scores(own).await, [full, full, [None; 2]]);
     let problem = validator.view.rounds().reports(1).remove(0).problems.remove(0).message;
-    assert!(problem.starts_with("uid 4 is not scored before epoch 4"), "{problem}");
+    assert!(problem.starts_with("uid 4 is not scored before epoch 5"), "{problem}");
 
     // A round that only the suspended miner answers is no failure of the scorer.
     let view = &validator.view;

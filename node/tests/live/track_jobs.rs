@@ -201,13 +201,16 @@ async fn a_track_without_tasks_is_skipped_and_the_other_has_its_round() {
 }
 
 #[tokio::test]
-async fn a_culprit_is_found_by_replays_on_its_own_track() {
+async fn a_culprit_is_found_on_its_own_track() {
     pace_clock();
     let mut validator = Node::start(manifest("full"), 0).await;
-    validator.make().await;
-    let scores = validator.score(["ok", "ok", "ok", "crash"], WATCHDOG_MS).await;
-    assert_eq!(scores, [FULL, FULL, HALF, None]);
-    assert!(validator.problems().starts_with("uid 4 is not scored before"));
+    // It is suspended once the scorer has worked for another miner again.
+    for _ in 0..2 {
+        validator.make().await;
+        let scores = validator.score(["ok", "ok", "ok", "crash"], WATCHDOG_MS).await;
+        assert_eq!(scores, [FULL, FULL, HALF, None]);
+    }
+    assert!(validator.problems().starts_with("track b: uid 4 is not scored before"));
 }
 
 #[tokio::test]

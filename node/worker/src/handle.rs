@@ -376,7 +376,8 @@ impl WorkerHandle {
         limit: Duration,
         chunks: Option<mpsc::Sender<Box<RawValue>>>,
     ) -> Result<Vec<u8>, WorkerError> {
-        let chunks = chunks.map(|sender| Chunks { sender, bytes: 0 });
+        let bytes_max = self.payloads().output;
+        let chunks = chunks.map(|sender| Chunks { sender, bytes: 0, bytes_max });
         self.forward_as((Class::External, chunks), input, caller, limit).await
     }
 

@@ -22,6 +22,7 @@ mod confinement;
 mod data;
 mod environment;
 mod error;
+mod forks;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod group;
@@ -51,6 +52,7 @@ pub use confinement::{Confinement, Enforcement, enforcement, kernel_limit, launc
 pub use data::TestData;
 pub use environment::{EPISODES, Environment, Transition};
 pub use error::{INPUT_LABEL, NO_ANSWER, WorkerError};
+pub use forks::{Fork, ForkEvent, ForkScore};
 pub use group::Group;
 pub use handle::tracks::{TrackSetup, track_input};
 pub use handle::{MadeTask, WorkerHandle, WorkerState, begin_metrics};

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
+use crate::forks::ScoreMiner;
 pub use crate::probes::{MakeProbe, Probe, ProbeVerdict, ScoreProbe};
 pub use crate::weights::{Weigh, WeighedMiner};
 
@@ -44,6 +45,8 @@ pub const REAL_CALLS: &str = "real_calls";
 pub const SAMPLING: &str = "sampling";
 /// Feature: the scorer offers `weigh`, whose result replaces the moving average of its scores.
 pub const WEIGH: &str = "weigh";
+/// Feature: the scorer offers `keep_task` and `score_miner`, which scores each miner in a fork.
+pub const SCORE_MINER: &str = "score_miner";
 /// Feature: `make_task` reads live data, so equal parameters may give different tasks.
 pub const LIVE_DATA: &str = "live_data";
 
@@ -153,6 +156,12 @@ pub(crate) enum Request {
         start: Option<u32>,
     },
     Score(Score),
+    KeepTask {
+        key: u64,
+        input: Box<RawValue>,
+        secret: Box<RawValue>,
+    },
+    ScoreMiner(ScoreMiner),
     StartEpisode {
         task: String,
         input: Box<RawValue>,
@@ -183,6 +192,8 @@ impl Request {
             Self::Configure { .. } => "configure",
             Self::MakeTask { .. } => "make_task",
             Self::Score(_) => "score",
+            Self::KeepTask { .. } => "keep_task",
+            Self::ScoreMiner(_) => "score_miner",
             Self::StartEpisode { .. } => "start_episode",
             Self::Step { .. } => "step",
             Self::CheckEnvironment {} => "check_environment",
@@ -248,6 +259,9 @@ pub struct Hello {
     /// fail the call.
     #[serde(default, rename = "strict", skip_serializing_if = "std::ops::Not::not")]
     pub is_strict: bool,
+    /// For a validator: whether `score` should report the time for each response.
+    #[serde(default, rename = "timed", skip_serializing_if = "std::ops::Not::not")]
+    pub is_timed: bool,
 }
 
 /// The optional features that a worker lists in its reply to `hello`.
@@ -547,6 +561,7 @@ mod tests {
             is_first: false,
             data: None,
             is_strict: false,
+            is_timed: false,
         };
         let hello = Request::Hello(hello);
         let line = RequestLine {

@@ -23,6 +23,7 @@ pub(crate) struct Chunks {
     pub(crate) sender: mpsc::Sender<Box<RawValue>>,
     /// Total size of the chunks received so far.
     pub(crate) bytes: usize,
+    pub(crate) bytes_max: usize,
 }
 
 /// The origin of a call, which determines how it is queued.

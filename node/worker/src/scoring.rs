@@ -1,5 +1,9 @@
 //! The `score` call, with which a validator's worker scores the answers to a task.
 
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use crate::error::WorkerError;
@@ -35,6 +39,14 @@ pub struct Scored {
     pub scores: Vec<Option<i64>>,
     /// The scorer's findings, with control characters removed from their texts.
     pub findings: Findings,
+    /// The scorer's time for each answer, or zero if it does not say.
+    pub times: Vec<Duration>,
+}
+
+/// The optional field of a reply to `score` that `timed` asks for.
+#[derive(Default, Deserialize)]
+struct Timed {
+    seconds: Vec<f64>,
 }
 
 impl WorkerHandle {
@@ -98,11 +110,12 @@ impl WorkerHandle {
             let secret = secret.clone();
             let errors: Vec<_> = responses.iter().map(|response| response.error.clone()).collect();
             let call = Score { task: String::new(), input, secret, responses };
-            let (Scored { scores, findings }, reasons, metrics) =
+            let (Scored { scores, findings, times }, reasons, metrics) =
                 self.score_once(call, deadline).await?;
             all_metrics.extend(metrics);
             all_reasons.extend(errors.into_iter().zip(reasons).map(|(error, why)| error.or(why)));
             all.scores.extend(scores);
+            all.times.extend(times);
             all.findings.rejected.extend(findings.rejected);
             all.findings.void = all.findings.void.or(findings.void);
         }
@@ -119,8 +132,16 @@ impl WorkerHandle {
             (time_left(deadline), Class::Round)
         });
         let result = self.call(Request::Score(call), limit, class, None).await?;
+        self.read_scores(&result, expected)
+    }
 
-        let reply: ScoreReply = read("score", &result)?;
+    /// Reads the result of `score` for `expected` responses.
+    pub(crate) fn read_scores(
+        &self,
+        result: &RawValue,
+        expected: usize,
+    ) -> Result<Assessed, WorkerError> {
+        let reply: ScoreReply = read("score", result)?;
         if reply.scores.len() != expected {
             let what = format!("{} scores for {expected} responses", reply.scores.len());
             return Err(WorkerError::Malformed { method: "score", what });
@@ -134,18 +155,24 @@ impl WorkerHandle {
         // Scorers without these features may use the same field names for something else.
         let has_findings = self.has_feature(SAMPLING) || self.has_feature(PROBES);
         let mut findings: Findings =
-            if has_findings { read("score", &result)? } else { Findings::default() };
+            if has_findings { read("score", result)? } else { Findings::default() };
         let reasons = findings.rejected.iter_mut().map(|rejection| &mut rejection.reason);
         for text in reasons.chain(&mut findings.void) {
             *text = printable(text.as_bytes(), ERROR_CHARS_MAX);
         }
 
         let scores: Vec<_> = reply.scores.iter().map(|score| millionths(score.get())).collect();
-        let metrics = measures::of_reply(&result, &scores, self.has_feature(SAMPLING));
-        let mut reasons = reasons::of_reply(&result, expected);
+        let metrics = measures::of_reply(result, &scores, self.has_feature(SAMPLING));
+        let mut reasons = reasons::of_reply(result, expected);
         self.withhold(reasons.iter_mut().flatten());
         self.withhold(findings.rejected.iter_mut().map(|rejection| &mut rejection.reason));
-        Ok((Scored { scores, findings }, reasons, metrics))
+
+        let Timed { mut seconds } = read("score", result).unwrap_or_default();
+        seconds.resize(expected, 0.0);
+        // The cap keeps sums of times from overflowing.
+        let time = |seconds: f64| Duration::from_secs_f64(seconds.clamp(0.0, 1e6));
+        let times = seconds.into_iter().map(time).collect();
+        Ok((Scored { scores, findings, times }, reasons, metrics))
     }
 }
 

@@ -12,6 +12,8 @@ use super::plan::TASKS;
 /// A miner's result in one validator's round.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Score {
+    /// Whether its answers reached a round that counted for somebody.
+    pub(super) is_present: bool,
     /// The number of its answers that got a score.
     pub(super) tasks: usize,
     /// The number of tasks that say nothing about it.
@@ -38,13 +40,11 @@ pub(super) struct History {
     pub(super) epochs: BTreeMap<u64, Certified>,
     /// The rounds in which the scorer gave any score.
     pub(super) rounds: BTreeMap<(usize, u64), Vec<Score>>,
-    /// Those of them in which the scorer failed.
-    pub(super) failed: BTreeSet<(usize, u64)>,
     /// The rounds in which the validator was cut off, and whether it lost its connections.
     pub(super) cut_off: BTreeMap<(usize, u64), bool>,
     /// The rounds in which the validator was restarted.
     pub(super) restarts: BTreeSet<(usize, u64)>,
-    /// The rounds that did not age the scores, because of a search.
+    /// The rounds that did not age the scores, because the scorer had failed.
     pub(super) excused: BTreeSet<(usize, u64)>,
     /// The epochs around an incident, in which any validator may lose its round.
     pub(super) disturbed: BTreeSet<u64>,
@@ -58,6 +58,7 @@ impl History {
             let outcomes = result.outcomes(hotkey).unwrap_or_default();
             let given: Vec<i64> = outcomes.iter().filter_map(|outcome| outcome.score()).collect();
             Score {
+                is_present: !outcomes.is_empty(),
                 tasks: given.len(),
                 unmeasured: outcomes.iter().filter(|outcome| !outcome.is_measured()).count(),
                 best: given.iter().max().map_or(0.0, |best| *best as f64 / 1e6),

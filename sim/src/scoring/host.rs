@@ -1,18 +1,19 @@
-//! Stands in for a validator's runtime: passes its jobs through the production triage to the
+//! Stands in for a validator's runtime: passes its jobs through the production queue to the
 //! modelled scorer, and the replies through the production tally.
 
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::State;
-use ganglion_subnet::scoring::{Reply, RoundResult, ScoringRules, Tally};
-use ganglion_subnet::triage::{
-    Action, Batch, BatchResult, Call, Clock, DrawOutcome, Entrant, Outcome, Triage,
+use ganglion_subnet::queue::{
+    self, Action, Batch, BatchResult, Call, Clock, Damage, DrawFailure, Entrant, Isolation,
+    Outcome, Queue, Work,
 };
+use ganglion_subnet::scoring::{Reply, RoundResult, ScoringRules, Tally};
 use ganglion_subnet::{Input, Job, JobId, Response};
 use ganglion_types::Payload;
 
 use super::plan::{Plan, TASKS};
-use super::scorer::{MakeTask, Profile, Scorer};
+use super::scorer::{Given, MakeTask, News, Profile, Scorer};
 use super::strategy::Answer;
 use crate::random::Random;
 
@@ -28,7 +29,6 @@ pub(super) enum Event {
     Scored {
         epoch: u64,
         result: RoundResult,
-        has_failed: bool,
     },
     Barred {
         uid: u16,
@@ -44,7 +44,7 @@ struct Draw {
     deadline: u64,
 }
 
-/// The answers of a batch that the triage has not released.
+/// The answers of a batch that the queue has not closed.
 #[derive(Debug)]
 struct Kept {
     job: JobId,
@@ -60,11 +60,12 @@ struct Kept {
 impl Kept {
     /// Silent zeros can be told from bad answers only by an answer that has earned before, which
     /// is a stated limitation. So the search runs them only after a round since the node's start.
-    fn answer(&self, miner: usize, task: usize) -> Answer {
-        match Answer::of(&self.responses[miner].outputs[task]) {
+    fn given(&self, queue::Answer { miner, task, .. }: queue::Answer) -> Given {
+        let answer = match Answer::of(&self.responses[miner].outputs[task]) {
             Answer::ZeroesScores if !self.follows_a_round => Answer::Valid(10),
             answer => answer,
-        }
+        };
+        Given { answer, task, is_hard: task == self.hard_task }
     }
 }
 
@@ -73,7 +74,7 @@ pub(super) struct Host<'a> {
     plan: &'a Plan,
     profile: &'a Profile,
     scorer: Scorer<'a>,
-    triage: Triage,
+    queue: Queue,
     clock: Clock,
     /// Whether a call has taken the scorer down since it last made tasks.
     went_down: bool,
@@ -81,8 +82,8 @@ pub(super) struct Host<'a> {
     /// By the job that drew the batch.
     hard_tasks: BTreeMap<JobId, usize>,
     batches: BTreeMap<u64, Kept>,
-    /// The number of its task, and the answer.
-    canary: Option<(usize, Answer)>,
+    calls: BTreeMap<u64, Work>,
+    canary: Option<Given>,
     /// Whether a miner has earned in one of its rounds that counted.
     has_had_a_round: bool,
 }
@@ -94,35 +95,37 @@ impl<'a> Host<'a> {
             plan,
             profile,
             scorer: Scorer::start(profile, now),
-            triage: Triage::default(),
+            queue: Queue::default(),
             clock: Clock {
                 now,
                 epoch: 1,
                 epoch_ms,
-                scoring_ms: plan.scoring_ms(),
+                phase_ms: plan.scoring_ms(),
                 load_ms: profile.load_ms,
+                slots: 0,
             },
             went_down: false,
             draws: Vec::new(),
             hard_tasks: BTreeMap::new(),
             batches: BTreeMap::new(),
+            calls: BTreeMap::new(),
             canary: None,
             has_had_a_round: false,
         }
     }
 
-    /// Starts again at `time`, with nothing but the stored records.
+    /// Starts again at `time`, with nothing but the stored accounts.
     pub(super) fn restart(&mut self, time: u64) -> serde_json::Result<()> {
-        let stored = serde_json::to_vec(self.triage.records())?;
+        let stored = serde_json::to_vec(self.queue.accounts())?;
         *self = Self::new(self.plan, self.profile, time);
-        self.triage = Triage::new(serde_json::from_slice(&stored)?);
+        self.queue = Queue::new(serde_json::from_slice(&stored)?);
         Ok(())
     }
 
     /// When to call [`Self::advance`] if no job arrives.
     pub(super) fn due(&self) -> Option<u64> {
         let draws = self.draws.iter().map(|draw| draw.deadline);
-        draws.chain(self.triage.wake_at()).chain(self.scorer.due(self.clock.now)).min()
+        draws.chain(self.queue.wake_at()).chain(self.scorer.due(self.clock.now)).min()
     }
 
     pub(super) const fn set_time(&mut self, now: u64, epoch: u64) {
@@ -130,8 +133,12 @@ impl<'a> Host<'a> {
         self.clock.epoch = epoch;
     }
 
+    fn clock(&self) -> Clock {
+        Clock { slots: self.scorer.slots(self.clock), ..self.clock }
+    }
+
     pub(super) fn is_excused(&self) -> bool {
-        self.triage.excused_until(self.clock) > Some(self.clock.now)
+        self.queue.excused_until() > Some(self.clock.now)
     }
 
     pub(super) fn work(&mut self, job: Job, state: &State) {
@@ -169,16 +176,20 @@ impl<'a> Host<'a> {
         let entrant = |response: &Response| Entrant {
             uid: response.uid.get(),
             registered_at: state.participant(response.uid).map_or(0, |it| it.registered_at.get()),
+            pay: state.participant(response.uid).map_or(0, |it| it.emission.get()),
             sizes: response.outputs.iter().map(|output| usize::from(!output.is_empty())).collect(),
         };
         let is_own = sample.is_none();
         let tasks = sample.unwrap_or_else(|| (0..TASKS).collect());
         let time = time.saturating_sub(self.clock.epoch_ms / 100);
+        let has_weigh = self.profile.isolation == Isolation::Weighing;
         let batch = Batch {
             is_own,
-            judges_later: self.profile.has_weigh,
-            deadline: self.clock.now + if self.profile.has_weigh { time * 3 / 4 } else { time },
-            tasks: tasks.into_iter().map(|task| (task, usize::MAX)).collect(),
+            isolation: self.profile.isolation,
+            deadline: self.clock.now + if has_weigh { time * 3 / 4 } else { time },
+            tasks,
+            marks: state.hyperparameters().active_marking().map_or(0, |it| it.marks as usize),
+            call_bytes: usize::MAX,
             miners: responses.iter().map(entrant).collect(),
         };
         let kept = Kept {
@@ -189,7 +200,7 @@ impl<'a> Host<'a> {
             responses,
             follows_a_round: self.has_had_a_round,
         };
-        self.batches.insert(self.triage.open(self.clock, batch), kept);
+        self.batches.insert(self.queue.open(self.clock(), batch), kept);
     }
 
     /// Does everything that is due.
@@ -197,57 +208,63 @@ impl<'a> Host<'a> {
         let is_up = self.receive_outcomes();
         self.went_down |= !is_up;
         let mut events = self.draw_tasks(is_up && self.scorer.has_free_slot(self.clock));
-        while let Some(action) = self.triage.poll(self.clock, self.scorer.slots(self.clock)) {
+        while let Some(action) = self.queue.poll(self.clock()) {
             match action {
-                Action::Call(call) => {
-                    let kept = &self.batches[&call.batch];
-                    let answer = |miner: &usize| kept.answer(*miner, call.task);
-                    let answers: Vec<_> = call.miners.iter().map(answer).collect();
-                    let is_hard = call.task == kept.hard_task;
-                    self.scorer.send(self.clock, call, (&answers, is_hard), random);
+                Action::Call(call) => self.send(call, random),
+                Action::Cancel(call) => self.scorer.cancel(self.clock.now, call),
+                Action::KeepCanary(answer) => {
+                    self.canary = Some(self.batches[&answer.batch].given(answer));
                 }
-                Action::ScoreCanary { id, limit_ms } => self.score_canary(id, limit_ms, random),
-                Action::KeepCanary { batch, task, miner } => {
-                    self.canary = Some((task, self.batches[&batch].answer(miner, task)));
-                }
-                Action::Report(_) => {}
-                Action::Restart { is_patient } => {
+                Action::Restart(damage) => {
                     self.went_down = true;
-                    self.scorer.restart(self.clock, is_patient);
+                    let loads_slowly = self.clock.load_ms > self.clock.epoch_ms;
+                    self.scorer.restart(self.clock, damage == Damage::Stalled && loads_slowly);
                 }
                 Action::Close(batch, result) => events.extend(self.close(batch, &result)),
-                Action::Release(batch) => drop(self.batches.remove(&batch)),
                 Action::Barred(uid, _) => events.push(Event::Barred { uid }),
             }
         }
         events
     }
 
-    /// Reports the calls that have ended. Returns `false` if one took the scorer down.
+    fn send(&mut self, call: Call, random: &mut Random) {
+        let answers = call.work.answers().iter().map(|it| self.batches[&it.batch].given(*it));
+        let canary = self.canary.filter(|_| call.work == Work::Canary);
+        let given: Vec<_> = answers.chain(canary).collect();
+        self.scorer.send(self.clock, &call, &given, random);
+        self.calls.insert(call.id, call.work);
+    }
+
+    /// Reports what the scorer has done. Returns `false` if a call took it down.
     fn receive_outcomes(&mut self) -> bool {
-        while let Some((call, outcome)) = self.scorer.receive(self.clock.now) {
-            let counts = self.triage.finish(self.clock, call.id, outcome.clone());
-            match (outcome, self.batches.get_mut(&call.batch)) {
-                (Outcome::Scored(replies), Some(kept)) if counts => {
-                    for (miner, reply) in call.miners.into_iter().zip(replies) {
-                        kept.tally.record(miner, call.task, reply);
+        while let Some((call, news)) = self.scorer.receive(self.clock.now) {
+            match news {
+                News::Started => self.queue.started(self.clock(), call),
+                News::Reply(position, reply) => {
+                    self.queue.reply(self.clock(), call, position, reply);
+                    self.record(call, position, reply);
+                }
+                News::Ended(outcome) => {
+                    if outcome == Outcome::Refused && self.calls[&call].answers().len() == 1 {
+                        self.record(call, 0, Reply::Failed);
+                    }
+                    self.calls.remove(&call);
+                    self.queue.finish(self.clock(), call, outcome);
+                    if matches!(outcome, Outcome::Down(_)) {
+                        return false;
                     }
                 }
-                (Outcome::Refused, Some(kept)) if counts => {
-                    kept.tally.record(call.miners[0], call.task, Reply::Failed);
-                }
-                (Outcome::Down(_), _) => return false,
-                _ => {}
             }
         }
         true
     }
 
-    fn score_canary(&mut self, id: u64, limit_ms: u64, random: &mut Random) {
-        let (task, answer) = self.canary.expect("triage asks only for a canary that was kept");
-        // No batch has the id 0.
-        let call = Call { id, batch: 0, task, miners: Vec::new(), limit_ms };
-        self.scorer.send(self.clock, call, (&[answer], false), random);
+    fn record(&mut self, call: u64, position: usize, reply: Reply) {
+        if let Some(answer) = self.calls[&call].answers().get(position)
+            && let Some(kept) = self.batches.get_mut(&answer.batch)
+        {
+            kept.tally.record(answer.miner, answer.task, reply);
+        }
     }
 
     /// Ends the requests for tasks that the scorer can take now, or whose time is over.
@@ -255,10 +272,10 @@ impl<'a> Host<'a> {
         self.went_down &= !(is_free && self.draws.iter().any(|draw| draw.is_own));
         let make_task = self.scorer.make_task();
         let replies = is_free && make_task != MakeTask::Hangs;
-        let now = self.clock.now;
+        let clock = self.clock();
 
         let mut events = Vec::new();
-        for draw in self.draws.extract_if(.., |draw| replies || draw.deadline <= now) {
+        for draw in self.draws.extract_if(.., |draw| replies || draw.deadline <= clock.now) {
             let Draw { job, is_own, began_at, .. } = draw;
             let count = if replies && make_task == MakeTask::Works { TASKS } else { 0 };
             let inputs = (0..count).map(|task| task_input(task == self.hard_tasks[&job])).collect();
@@ -267,29 +284,25 @@ impl<'a> Host<'a> {
                 continue;
             }
 
-            let outcome = if count > 0 || self.scorer.slots(self.clock) == 0 {
-                DrawOutcome::NoFailure
-            } else if replies {
-                DrawOutcome::Error
-            } else {
-                DrawOutcome::Stall { began_at }
-            };
-            self.triage.finish_draw(self.clock, outcome);
+            if count == 0 && clock.slots > 0 {
+                let failure =
+                    if replies { DrawFailure::Error } else { DrawFailure::Stall { began_at } };
+                self.queue.fail_draw(clock, failure);
+            }
             events.push(Event::Done(Box::new(Input::TasksMade { job, inputs })));
         }
         events
     }
 
     fn close(&mut self, batch: u64, counted: &BatchResult) -> Vec<Event> {
-        let kept = &self.batches[&batch];
+        let Some(kept) = self.batches.remove(&batch) else { return Vec::new() };
         let result = kept.tally.result(counted);
 
         let mut events = Vec::new();
         if let Some(epoch) = kept.own_epoch {
             let mut outcomes = result.miners().flat_map(|(_, outcomes)| outcomes);
             self.has_had_a_round |= outcomes.any(|outcome| outcome.score() > Some(0));
-            let has_failed = counted.has_failed;
-            events.push(Event::Scored { epoch, result: result.clone(), has_failed });
+            events.push(Event::Scored { epoch, result: result.clone() });
         }
         events.push(Event::Done(Box::new(result.into_input(kept.job))));
         events

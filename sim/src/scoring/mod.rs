@@ -1,6 +1,6 @@
 //! Searches for a way to be paid without work (`docs/TESTING.md`, "Failing scorers").
 //!
-//! Validators are production participants, and score through the production triage. The miners,
+//! Validators are production participants, and score through the production queue. The miners,
 //! the scorer processes, the network and the clock are modelled.
 //!
 //! ```text

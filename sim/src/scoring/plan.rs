@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use ganglion_subnet::Schedule;
+use ganglion_subnet::queue::Isolation;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{
     Hyperparameters, Manifest, Marking, Phases, Rao, TaskParams, TaskSpec, Track, Tracks,
@@ -127,12 +128,15 @@ impl Plan {
     }
 
     fn twisted(mut self, start: u64, random: &mut Random) -> Self {
+        // Seeds take turns again, once they have been through both kinds of damage.
+        let is_forking = self.seed / (8 * TWISTS.len() as u64) % 2 == 1;
         let rules = &mut self.manifest.hyperparameters;
         let may_mark = rules.marking.is_some() || self.revision.1 == "marking.marks";
-        if self.twist == Twist::LeastScore
+        if is_forking
+            || self.twist == Twist::LeastScore
             || (rules.extensions.rules == Rules::V4 && random.permille(500))
         {
-            rules.extensions.rules = Rules::V5;
+            rules.extensions.rules = if is_forking { Rules::V6 } else { Rules::V5 };
             self.revision = if self.revision.1 == "rules" {
                 (self.revision.0, "activity_cutoff", 12)
             } else {
@@ -145,9 +149,12 @@ impl Plan {
         for scorer in self.scorers.iter_mut().filter(|scorer| !scorer.is_biased) {
             match self.twist {
                 Twist::Outage => scorer.defect = Some(outage.clone()),
-                Twist::Weigh => scorer.has_weigh = !may_mark,
+                Twist::Weigh if !may_mark => scorer.isolation = Isolation::Weighing,
                 Twist::Lazy => scorer.lazy_ms = lazy_ms,
-                Twist::None | Twist::Damage | Twist::LeastScore => {}
+                Twist::None | Twist::Damage | Twist::LeastScore | Twist::Weigh => {}
+            }
+            if is_forking && !matches!(self.twist, Twist::Weigh | Twist::Lazy) {
+                scorer.isolation = Isolation::Forking;
             }
         }
 
@@ -168,8 +175,8 @@ impl Plan {
                 Twist::LeastScore if random.permille(700) => Answer::Padded,
                 _ => attack.answer,
             };
-            // Nobody is blamed for silent damage, so each repeat would cost a further round.
-            if attack.answer.is_silently_damaging() {
+            // Nobody is blamed for damage to `make_task`, so each repeat would cost a further round.
+            if attack.answer.is_silently_damaging() && !is_forking {
                 attack.rounds = Rounds::Once;
             }
         }

@@ -138,10 +138,7 @@ impl<'a> Run<'a> {
         for event in self.hosts[at].advance(&mut self.network.random) {
             match event {
                 Event::Done(input) => inputs.push(*input),
-                Event::Scored { epoch, result, has_failed } => {
-                    self.history.add_round(at, epoch, &result);
-                    self.history.failed.extend(has_failed.then_some((at, epoch)));
-                }
+                Event::Scored { epoch, result } => self.history.add_round(at, epoch, &result),
                 Event::Barred { uid } => {
                     let is_barred = |hotkey| state.uid_of(hotkey) == Some(Uid::new(uid));
                     let miner = self.history.hotkeys.iter().position(is_barred);
@@ -187,7 +184,7 @@ impl<'a> Run<'a> {
                 self.network.restart(validator, down_ms);
                 self.history.restarts.insert((validator, self.opened));
                 let restarted = self.hosts[validator].restart(self.network.now + down_ms);
-                restarted.map_err(|error| format!("the records cannot be stored: {error}"))?;
+                restarted.map_err(|error| format!("the accounts cannot be stored: {error}"))?;
             }
             None => {}
         }

@@ -8,7 +8,7 @@
 //!
 //! Module | Question
 //! ---|---
-//! [`triage`] | Which answers does the scorer get, and what follows when it fails?
+//! [`queue`] | Whose answers does the scorer get next, and what follows when it fails?
 //! [`scoring`] | What does each answer count for, and what is each miner's mean score?
 //! `lagging`, `counting` | Does the round count, although answers are missing?
 //! [`scores`] | What is each miner's moving average?
@@ -29,13 +29,13 @@ mod lagging;
 pub(crate) mod marking;
 pub(crate) mod miner;
 mod owed;
+pub mod queue;
 pub mod scores;
 pub mod scoring;
 pub(crate) mod seed_chain;
 pub mod supplied;
 pub mod tasks;
 mod tracks;
-pub mod triage;
 pub(crate) mod turns;
 mod validator;
 mod weight_source;

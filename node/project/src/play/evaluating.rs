@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use ganglion_base::exit::Failure;
 use ganglion_sandbox::{Answer, Batch, Evaluation, Sandbox, Subnet};
+use ganglion_subnet::queue::BatchResult;
 use ganglion_subnet::scoring::Tally;
-use ganglion_subnet::triage::BatchResult;
 use ganglion_worker::{self as worker, MadeTask, Role, WorkerHandle};
 use tokio::time::Instant;
 

@@ -12,6 +12,7 @@ pub(crate) mod evaluating;
 mod exposure;
 pub(crate) mod fingerprint;
 mod forecast;
+mod forks;
 pub(crate) mod headroom;
 mod least_score;
 pub(crate) mod limits;

@@ -121,19 +121,23 @@ impl RepeatCheck {
         answers: Answers,
         deadline: Instant,
     ) -> Result<Assessed, WorkerError> {
-        let has_room = || self.record().is_some_and(|record| record.calls.len() < TASKS_MAX);
-        let kept = has_room().then(|| answers.clone());
+        let kept = self.has_room().then(|| answers.clone());
         let assessed = validator.assess(task.clone(), answers, deadline).await?;
-
-        // Calls run side by side, so others may have taken the room meanwhile.
-        if let Some(answers) = kept
-            && has_room()
-            && let Some(mut record) = self.record()
-        {
-            let (scored, ..) = &assessed;
-            record.calls.push(Call { task: task.clone(), answers, scores: scored.scores.clone() });
+        if let Some(answers) = kept {
+            self.keep(task, answers, assessed.0.scores.clone());
         }
         Ok(assessed)
+    }
+
+    pub(super) fn has_room(&self) -> bool {
+        self.record().is_some_and(|record| record.calls.len() < TASKS_MAX)
+    }
+
+    /// Keeps the first validator's `scores` for the `answers` to a task, if there is room.
+    pub(super) fn keep(&self, task: &MadeTask, answers: Answers, scores: Vec<Option<i64>>) {
+        if let Some(mut record) = self.record().filter(|record| record.calls.len() < TASKS_MAX) {
+            record.calls.push(Call { task: task.clone(), answers, scores });
+        }
     }
 
     /// Has `second` score the kept answers again. As in cross-marking, it scores only tasks that it

@@ -83,8 +83,10 @@ pub struct Outcome {
     pub(super) making: Duration,
     /// The longest time to make and answer a round; `None` if no call finished.
     pub(super) needed: Option<Duration>,
-    /// The longest time to score one batch.
+    /// The longest time to score one batch, without the answers of a rival that took most of it.
     pub(super) scoring: Duration,
+    /// The scorer's longest time for this miner's answers to one batch, or zero if it is unknown.
+    pub(super) scorer_time: Duration,
     pub(super) largest_input: usize,
     pub(super) largest_output: usize,
     /// The first task that a second validator process made differently.
@@ -140,6 +142,7 @@ impl Outcome {
             making: Duration::ZERO,
             needed: None,
             scoring: Duration::ZERO,
+            scorer_time: Duration::ZERO,
             largest_input: 0,
             largest_output: 0,
             first_difference: None,

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use ganglion_subnet::Response;
+use ganglion_subnet::queue::BatchResult;
 use ganglion_subnet::scoring::{EqualAnswers, MeanScore, Reply, RoundResult, Tally};
-use ganglion_subnet::triage::BatchResult;
 use ganglion_types::{Digest, Hotkey, Payload, Uid};
 use ganglion_worker::{Answer, Assessed, MadeTask, WorkerError, WorkerHandle};
 use tokio::time::Instant;
@@ -16,7 +16,7 @@ use super::reasons::reason_of;
 use super::report::Outcome;
 use super::sample::Sample;
 use super::starting::{explain, miner_hotkey};
-use crate::replies::{disqualification_text, record_call};
+use crate::replies::{disqualification_text, is_forking, record_call};
 
 /// What a miner did with one task.
 #[derive(Clone, Debug)]
@@ -64,10 +64,11 @@ pub(super) struct Batch<'a> {
     pub(super) attempts: Vec<&'a [Attempt]>,
 }
 
-/// One `score` call.
-struct Call {
-    miners: Vec<usize>,
-    result: Result<Assessed, WorkerError>,
+/// One `score` call, or what a fork made of one answer.
+pub(super) struct Call {
+    pub(super) task: usize,
+    pub(super) miners: Vec<usize>,
+    pub(super) result: Result<Assessed, WorkerError>,
 }
 
 impl Batch<'_> {
@@ -85,32 +86,37 @@ impl Batch<'_> {
         let began = Instant::now();
         let time = self.plan.patience.max(Duration::from_millis(self.plan.times.scoring_ms));
         let concurrency = usize::try_from(outcomes[0].validator.info.max_concurrency).unwrap_or(1);
-        let tasks = (0..self.tasks.len()).map(|task| self.score_task(task, began + time));
-        let mut tasks =
-            futures::stream::iter(Vec::from_iter(tasks)).buffer_unordered(concurrency.max(1));
+        let mut times = vec![Duration::ZERO; responses.len()];
+        let mut calls = if is_forking(&self.validator, &self.plan.rules) {
+            let calls = self.score_in_forks(concurrency, time, &mut times, outcomes).await?;
+            futures::stream::iter(calls).left_stream()
+        } else {
+            let tasks = (0..self.tasks.len()).map(|task| self.score_task(task, began + time));
+            let tasks = futures::stream::iter(Vec::from_iter(tasks));
+            tasks
+                .buffer_unordered(concurrency.max(1))
+                .flat_map(futures::stream::iter)
+                .right_stream()
+        };
 
-        while let Some((task, calls)) = tasks.next().await {
-            for call in calls {
-                self.show_call(task, &call, outcomes);
-                match &call.result {
-                    Ok(assessed) => {
-                        let caught =
-                            record_call(&mut tally, task, &call.miners, &responses, assessed);
-                        for miner in caught {
-                            self.show_disqualification(miner, &call, &mut outcomes[miner]);
-                        }
+        while let Some(call) = calls.next().await {
+            let Call { task, miners, result } = &call;
+            self.show_call(&call, outcomes);
+            match result {
+                Ok(assessed) => {
+                    for miner in record_call(&mut tally, *task, miners, &responses, assessed) {
+                        self.show_disqualification(miner, &call, &mut outcomes[miner]);
                     }
-                    Err(WorkerError::WentDown { .. }) => return ControlFlow::Break(()),
-                    Err(WorkerError::Timeout { .. }) => drop(counted.unfinished.insert(task)),
-                    Err(_) => {
-                        call.miners.iter().for_each(|it| tally.record(*it, task, Reply::Failed))
-                    }
+                    miners.iter().zip(&assessed.0.times).for_each(|(it, time)| times[*it] += *time);
                 }
+                Err(WorkerError::WentDown { .. }) => return ControlFlow::Break(()),
+                Err(WorkerError::Timeout { .. }) => drop(counted.unfinished.insert(*task)),
+                Err(_) => miners.iter().for_each(|it| tally.record(*it, *task, Reply::Failed)),
             }
         }
 
+        note_times(outcomes, &times, began.elapsed());
         for outcome in &mut *outcomes {
-            outcome.scoring = outcome.scoring.max(began.elapsed());
             if let Some(reason) = tally.void_reason() {
                 outcome.lose_round(format!("the round is void: {reason}"), self.tasks.len());
             }
@@ -121,7 +127,7 @@ impl Batch<'_> {
 
     /// As in a real round, one call has all answers to a task. If the scorer returns an error, each
     /// answer is repeated alone, so that one bad answer does not cost the others their scores.
-    async fn score_task(&self, task: usize, deadline: Instant) -> (usize, Vec<Call>) {
+    async fn score_task(&self, task: usize, deadline: Instant) -> Vec<Call> {
         let miners = 0..self.attempts.len();
         let together = self.call(task, miners.clone().collect(), deadline).await;
         let is_refused = matches!(
@@ -129,7 +135,7 @@ impl Batch<'_> {
             Err(WorkerError::Refused { .. } | WorkerError::Malformed { .. })
         );
         if !is_refused || miners.len() == 1 {
-            return (task, vec![together]);
+            return vec![together];
         }
 
         let mut alone = Vec::new();
@@ -140,10 +146,10 @@ impl Batch<'_> {
         let is_explained = alone.iter().any(|call| {
             call.result.is_err() && self.attempts[call.miners[0]][task].output().is_some()
         });
-        (task, if is_explained { alone } else { vec![together] })
+        if is_explained { alone } else { vec![together] }
     }
 
-    async fn call(&self, task: usize, miners: Vec<usize>, deadline: Instant) -> Call {
+    pub(super) async fn call(&self, task: usize, miners: Vec<usize>, deadline: Instant) -> Call {
         let answer = |miner: usize, attempt: &Attempt| {
             let uid = u16::try_from(miner).unwrap_or(u16::MAX);
             (miner_hotkey(uid), attempt.answer(uid))
@@ -153,13 +159,14 @@ impl Batch<'_> {
         // Real rounds have miners without an answer, and a scorer must survive them.
         answers.push(answer(self.attempts.len(), &Attempt::Failed));
 
-        let task = &self.tasks[task];
-        let result = self.plan.repeat_check.assess(&self.validator, task, answers, deadline).await;
-        Call { miners, result }
+        let made = &self.tasks[task];
+        let result = self.plan.repeat_check.assess(&self.validator, made, answers, deadline).await;
+        Call { task, miners, result }
     }
 
     /// Adds what a call shows of each answer to its miner's outcome: errors, reasons and metrics.
-    fn show_call(&self, task: usize, call: &Call, outcomes: &mut [Outcome]) {
+    fn show_call(&self, call: &Call, outcomes: &mut [Outcome]) {
+        let task = call.task;
         for (position, &miner) in call.miners.iter().enumerate() {
             let Some(output) = self.attempts[miner][task].output() else { continue };
             let outcome = &mut outcomes[miner];
@@ -211,6 +218,19 @@ impl Batch<'_> {
         };
         let mean_of = |miner: &Hotkey| means.iter().find(|mean| mean.miner == *miner).copied();
         miners.iter().map(mean_of).collect()
+    }
+}
+
+/// Records the scorer's `times` for each miner, in a batch that took `all`. A miner that takes most of
+/// that is the only one to answer for it.
+fn note_times(outcomes: &mut [Outcome], times: &[Duration], all: Duration) {
+    let total: Duration = times.iter().sum();
+    let dearest = times.iter().position(|time| *time > total * 2 / 3);
+    for (miner, (outcome, time)) in outcomes.iter_mut().zip(times).enumerate() {
+        let rival = dearest.filter(|dearest| *dearest != miner).map(|dearest| times[dearest]);
+        let own_part = rival.map_or(1.0, |rival| 1.0 - rival.div_duration_f64(total));
+        outcome.scoring = outcome.scoring.max(all.mul_f64(own_part));
+        outcome.scorer_time = outcome.scorer_time.max(*time);
     }
 }
 

@@ -49,6 +49,8 @@ pub(super) struct Standing {
     pub(super) share: f64,
     /// Its longest round.
     pub(super) time: Option<Duration>,
+    /// The scorer's longest time for its answers to one batch.
+    pub(super) scorer_time: Option<Duration>,
     pub(super) times: Vec<TimeUse>,
     pub(super) spaces: Vec<SpaceUse>,
     pub(super) problems: Vec<Problem>,
@@ -76,6 +78,7 @@ impl Standing {
             is_unscored: score.is_none(),
             weighed: outcome.weighing.as_ref().map(|weighing| weighing.share.unwrap_or(0.0)),
             time: outcome.needed,
+            scorer_time: Some(outcome.scorer_time).filter(|time| !time.is_zero()),
             times: outcome.times(plan).into(),
             problems: outcome.problems(plan),
             breaks_scorer: outcome.scorer_errors.count > 0,
@@ -221,6 +224,8 @@ impl Standings {
         let names: Vec<_> = metrics.names().map(|name| format!(">{name}")).collect();
         let mut headers = vec!["MINER", ">SCORE"];
         headers.extend(names.iter().map(String::as_str).chain([">TIME"]));
+        let is_timed = self.rows.iter().any(|row| row.scorer_time.is_some());
+        headers.extend(is_timed.then_some(">SCORING"));
         headers.extend(self.pay.map(|_| ">SHARE OF PAY"));
 
         let mut lines = Vec::new();
@@ -229,6 +234,7 @@ impl Standings {
             let score = if row.is_unscored { "-".into() } else { advice::show_score(row.score) };
             let mut cells = vec![row.name.clone(), score];
             cells.extend(metrics.cells(values).chain([row.time.map_or("-".into(), time)]));
+            cells.extend(is_timed.then(|| row.scorer_time.map_or("-".into(), time)));
             cells.extend(self.pay.map(|pay| format!("{:.0} %{each}", row.share * pay * 100.0)));
             lines.push(cells);
         }
@@ -266,6 +272,7 @@ impl Standings {
                 "score": row.score,
                 "metrics": metric_values(&row.metrics),
                 "time_ms": row.time.map(ms),
+                "scoring_ms": row.scorer_time.map(ms),
                 "share": self.pay.map(|pay| row.share * pay),
                 "problems": Vec::from_iter(row.problems.iter().map(problem)),
                 "worst_task": row.sample,

@@ -5,19 +5,20 @@
 //! secret.
 
 use ganglion_subnet::Response;
+use ganglion_subnet::queue::{Bar, Damage, Fault, Status};
 use ganglion_subnet::scoring::{AnswerOutcome, EqualAnswers, RoundResult, ScoringRules};
-use ganglion_subnet::triage::{Bar, Damage, Fault, Status};
 use ganglion_worker::reasons::Reasons;
 
 use super::JobContext;
 use super::scoring::ScoredBatch;
 
-pub(super) const NO_ANSWER: &str =
-    "no answer: it was late, too large or failed on the miner's node";
+const NO_ANSWER: &str = "no answer: it was late, too large or failed on the miner's node";
 pub(super) const NO_SUBMITTED_ANSWER: &str = "no answer: it failed or was too large";
 const SCORER_FAILED: &str = "the scorer failed on the answer";
-const WAITING: &str = "not scored: answers recently made this validator's scorer fail or run out of time, so some miners take turns";
-const CUT: &str = "counts as 0: answers recently made this validator's scorer fail or run out of time, and this miner has used up its turn or has no recent score";
+const WAITING: &str =
+    "not scored: this validator's scorer had no time for it, so its average stays";
+const CUT: &str = "counts as 0: its answers took the scorer too long, or its last score was low and this round had no time for it";
+const CRASHED: &str = "counts as 0: one of its answers crashed the scorer";
 const NO_SCORE: &str = "the scorer gave the answer no score";
 const UNFINISHED: &str =
     "the scorer failed or ran out of time, so the task was scored for no miner";
@@ -44,9 +45,15 @@ impl JobContext {
             let unscored = finished.clone().filter(|(_, (_, it))| it.score().is_none()).count();
             let has_failed = batch.tally.has_error(miner);
             let status = batch.counted.miners[miner];
+            let has_crashed = batch.crashed.contains(&miner);
+            let gaps = outputs.iter().enumerate().filter(|(_, output)| output.is_empty());
+            reasons
+                .add_important(NO_ANSWER, gaps.filter(|(at, _)| !unfinished.contains(at)).count());
             if let Status::Barred(bar) = status {
                 reasons.add_important(&bar_text(bar), outcomes.len());
                 self.report(|round| round.miner_rejected(hotkey, bar_text(bar)));
+            } else if has_crashed {
+                reasons.add_important(CRASHED, unscored);
             } else if let Some(text) = turn_text(status) {
                 reasons.add_important(text, unscored);
                 self.report(|round| round.miner_problem(hotkey, text.into()));
@@ -65,7 +72,7 @@ impl JobContext {
                 reasons.add_important(&text, outcomes.len());
             }
 
-            let is_at_fault = has_failed || matches!(status, Status::Barred(_));
+            let is_at_fault = has_failed || has_crashed || matches!(status, Status::Barred(_));
             let is_unscorable = is_at_fault && outcomes.iter().all(|it| it.score() <= Some(0));
             self.report(|round| round.miner_reasons(hotkey, &reasons, is_unscorable));
         }
@@ -105,13 +112,15 @@ pub(super) fn bar_text(Bar { fault, until, .. }: Bar) -> String {
 }
 
 /// Tells the operator of silent damage to the scorer, and what follows.
-pub(super) fn damage_text(damage: Damage) -> String {
+pub(super) fn damage_text(damage: Damage) -> Option<String> {
     let symptom = match damage {
+        // The round that ran out of time has said so.
+        Damage::Stalled => return None,
         Damage::MakeTaskFails => "make_task failed after the scorer had handled answers",
-        Damage::GivesZeros => "the scorer gives 0 to an answer that earned before",
+        Damage::ScoresFail => "the scorer no longer scores answers as it did",
     };
-    format!(
-        "{symptom}, so the scorer is restarted. An answer may have changed its global state: handle \
-         each answer in a new child process"
-    )
+    Some(format!(
+        "{symptom}, so it is restarted. An answer may have changed its global state: let it fork \
+         under rules 6, or handle each answer in a new child process"
+    ))
 }

@@ -2,20 +2,24 @@
 //!
 //! This module calls the worker and words the round report. What the replies count for is decided
 //! in [`ganglion_subnet::scoring`]. [`batch`] holds one batch's answers and the replies so
-//! far. [`queue`] makes the calls for miners' answers, and [`submission`] those of a competition.
+//! far. [`host`] makes the calls for miners' answers, and [`submission`] those of a competition.
 
+mod accounts_file;
 mod batch;
+mod calls;
 mod canary;
+mod host;
 mod queue;
-mod records_file;
 mod submission;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use futures::future::join_all;
 use ganglion_base::units::show_seconds;
 use ganglion_consensus::ledger::TrackState;
 use ganglion_services::rounds::{Cause, Measured};
+use ganglion_subnet::queue::Status;
 use ganglion_subnet::scoring::{EqualAnswers, RoundResult, ScoringRules, Weighing};
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, TrackId};
@@ -96,11 +100,36 @@ impl JobContext {
             self.track_problem(id, Cause::NoAnswers, message.into());
         }
 
+        if let Some(error) = batch.raised.take().filter(|_| batch.has_mostly_errors()) {
+            let message = format!("the scorer failed on most answers: {error}. See the node's log");
+            self.track_problem(id, Cause::ScorerFailed, message);
+        }
+
+        let times = responses.iter().enumerate();
+        let times: Vec<_> = times.filter_map(|(at, it)| Some((batch.time_of(at)?, it))).collect();
+        self.report(|round| {
+            times.iter().for_each(|(time, it)| round.miner_timed(&it.hotkey, *time))
+        });
+
+        let unscored = batch.counted.miners.iter().filter(|it| **it == Status::Waiting).count();
         let finished = tasks - batch.counted.unfinished.len();
-        if finished < tasks && !batch.is_failure_reported {
-            let time = show_seconds(u64::try_from(batch.time.as_millis()).unwrap_or(u64::MAX));
+        if (finished < tasks || 2 * unscored > responses.len()) && !batch.is_failure_reported {
+            let shown =
+                |time: Duration| show_seconds(time.as_millis().try_into().unwrap_or(u64::MAX));
+            let time = shown(batch.time);
+            let miners = responses.len();
+            let done = if finished < tasks {
+                format!("it finished {finished} of {tasks} tasks in {time}")
+            } else {
+                format!("it finished {} of {miners} miners in {time}", miners - unscored)
+            };
+            let total: Duration = times.iter().map(|(time, _)| *time).sum();
+            let dearest = times.iter().find(|(time, _)| miners > 1 && *time > total * 2 / 3);
+            let dearest = dearest.map_or_default(|(time, Response { uid, .. })| {
+                format!(", and the answers of uid {uid} took {}", shown(*time))
+            });
             let message = format!(
-                "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster scorer, or let it handle more calls concurrently"
+                "the scorer was too slow: {done}{dearest}. Use a faster scorer, or let it handle more calls concurrently"
             );
             self.track_problem(id, Cause::ScorerSlow, message);
         }

@@ -84,16 +84,17 @@ impl JobContext {
         })
     }
 
-    /// Tells each track's triage how its `make_task` ended, so that it can restart a damaged scorer.
+    /// Tells a track's queue if its `make_task` failed, so that it can restart a damaged scorer.
     fn report_draws(&self, drawn: &Drawn, began: Instant, deadline: Instant) {
         // A draw that ends long after its deadline shows that this node was paused, not its scorer.
         let allowed = deadline.saturating_duration_since(began);
-        let was_paused = Instant::now() > deadline + allowed / 2;
+        if Instant::now() > deadline + allowed / 2 {
+            return;
+        }
 
         for (track, queue) in &self.scoring {
             match drawn.skipped.get(track) {
-                _ if was_paused => queue.report_draw(began, None),
-                Some(MakeError::Worker(error)) => queue.report_draw(began, Some(error.clone())),
+                Some(MakeError::Worker(error)) => queue.fail_draw(began, error.clone()),
                 Some(MakeError::Behind(_)) => {
                     // The track was given up early, and may only be slower than the others. It has
                     // failed if it cannot make even one task, which may wait behind the first call.
@@ -102,11 +103,13 @@ impl JobContext {
                     let queue = queue.clone();
                     tokio::spawn(async move {
                         let latest = deadline + allowed;
-                        let made = scorer.make_tasks_until([0; 32], 0, 0..1, latest).await;
-                        queue.report_draw(began, made.err());
+                        if let Err(error) = scorer.make_tasks_until([0; 32], 0, 0..1, latest).await
+                        {
+                            queue.fail_draw(began, error);
+                        }
                     });
                 }
-                _ => queue.report_draw(began, None),
+                _ => {}
             }
         }
     }

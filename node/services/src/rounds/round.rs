@@ -159,7 +159,7 @@ impl Round {
     }
 
     /// Replaces the message of a problem, and returns whether the round has that problem.
-    pub(super) fn reword(&mut self, cause: Cause, message: &str) -> bool {
+    pub fn reword(&mut self, cause: Cause, message: &str) -> bool {
         let problem = self.problems.iter_mut().find(|(known, _)| *known == cause);
         problem.map(|(_, text)| *text = message.into()).is_some()
     }
@@ -250,6 +250,13 @@ impl Round {
     }
 
     /// Records a miner's mean score, in millionths.
+    /// Records the scorer's time for a miner's answers.
+    pub fn miner_timed(&mut self, miner: &Hotkey, time: std::time::Duration) {
+        if let Some(outcome) = self.miners.get_mut(miner) {
+            outcome.scoring_ms = Some(time.as_secs_f64() * 1e3);
+        }
+    }
+
     pub(super) fn miner_scored(&mut self, miner: &Hotkey, score: i64) {
         let score = f64::from(i32::try_from(score).unwrap_or(0)) / 1e6;
         self.miners.entry(*miner).and_modify(|miner| miner.score = Some(score));

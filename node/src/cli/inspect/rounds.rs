@@ -152,7 +152,8 @@ fn validators(scores: &[ValidatorScore]) -> String {
 }
 
 fn miners(round: &ValidatorRound, reasons: &[MinerReasons]) -> String {
-    let mut rows = Rows::new(&[">UID", "MINER", ">ANSWERED", ">SCORE", ">SERVICE", "PROBLEM"]);
+    let mut rows =
+        Rows::new(&[">UID", "MINER", ">ANSWERED", ">SCORE", ">SERVICE", ">TIME", "PROBLEM"]);
     for miner in &round.miners {
         let reason = reasons
             .iter()
@@ -164,6 +165,7 @@ fn miners(round: &ValidatorRound, reasons: &[MinerReasons]) -> String {
             Cell::new(format!("{} of {}", miner.answered, round.tasks)),
             Cell::new(miner.score.map_or_else(|| "-".into(), |score| format!("{score:.3}"))),
             Cell::new(miner.service.map_or_else(|| "-".into(), |factor| format!("{factor:.2}"))),
+            Cell::new(miner.scoring_ms.map_or_else(|| "-".into(), |ms| format!("{ms:.1} ms"))),
             Cell::new(miner.problem.clone().or(reason.map(reason_text)).unwrap_or_default()),
         ]);
     }

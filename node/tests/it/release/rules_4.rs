@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use ganglion_subnet::triage::Records;
+use ganglion_subnet::queue::Accounts;
 use serde_json::{Value, json};
 
 use crate::support::release::{
@@ -47,8 +47,10 @@ fn a_backup_restores_tracks_and_scorer_records(release: Release) {
     drop(miner);
 
     let stored = fs::read(files.home.path("home/nodes/copy-v/scorer-records/1.json")).unwrap();
-    let records: Records = serde_json::from_slice(&stored).unwrap();
-    assert_none(&differences("records", &facts["records"], &json!(records)));
+    let accounts = json!(serde_json::from_slice::<Accounts>(&stored).unwrap());
+    for (uid, record) in facts["records"]["miners"].as_object().unwrap() {
+        assert_none(&differences("bar", &record["bar"], &accounts["miners"][uid]["bar"]));
+    }
     assert_recorded_answers(&bootnode(&files, "copy-v", "v").0, &facts);
 }
 

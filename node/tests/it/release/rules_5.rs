@@ -5,7 +5,7 @@ use std::fs;
 
 use ganglion_chain::prize::Book;
 use ganglion_services::prizes::RefereeSettings;
-use ganglion_subnet::triage::Records;
+use ganglion_subnet::queue::Accounts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -87,7 +87,8 @@ fn the_scorer_records_of_each_track_keep_their_bars(release: Release) {
     let files = unpack(release, "tracks");
     let last_epoch = release.recorded("tracks.json")["epoch"].as_u64();
     for name in ["scorer-records.json", "scorer-records/1.json"] {
-        let stored = assert_round_trip::<Records>(&files, &format!("home/nodes/v/{name}"));
+        let bytes = fs::read(files.home.path(&format!("home/nodes/v/{name}"))).unwrap();
+        let stored = json!(serde_json::from_slice::<Accounts>(&bytes).unwrap());
         let mut miners = stored["miners"].as_object().unwrap().values();
         assert!(miners.any(|miner| miner["bar"]["until"].as_u64() > last_epoch), "{stored}");
     }

@@ -153,6 +153,13 @@ impl Session {
         self.in_flight.values().filter(|flight| flight.call.class == Class::External)
     }
 
+    /// The calls that count against the worker's concurrency. A fork does not, so that a miner's turn
+    /// cannot hold up the drawing of tasks.
+    fn used_slots(&self) -> usize {
+        let requests = self.in_flight.values().map(|flight| &flight.call.request);
+        requests.filter(|request| !matches!(request, Request::ScoreMiner(_))).count()
+    }
+
     fn blame(&self) -> Blame {
         if self.reconfiguring || self.crashed_on_check() {
             return Blame::Nobody;
@@ -246,6 +253,7 @@ impl Session {
             is_first,
             data,
             is_strict: spec.is_strict,
+            is_timed: role == Role::Validator,
         };
         let result = self.exchange(Request::Hello(hello)).await?;
         let info = self.on_hello(&result)?;
@@ -352,7 +360,7 @@ impl Session {
         };
         let is_checked = self.is_being_checked(now);
         while !self.child.is_writing()
-            && self.in_flight.len() + usize::from(is_checked) < self.concurrency
+            && self.used_slots() + usize::from(is_checked) < self.concurrency
             && !self.in_flight.values().any(|flight| flight.call.suspect)
         {
             let external = self.external().count();
@@ -385,6 +393,10 @@ impl Session {
                 forward.deadline_ms = u64::try_from(left).unwrap_or(u64::MAX);
                 forward.task.clone_from(&self.task);
             }
+            Request::ScoreMiner(turn) => {
+                let left = call.deadline.saturating_duration_since(sent).as_millis();
+                turn.deadline_ms = u64::try_from(left).unwrap_or(u64::MAX);
+            }
             Request::Score(score) => score.task.clone_from(&self.task),
             Request::StartEpisode { task, .. } => task.clone_from(&self.task),
             _ => {}
@@ -398,10 +410,11 @@ impl Session {
         let error = match serde_json::to_vec(&line) {
             Ok(line) if line.len() <= bytes_max => {
                 self.child.write(line);
-                if let Request::Score(score) = &mut call.request {
-                    // Free the answers, which are most of a round's memory; a `score` call is never
-                    // resent.
-                    score.responses = Vec::new();
+                // Free the answers, which are most of a round's memory, and are never resent.
+                match &mut call.request {
+                    Request::Score(score) => score.responses = Vec::new(),
+                    Request::ScoreMiner(turn) => turn.answers = Vec::new(),
+                    _ => {}
                 }
                 let flight = InFlight {
                     call,
@@ -588,7 +601,13 @@ fn fail_or_requeue(link: &Link, in_flight: BTreeMap<u64, InFlight>, reason: &str
     let is_sole_suspect = suspect && in_flight.len() == 1;
     for InFlight { call, .. } in in_flight.into_values().rev() {
         let repeatable = call.class == Class::Round
-            && !matches!(call.request, Request::Score(_) | Request::Step { .. });
+            && !matches!(
+                call.request,
+                Request::Score(_)
+                    | Request::KeepTask { .. }
+                    | Request::ScoreMiner(_)
+                    | Request::Step { .. }
+            );
         if repeatable && !is_sole_suspect {
             link.queue.push_front(Call { suspect, ..call });
         } else {

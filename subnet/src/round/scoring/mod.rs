@@ -5,17 +5,17 @@
 //! ```text
 //! the scorer's replies ─► Tally ─► RoundResult ─► mean scores ─► moving averages ─► weights
 //!                           ▲           └─► with marking, the lines of a sheet
-//!      triage's BatchResult ┘
+//!  the queue's BatchResult ┘
 //! ```
 //!
 //! A host calls the scorer, and records each [`Reply`] in a [`Tally`]. When the batch ends,
-//! [`triage`](super::triage) says which tasks and miners count. The tally combines the two into a
+//! the [`queue`](super::queue) says which tasks and miners count. The tally combines the two into a
 //! [`RoundResult`], in which one [`AnswerOutcome`] says what happened to each answer. The host sends
 //! that to the participant as a single input.
 //!
 //! The participant does not take the replies one by one, because `dev` would then need a whole
-//! participant, and the driver would handle an input for every call. `dev` runs no triage: it
-//! repeats the answers of a failed call alone, but stops at a crash.
+//! participant, and the driver would handle an input for every call. `dev` runs no queue: it
+//! gives each miner all the time that it needs, and stops if a shared scorer crashes.
 
 mod means;
 mod outcome;

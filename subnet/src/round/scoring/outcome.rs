@@ -20,6 +20,12 @@ impl Reply {
         score.map_or(Self::NoScore, Self::Score)
     }
 
+    /// Whether the scorer raised an exception, or returned an error.
+    #[must_use]
+    pub const fn is_error(self) -> bool {
+        matches!(self, Self::Raised | Self::Failed)
+    }
+
     /// The score in millionths, if the scorer gave one.
     #[must_use]
     pub const fn score(self) -> Option<i64> {

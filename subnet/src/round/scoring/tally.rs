@@ -4,7 +4,7 @@ use ganglion_types::{Hotkey, Payload};
 
 use super::{AnswerOutcome, Reply, RoundResult, ScoringRules};
 use crate::input::Response;
-use crate::round::triage::{BatchResult, Status};
+use crate::round::queue::{BatchResult, Status};
 
 /// Whether an answer reached the validator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,6 +117,13 @@ impl Tally {
         answers.any(|answer| answer.reply == Some(Reply::Failed))
     }
 
+    /// Whether this miner left out an answer, and the scorer was not asked about that.
+    #[must_use]
+    pub fn has_unseen_gap(&self, miner: usize) -> bool {
+        let mut answers = self.miners.get(miner).into_iter().flat_map(|miner| &miner.answers);
+        answers.any(|answer| answer.delivery != Delivery::Arrived && answer.reply.is_none())
+    }
+
     /// Whether calls failed or ran out of time, and the scorer handled no answer at all.
     #[must_use]
     pub fn has_scorer_failed(&self, counted: &BatchResult) -> bool {
@@ -172,9 +179,9 @@ impl Tally {
 }
 
 impl BatchResult {
-    /// The result of a batch that was scored without triage, so that all of its `miners` count.
+    /// The result of a batch that was scored without the queue, so that all of its `miners` count.
     #[must_use]
     pub fn for_all(miners: usize) -> Self {
-        Self { miners: vec![Status::Scored; miners], ..Self::default() }
+        Self { miners: vec![Status::Scored; miners], times_ms: vec![0; miners], ..Self::default() }
     }
 }

@@ -5,7 +5,7 @@ use super::AnswerOutcome::{
 };
 use super::*;
 use crate::input::Response;
-use crate::round::triage::{Bar, BatchResult, Fault, Status};
+use crate::round::queue::{Bar, BatchResult, Fault, Status};
 
 const PLAIN: ScoringRules =
     ScoringRules { is_marking: false, equal_answers_expected: true, version: Rules::V5 };

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ganglion_project::{disqualification_text, record_call};
+use ganglion_project::{disqualification_text, is_forking, record_call};
 use ganglion_services::rounds::{Cause, Measured, Round};
 use ganglion_subnet::Response;
+use ganglion_subnet::queue::{Batch, BatchResult, Entrant, FRAME_BYTES, Isolation, Status};
 use ganglion_subnet::scoring::{Reply, RoundResult, ScoringRules, Tally};
-use ganglion_subnet::triage::{BatchResult, FRAME_BYTES, Status};
-use ganglion_types::{Hotkey, Payload, TrackId};
+use ganglion_types::{Hotkey, Payload};
 use ganglion_worker::protocol::SAMPLING;
 use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{Answer, Assessed, MadeTask, Means, Scored, WorkerError, WorkerHandle};
@@ -17,14 +17,16 @@ use tokio::time::Instant;
 
 use crate::bundles::Bundle;
 use crate::jobs::JobContext;
-use crate::jobs::reasons::{NO_ANSWER, NO_SUBMITTED_ANSWER};
+use crate::jobs::reasons::NO_SUBMITTED_ANSWER;
 use crate::jobs::validating::RoundTasks;
 
-/// A batch whose answers can be sent to the scorer. It outlives its round while they are replayed.
+/// The bytes of a call that are neither its task nor its answers.
+const CALL_OVERHEAD_BYTES: usize = 4_096;
+
+/// A batch whose answers can be sent to the scorer.
 pub(super) struct OpenBatch {
     pub(super) context: JobContext,
     pub(super) worker: WorkerHandle,
-    pub(super) track: TrackId,
     /// `false` for another validator's tasks, which are being marked.
     pub(super) is_own: bool,
     pub(super) inputs: Arc<Bundle>,
@@ -51,6 +53,12 @@ pub(in crate::jobs) struct ScoredBatch {
     pub(in crate::jobs) metrics: Vec<Means>,
     /// Number of answers that got a metric, or a score above 0.
     pub(in crate::jobs) measured: usize,
+    /// For each miner, the time that the scorer says it took.
+    times: Vec<Duration>,
+    /// Miners whose fork crashed.
+    pub(in crate::jobs) crashed: BTreeSet<usize>,
+    /// The first exception in a fork.
+    pub(super) raised: Option<String>,
     /// Miners with a failed task that has no metrics.
     gaps: BTreeSet<usize>,
     /// Whether the round report already names a crash or damage as the reason for unfinished tasks.
@@ -82,11 +90,19 @@ impl ScoredBatch {
             && answered.all(|(_, status)| matches!(status, Status::Barred(_) | Status::Waiting))
     }
 
+    /// Returns the scorer's time for a miner, if it had a turn or the scorer reports times.
+    pub(super) fn time_of(&self, miner: usize) -> Option<Duration> {
+        let time = Duration::from_millis(self.counted.times_ms[miner]).max(self.times[miner]);
+        (!time.is_zero()).then_some(time)
+    }
+
     /// Removes each miner's metrics, and returns them with whether they cover all its tasks.
     pub(super) fn take_metrics(&mut self) -> Vec<Measured> {
         let all = std::mem::take(&mut self.metrics).into_iter().enumerate();
         let measured = all.map(|(miner, means)| {
-            let has_failed = self.gaps.contains(&miner) || self.tally.has_error(miner);
+            let has_failed = self.gaps.contains(&miner)
+                || self.tally.has_error(miner)
+                || self.tally.has_unseen_gap(miner);
             let is_complete = !has_failed && self.counted.miners[miner] == Status::Scored;
             Measured { metrics: means.get(), is_complete, ..Measured::default() }
         });
@@ -100,6 +116,9 @@ pub(super) enum ScoreError {
     Worker(#[from] WorkerError),
     #[error("the answers cannot be read back: {0}")]
     Io(#[from] std::io::Error),
+    /// A fork ended early, for this reason.
+    #[error("{0}")]
+    Fork(String),
 }
 
 impl ScoreError {
@@ -150,13 +169,13 @@ impl OpenBatch {
             tally,
             reasons: vec![Reasons::default(); responses.len()],
             metrics: vec![Means::default(); responses.len()],
+            times: vec![Duration::ZERO; responses.len()],
             time: deadline.saturating_duration_since(Instant::now()),
             ..ScoredBatch::default()
         };
         let batch = Self {
             context: context.clone(),
             worker,
-            track: made.track,
             is_own: made.is_own,
             inputs: Arc::clone(&made.inputs),
             secrets: Arc::clone(&made.secrets),
@@ -169,6 +188,42 @@ impl OpenBatch {
         };
         batch.report_answers();
         Some(batch)
+    }
+
+    /// Describes the batch to the queue, by whose clock it is due at `deadline`.
+    pub(super) fn described(&self, deadline: u64) -> Batch {
+        let state = &self.context.state;
+        let miners = self.responses.iter().enumerate().map(|(miner, response)| {
+            let member = state.participant(response.uid);
+            let tasks = 0..self.inputs.index.count();
+            Entrant {
+                uid: response.uid.get(),
+                registered_at: member.map_or(0, |member| member.registered_at.get()),
+                pay: member.map_or(0, |member| member.emission.get()),
+                sizes: tasks.map(|task| self.answer_bytes(task, miner)).collect(),
+            }
+        });
+
+        let isolation = if self.context.weigher().is_some() {
+            Isolation::Weighing
+        } else if is_forking(&self.worker, state.hyperparameters()) {
+            Isolation::Forking
+        } else {
+            Isolation::Shared
+        };
+        // A fork's tasks are sent beforehand.
+        let tasks = self.tasks.iter().filter(|_| isolation != Isolation::Forking);
+        let task_bytes = tasks.map(|task| self.task_bytes(*task)).max().unwrap_or(0);
+        let line = self.worker.payloads().line();
+        Batch {
+            is_own: self.is_own,
+            isolation,
+            deadline,
+            tasks: self.tasks.clone(),
+            marks: state.hyperparameters().active_marking().map_or(0, |it| it.marks as usize),
+            call_bytes: line.saturating_sub(CALL_OVERHEAD_BYTES + task_bytes),
+            miners: miners.collect(),
+        }
     }
 
     pub(super) fn scored(&self) -> MutexGuard<'_, ScoredBatch> {
@@ -203,7 +258,7 @@ impl OpenBatch {
     }
 
     /// Returns the size of an answer, which is 0 if it is missing or could not be fetched.
-    pub(super) fn answer_bytes(&self, task: usize, miner: usize) -> usize {
+    fn answer_bytes(&self, task: usize, miner: usize) -> usize {
         if let Some(answers) = self.fetched.get(task) {
             return answers[miner].output.as_ref().map_or(0, Vec::len);
         }
@@ -214,13 +269,33 @@ impl OpenBatch {
         }
     }
 
-    pub(super) fn task_bytes(&self, task: usize) -> usize {
+    fn task_bytes(&self, task: usize) -> usize {
         self.inputs.len(task) + self.secrets.len(task)
     }
 
     /// Records that the scorer failed on a call with only this miner's answer.
     pub(super) fn record_error(&self, task: usize, miner: usize, error: &ScoreError) {
         self.scored().tally.record(miner, task, Reply::Failed);
+        self.report_error(miner, error);
+    }
+
+    /// Records that the scorer raised an exception in a fork. That concerns only the miner, unless it
+    /// happens to all.
+    pub(super) fn record_raised(&self, task: usize, miner: usize, error: &str) {
+        let mut scored = self.scored();
+        scored.tally.record(miner, task, Reply::Failed);
+        scored.raised.get_or_insert_with(|| error.into());
+        drop(scored);
+        let problem = format!("the scorer failed on its answer: {error}");
+        self.report(|round| round.miner_problem(&self.responses[miner].hotkey, problem));
+    }
+
+    pub(super) fn record_crash(&self, miner: usize, error: &ScoreError) {
+        self.scored().crashed.insert(miner);
+        self.report_error(miner, error);
+    }
+
+    fn report_error(&self, miner: usize, error: &ScoreError) {
         let Response { hotkey, uid, .. } = &self.responses[miner];
         self.report(|round| {
             round.miner_problem(hotkey, format!("the scorer failed on its answer: {error}"));
@@ -248,9 +323,14 @@ impl OpenBatch {
                 self.answer(task, *miner).await?,
             ));
         }
-        let input = self.inputs.read(task).await?;
-        let secret = self.secrets.read(task).await?;
-        Ok(self.worker.assess(MadeTask { input, secret }, answers, deadline()).await?)
+        Ok(self.worker.assess(self.task(task).await?, answers, deadline()).await?)
+    }
+
+    pub(super) async fn task(&self, task: usize) -> std::io::Result<MadeTask> {
+        Ok(MadeTask {
+            input: self.inputs.read(task).await?,
+            secret: self.secrets.read(task).await?,
+        })
     }
 
     /// Records the result of a call that had the answers of `miners` to `task`.
@@ -258,7 +338,8 @@ impl OpenBatch {
         let batch = &mut *self.scored();
         let disqualified = record_call(&mut batch.tally, task, miners, &self.responses, &assessed);
 
-        let (Scored { scores, findings }, reasons, metrics) = assessed;
+        let (Scored { scores, findings, times }, reasons, metrics) = assessed;
+        miners.iter().zip(times).for_each(|(miner, time)| batch.times[*miner] += time);
         for ((miner, sample), score) in miners.iter().zip(metrics).zip(&scores) {
             batch.metrics[*miner].add(&sample);
             batch.measured += usize::from(!sample.is_empty() || *score > Some(0));
@@ -283,9 +364,10 @@ impl OpenBatch {
             }
 
             if outputs.get(task).is_none_or(Payload::is_empty) {
-                let text =
-                    if self.context.is_competition() { NO_SUBMITTED_ANSWER } else { NO_ANSWER };
-                reasons.add_important(text, 1);
+                // A live miner's gaps are counted at the end, because its turn leaves them out.
+                if self.context.is_competition() {
+                    reasons.add_important(NO_SUBMITTED_ANSWER, 1);
+                }
             } else if let Some(reason) = reason {
                 reasons.add(&reason);
             }

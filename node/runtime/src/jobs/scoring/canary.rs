@@ -1,4 +1,4 @@
-//! The canary: one answer that has earned, with which triage tests whether the scorer still works.
+//! The canary: one answer that has earned, with which the queue tests whether the scorer still works.
 //!
 //! It is a copy in memory, so that its batch can leave the spool.
 
@@ -7,9 +7,6 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
-use ganglion_project::replies_of;
-use ganglion_subnet::scoring::Reply;
-use ganglion_subnet::triage::{Fault, Outcome};
 use ganglion_worker::{Answer, Assessed, MadeTask, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
@@ -34,10 +31,7 @@ impl Canary {
         let copy = async move {
             Some(Arc::new(Kept {
                 epoch: batch.context.epoch().get(),
-                task: MadeTask {
-                    input: batch.inputs.read(task).await.ok()?,
-                    secret: batch.secrets.read(task).await.ok()?,
-                },
+                task: batch.task(task).await.ok()?,
                 hotkey: batch.responses[miner].hotkey.to_string(),
                 answer: batch.answer(task, miner).await.ok()?,
             }))
@@ -47,39 +41,16 @@ impl Canary {
         Self(copy)
     }
 
-    /// Makes the same `score` call as in its round, without the other miners' answers.
-    pub(super) async fn score(self, worker: &WorkerHandle, limit: Duration) -> Outcome {
-        // Triage draws no conclusion from an error, which suits a canary that could not be read.
-        let Some(kept) = self.0.await else { return Outcome::Refused };
+    /// Makes the same `score` call as in its round, without the other miners' answers. Returns `None`
+    /// if the answer could not be copied.
+    pub(super) async fn score(
+        self,
+        worker: &WorkerHandle,
+        limit: Duration,
+    ) -> Result<Option<Assessed>, WorkerError> {
+        let Some(kept) = self.0.await else { return Ok(None) };
         let answers = vec![(kept.hotkey.clone(), kept.answer.clone())];
-
-        let mut state = worker.state();
-        state.mark_unchanged();
         let worker = worker.in_epoch(kept.epoch);
-        match worker.assess(kept.task.clone(), answers, Instant::now() + limit).await {
-            Ok(assessed) => Outcome::Scored(judged_replies(&assessed)),
-            Err(WorkerError::WentDown { .. }) => {
-                // The call fails just before the worker stops reading as ready.
-                let _ = state.changed().await;
-                Outcome::Down(Fault::Crash)
-            }
-            // It was the only call, so a timeout is its own.
-            Err(WorkerError::Timeout { .. }) => Outcome::Down(Fault::Stall),
-            Err(WorkerError::NotReady { .. }) => Outcome::Unsent,
-            Err(_) => Outcome::Refused,
-        }
+        worker.assess(kept.task.clone(), answers, Instant::now() + limit).await.map(Some)
     }
-}
-
-/// Returns a call's replies, without the zeros of a scorer that declares the round void, as when
-/// its reference model is down. Those are no sign of damage, and a restart would not help.
-pub(super) fn judged_replies(assessed: &Assessed) -> Vec<Reply> {
-    let (scored, ..) = assessed;
-    let mut replies = replies_of(assessed);
-    if scored.findings.void.is_some() {
-        for reply in replies.iter_mut().filter(|reply| **reply == Reply::Score(0)) {
-            *reply = Reply::NoScore;
-        }
-    }
-    replies
 }

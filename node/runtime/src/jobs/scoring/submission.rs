@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::{StreamExt as _, stream};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::triage::BatchResult;
+use ganglion_subnet::queue::BatchResult;
 use tokio::time::timeout_at;
 
 use super::batch::{OpenBatch, ScoreError, ScoredBatch};

@@ -1,26 +1,30 @@
-//! The file in which triage's records of scorer failures survive a restart of the node.
+//! The file in which the queue's accounts of the miners survive a restart of the node.
 
 use std::path::{Path, PathBuf};
 
 use ganglion_base::files::{self, Access};
-use ganglion_subnet::triage::Records;
+use ganglion_subnet::queue::Accounts;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::jobs::scoring";
-/// Size limit of the stored records: one takes under 512 bytes.
+/// Size limit of the stored accounts: one takes under 512 bytes.
 const FILE_BYTES: u64 = 512 * (ganglion_types::limits::UIDS as u64 + 1);
 
-/// Reads the records, unless the file is missing or damaged. Blocks on disk I/O.
-pub(super) fn load(path: &Path) -> Option<Records> {
+/// Reads the accounts, unless the file is missing or damaged. Blocks on disk I/O.
+pub(super) fn load(path: &Path) -> Option<Accounts> {
     serde_json::from_slice(&files::read_bytes(path, FILE_BYTES).ok()?).ok()
 }
 
-/// Writes the records after each change, beside the calls so that a slow disk delays no score.
-pub(super) async fn store(file: PathBuf, mut records: watch::Receiver<Records>) {
-    while records.changed().await.is_ok() {
-        let bytes = serde_json::to_vec(&*records.borrow_and_update()).unwrap_or_default();
+pub(super) fn encode(accounts: &Accounts) -> Vec<u8> {
+    serde_json::to_vec(accounts).unwrap_or_default()
+}
+
+/// Writes the accounts after each change, beside the calls so that a slow disk delays no score.
+pub(super) async fn store(file: PathBuf, mut encoded: watch::Receiver<Vec<u8>>) {
+    while encoded.changed().await.is_ok() {
+        let bytes = encoded.borrow_and_update().clone();
         let file = file.clone();
         let written = spawn_blocking(move || {
             if let Some(dir) = file.parent()

@@ -1,0 +1,392 @@
+//! Begins, stops and ends turns, and makes their calls (rules 2 and 7).
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use super::accounts::MinerId;
+use super::failures::{Check, Failure};
+use super::limits::{Cost, Limits};
+use super::order::Group;
+use super::{Action, Answer, Call, Clock, FRAME_BYTES, Isolation, Outcome, Queue, Work};
+use super::{scale, wide};
+use crate::round::scoring::Reply;
+
+/// A fork's answers are read before its clock starts. They are charged at this many bytes per millisecond.
+const READ_BYTES_PER_MS: usize = 50_000;
+
+/// Whose answers a turn scores.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Who {
+    /// All miners of this batch that share calls. Nothing but the deadline stops them.
+    Together(u64),
+    Miner(MinerId),
+}
+
+#[derive(Debug)]
+pub(super) struct Turn {
+    pub(super) who: Who,
+    pub(super) isolation: Isolation,
+    pub(super) batches: BTreeSet<u64>,
+    /// Whether no other turn may run beside it.
+    pub(super) is_alone: bool,
+    /// The scorer's slots that it holds.
+    slots: usize,
+    /// The answers of each call that it has yet to send.
+    unsent: VecDeque<Vec<Answer>>,
+    /// The calls that have not ended, by id, each with the time at which it was sent.
+    pub(super) calls: BTreeMap<u64, (Work, u64)>,
+    limit: Option<Limits>,
+    deadline: u64,
+    /// It sends no call after this time.
+    last_call_at: u64,
+    /// When its clock started. That of a fork waits for the scorer, which may be making tasks. It is
+    /// `None` again once the turn is measured.
+    began: Option<u64>,
+    read_ms: u64,
+    is_stopped: bool,
+    pub(super) replies: usize,
+    pub(super) has_earned: bool,
+    pub(super) check: Check,
+}
+
+impl Turn {
+    pub(super) const fn miner(&self) -> Option<MinerId> {
+        if let Who::Miner(miner) = self.who { Some(miner) } else { None }
+    }
+
+    fn free_slots(&self) -> usize {
+        let slots = self.calls.values().map(|(work, _)| match work {
+            Work::Fork { concurrency, .. } => *concurrency,
+            Work::Task(_) | Work::Canary => 1,
+        });
+        slots.fold(self.slots, usize::saturating_sub)
+    }
+
+    fn next_work(&mut self) -> Option<Work> {
+        let free = self.free_slots();
+        let answers = self.unsent.pop_front_if(|_| free > 0)?;
+        Some(match self.isolation {
+            Isolation::Forking => Work::Fork { concurrency: free.min(answers.len()), answers },
+            Isolation::Shared | Isolation::Weighing => Work::Task(answers),
+        })
+    }
+
+    /// Repeats each answer of a refused call alone. A miner whose answer is refused alone gets calls
+    /// of its own, so that the others' answers need not be repeated for each task.
+    fn split(&mut self, refused: &[Answer]) {
+        let &[culprit] = refused else {
+            return refused.iter().rev().for_each(|it| self.unsent.push_front(vec![*it]));
+        };
+        let calls = std::mem::take(&mut self.unsent).into_iter().flat_map(|call| {
+            let (own, others): (Vec<_>, _) = call.iter().partition(|it| it.miner == culprit.miner);
+            [others, own]
+        });
+        self.unsent = calls.filter(|call| !call.is_empty()).collect();
+    }
+}
+
+impl Queue {
+    /// Notes that the scorer has begun a fork.
+    pub fn started(&mut self, clock: Clock, call: u64) {
+        if let Some(turn) = self.turns.values_mut().find(|turn| turn.calls.contains_key(&call)) {
+            turn.began.get_or_insert(clock.now.saturating_sub(turn.read_ms));
+        }
+    }
+
+    /// Takes the scorer's reply about the answer at `position` in a call.
+    pub fn reply(&mut self, clock: Clock, call: u64, position: usize, reply: Reply) {
+        let mut turns = self.turns.values_mut();
+        let Some(turn) = turns.find(|turn| turn.calls.contains_key(&call)) else { return };
+        let Some((work, sent_at)) = turn.calls.get(&call) else { return };
+        self.health.note_reply(clock.now, *sent_at);
+        let Some(&answer) = work.answers().get(position) else {
+            return turn.check.note_reply(reply, turn.isolation);
+        };
+
+        turn.replies = turn.replies.saturating_add(1);
+        let Some(batch) = self.batches.get_mut(&answer.batch) else { return };
+        let earns = batch.earns(reply);
+        let Some((miner, entry)) = batch.entry_mut(answer) else { return };
+        entry.replies.insert(answer.task, reply);
+        if earns && entry.bytes(answer.task) > 0 {
+            turn.has_earned = true;
+            self.health.note_earning();
+            self.accounts.update(miner, |account| account.note_earning());
+        }
+    }
+
+    /// Takes the end of a call, after all of its replies.
+    pub fn finish(&mut self, clock: Clock, call: u64, outcome: Outcome) {
+        self.clock = clock;
+        let mut turns = self.turns.iter();
+        let Some((&id, turn)) = turns.find(|(_, it)| it.calls.contains_key(&call)) else { return };
+        let Some((work, _)) = turn.calls.get(&call).cloned() else { return };
+        let miner = turn.miner();
+
+        match (outcome, &work) {
+            (Outcome::Down(_), Work::Canary) => return self.fail(Failure::Damage),
+            (Outcome::Down(fault), _) => return self.fail(Failure::Down(fault)),
+            (Outcome::Refused, Work::Task(_) | Work::Canary) if work.answers().len() < 2 => {
+                self.reply(clock, call, 0, Reply::Failed);
+            }
+            (Outcome::Done, _) | (Outcome::Refused, Work::Task(_)) | (_, Work::Canary) => {}
+            // The scorer failed to take the call, or the fork has crashed. Another try would too.
+            _ => {
+                if let Some(miner) = miner {
+                    let progress = self.progress_mut(miner);
+                    progress.is_done = true;
+                    progress.has_had_its_chance |= outcome == Outcome::ForkCrashed;
+                }
+            }
+        }
+
+        let Some(turn) = self.turns.get_mut(&id) else { return };
+        turn.calls.remove(&call);
+        if let (Outcome::Refused, Work::Task(answers)) = (outcome, &work)
+            && !turn.is_stopped
+        {
+            turn.split(answers);
+        }
+    }
+
+    /// Begins the next turn, if the scorer has room for it. Returns whether the order has advanced.
+    pub(super) fn begin_turn(&mut self) -> bool {
+        let mut order = self.order.take().unwrap_or_else(|| self.sorted());
+        let has_free_slot = self.used_slots() < self.clock.slots;
+        let next = order.first().filter(|_| has_free_slot).map(|place| self.turn_of(place.who));
+        let is_due = match &next {
+            Some(Some(turn)) => self.has_room_for(turn),
+            Some(None) => true,
+            None => false,
+        };
+        if is_due {
+            order.pop_first();
+        }
+        self.order = Some(order);
+
+        if let (true, Some(Some(turn))) = (is_due, next) {
+            self.health.note_turn(turn.who, turn.isolation);
+            if let Some(miner) = turn.miner() {
+                self.progress_mut(miner);
+            }
+            let id = self.next_id();
+            self.turns.insert(id, turn);
+        }
+        is_due
+    }
+
+    fn used_slots(&self) -> usize {
+        self.turns.values().map(|turn| turn.slots).fold(0, usize::saturating_add)
+    }
+
+    fn has_room_for(&self, next: &Turn) -> bool {
+        let used = self.used_slots().saturating_add(next.slots);
+        let may_overlap = !next.is_alone && self.turns.values().all(|turn| !turn.is_alone);
+        used <= self.clock.slots && (may_overlap || self.turns.is_empty())
+    }
+
+    /// Prepares a turn, unless it has nothing to score or no time for a call.
+    fn turn_of(&self, who: Who) -> Option<Turn> {
+        let slots = self.slots.max(1);
+        let (batch, unsent, limit, is_alone, call_ms) = match who {
+            Who::Together(id) => {
+                let batch = self.batches.get(&id)?;
+                let of_task = |&task: &usize| {
+                    let open = batch.together().filter(|entry| entry.is_open(task));
+                    let mut answers: Vec<_> =
+                        open.map(|it| Answer { batch: id, task, miner: it.index }).collect();
+                    answers.sort_unstable_by_key(|answer| answer.miner);
+                    self.packed(answers, batch.described.call_bytes)
+                };
+                (batch, batch.tasks.iter().flat_map(of_task).collect(), None, false, 0)
+            }
+            Who::Miner(miner) => {
+                let (batch, answers) = self.work_of(miner)?;
+                let limit = Some(self.limits(miner, batch, answers.len()));
+                let is_alone = self.group(miner, batch) != Group::Regular;
+                let cost = self.accounts.get(miner).cost.filter(|_| !batch.is_forking());
+                let call_ms = cost.map_or(0, |cost| batch.longest_ms().min(cost.answer_us / 1_000));
+                let call_bytes = if batch.is_forking() { batch.described.call_bytes } else { 0 };
+                (batch, self.packed(answers, call_bytes), limit, is_alone, call_ms)
+            }
+        };
+
+        let last_call_at = batch.deadline.saturating_sub(call_ms);
+        let answers = || unsent.iter().flatten();
+        let bytes = answers().map(|answer| self.bytes(*answer)).fold(0, usize::saturating_add);
+        (!unsent.is_empty() && self.clock.now <= last_call_at).then(|| Turn {
+            who,
+            isolation: batch.described.isolation,
+            batches: answers().map(|answer| answer.batch).collect(),
+            is_alone,
+            slots: slots.min(if batch.is_forking() { answers().count() } else { unsent.len() }),
+            calls: BTreeMap::new(),
+            limit,
+            deadline: batch.deadline,
+            last_call_at,
+            began: (!batch.is_forking()).then_some(self.clock.now),
+            read_ms: wide(bytes / READ_BYTES_PER_MS),
+            is_stopped: false,
+            replies: 0,
+            has_earned: false,
+            check: Check::default(),
+            unsent: unsent.clone(),
+        })
+    }
+
+    fn bytes(&self, answer: Answer) -> usize {
+        let batch = self.batches.get(&answer.batch);
+        let entrant = batch.and_then(|batch| batch.described.miners.get(answer.miner));
+        entrant.and_then(|entrant| entrant.sizes.get(answer.task)).copied().unwrap_or(0)
+    }
+
+    /// Packs answers into calls of at most `call_bytes`. A larger answer gets a call of its own.
+    fn packed(&self, answers: Vec<Answer>, call_bytes: usize) -> VecDeque<Vec<Answer>> {
+        let mut calls: VecDeque<Vec<Answer>> = VecDeque::new();
+        let mut free: usize = 0;
+        for answer in answers {
+            let bytes = self.bytes(answer).saturating_add(FRAME_BYTES);
+            match calls.back_mut() {
+                Some(call) if bytes <= free => call.push(answer),
+                _ => {
+                    calls.push_back(vec![answer]);
+                    free = call_bytes;
+                }
+            }
+            free = free.saturating_sub(bytes);
+        }
+        calls
+    }
+
+    /// Returns when a turn must give way, if it has a limit and others wait.
+    pub(super) fn stops_at(&self, turn: &Turn) -> Option<u64> {
+        let order = self.order.as_ref().filter(|_| !turn.is_stopped)?;
+        let is_next_spent = order.first()?.group == Group::Spent;
+        let began = turn.began?;
+        let limit = turn.limit.filter(|_| !is_next_spent)?;
+        let left = turn.deadline.saturating_sub(began);
+        let share = scale(left, self.lanes(turn.slots), wide(order.len()).saturating_add(1));
+        Some(began.saturating_add(limit.short_ms.unwrap_or(limit.long_ms.max(share))))
+    }
+
+    pub(super) fn stop_overdue_turns(&mut self) {
+        if self.order.is_none() {
+            self.order = Some(self.sorted());
+        }
+        let now = self.clock.now;
+        let overdue =
+            self.turns.iter().filter(|(_, it)| self.stops_at(it).is_some_and(|at| at <= now));
+        for id in overdue.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.stop(id, now);
+        }
+    }
+
+    /// Stops the turns that score answers of a batch that closes.
+    pub(super) fn stop_turns_of(&mut self, batch: u64) {
+        let turns = self.turns.iter().filter(|(_, turn)| turn.batches.contains(&batch));
+        for id in turns.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.stop(id, self.clock.now);
+        }
+    }
+
+    /// Ends a turn's scoring. It could have gone on `until` then.
+    fn stop(&mut self, id: u64, until: u64) {
+        let now = self.clock.now;
+        let Some(turn) = self.turns.get_mut(&id).filter(|turn| !turn.is_stopped) else { return };
+        turn.is_stopped = true;
+        turn.unsent.clear();
+        if turn.isolation == Isolation::Forking {
+            self.actions.extend(turn.calls.keys().map(|call| Action::Cancel(*call)));
+        }
+
+        let (Some(miner), Some(began), Some(limit)) = (turn.miner(), turn.began, turn.limit) else {
+            return;
+        };
+        let had_ms = until.saturating_sub(began);
+        let progress = self.progress_mut(miner);
+        progress.time_ms = progress.time_ms.saturating_add(now.saturating_sub(began));
+        progress.stops = progress.stops.saturating_add((had_ms >= limit.ms()).into());
+        progress.has_had_its_chance |= had_ms >= limit.long_ms;
+    }
+
+    /// Sends the calls for which the turns have room, and ends the turns that have none left.
+    pub(super) fn advance_turns(&mut self) {
+        for id in self.turns.keys().copied().collect::<Vec<_>>() {
+            let late = self.turns.get(&id).filter(|turn| {
+                self.clock.now > turn.last_call_at
+                    && !turn.unsent.is_empty()
+                    && turn.calls.is_empty()
+            });
+            if let Some(deadline) = late.map(|turn| turn.deadline) {
+                self.stop(id, deadline);
+            }
+
+            let now = self.clock.now;
+            while let Some(turn) = self.turns.get_mut(&id).filter(|turn| now <= turn.last_call_at)
+                && let Some(work) = turn.next_work()
+            {
+                self.send(id, work);
+            }
+            if self.turns.get(&id).is_some_and(|it| it.calls.is_empty() && it.unsent.is_empty()) {
+                self.measure(id);
+                self.check(id);
+            }
+        }
+    }
+
+    pub(super) fn send(&mut self, turn: u64, work: Work) {
+        let id = self.next_id();
+        let Some(turn) = self.turns.get_mut(&turn) else { return };
+        let limit_ms = turn.deadline.saturating_sub(self.clock.now).max(self.clock.phase_ms);
+        let limit_ms = limit_ms.saturating_add(self.health.warm_up_ms());
+        turn.calls.insert(id, (work.clone(), self.clock.now));
+        self.actions.push_back(Action::Call(Call { id, work, limit_ms }));
+    }
+
+    /// Notes the time of a turn whose answers are no longer at the scorer.
+    fn measure(&mut self, id: u64) {
+        let now = self.clock.now;
+        let Some(turn) = self.turns.get_mut(&id) else { return };
+        let was_stopped = turn.is_stopped;
+        let (Some(miner), Some(began)) = (turn.miner(), turn.began.take()) else { return };
+        let took_ms = now.saturating_sub(began);
+        let cost = (turn.replies > 0).then(|| Cost::of(took_ms, turn.replies, turn.slots));
+        let mut batches = turn.batches.iter().map(|id| self.batches.get(id));
+        let is_own = batches.any(|batch| batch.is_none_or(|batch| batch.described.is_own));
+
+        let progress = self.progress_mut(miner);
+        if !was_stopped {
+            progress.time_ms = progress.time_ms.saturating_add(took_ms);
+        }
+        // A round's later turns have few answers, and so mostly measure the fork.
+        if is_own && cost.is_some() && !std::mem::replace(&mut progress.is_cost_known, true) {
+            self.accounts.update(miner, |account| {
+                account.earlier_cost = std::mem::replace(&mut account.cost, cost);
+            });
+        }
+    }
+
+    /// Removes a turn that ended without a failure.
+    pub(super) fn end(&mut self, id: u64) {
+        let Some(turn) = self.turns.remove(&id) else { return };
+        let mut is_order_stale = turn.miner().is_none();
+        if let Some(miner) = turn.miner() {
+            let was_suspect = self.accounts.update(miner, |it| std::mem::take(&mut it.is_suspect));
+            is_order_stale = was_suspect == Some(true);
+            // A scorer that ends a call without its replies would otherwise get it again and again.
+            self.progress_mut(miner).is_done |= turn.replies == 0 && !turn.is_stopped;
+            let place = self.place(miner);
+            self.order.iter_mut().for_each(|order| order.extend(place));
+        }
+        if turn.has_earned {
+            is_order_stale |= self.confirm_scorer(turn.who);
+            if self.typical.is_none() {
+                self.typical =
+                    self.batches.values().find_map(|it| self.typical_cost(&it.described));
+                is_order_stale = true;
+            }
+        }
+        if is_order_stale {
+            self.order = None;
+        }
+    }
+}
