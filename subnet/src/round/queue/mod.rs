@@ -37,7 +37,7 @@
 //!    after joint calls that stopped earning. If it fails three times, the process is damaged.
 //! 9. **Failures.** A scorer that crashes, stalls or is damaged is restarted, as is one whose `make_task`
 //!    fails after an answer. The miners whose turns were running are on *probation*: like those that have
-//!    never earned, they go last and alone. All of these pause for four times the time that was lost.
+//!    never earned, they go last and alone. All of these pause for five times the time that was lost.
 //! 10. **Suspensions.** A miner whose turn saw a crash or a stall goes first in the next process. If that
 //!     fails too, and another miner then earns, it is suspended and scores 0. The next time, no new
 //!     process is needed as proof.
