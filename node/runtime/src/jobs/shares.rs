@@ -268,10 +268,11 @@ impl Queue {
                 }
                 // The calls of a yielding validator would make its own look usual.
                 if started.is_some() && account.record.yields_through < self.epoch {
-                    let average = |old: f64| old + (seconds - old) * account.share / 4.0;
-                    self.mean = average(self.mean);
+                    let weight = account.share / 4.0;
+                    self.mean += (seconds - self.mean) * weight;
                     if !is_late {
-                        self.usual = Some(self.usual.map_or(seconds, average));
+                        let usual = self.usual.get_or_insert(seconds);
+                        *usual += (seconds - *usual) * weight;
                     }
                 }
                 // A call that began too late to finish gave its validator nothing.
