@@ -217,10 +217,12 @@ fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
         "[payout]\nshares = [0.57, \"0.29\"]\nmargin_decay = 300",
         "[payout]\nburn_uid = 0\n[weights]\nexternal = true\n[links]\nenabled = true",
         "[serving]\nleast_stake = 0.02\n[marking]\nmarks = 0\nexcuse_unanswered = true",
+        "[rewards]\nleast_score = 0.1",
         "[competition]",
         "[competition]\nmax_bytes = 5000\nmemory = \"1.5 GiB\"\nscratch = \"2gb\"\ntime_limit = \"1.5s\"",
     ] {
-        let text = format!("{}\n{tables}\n", ganglion::manifest::render(&plain));
+        let rules = if tables.contains("least_score") { "rules = 6\n" } else { "" };
+        let text = format!("{rules}{}\n{tables}\n", ganglion::manifest::render(&plain));
         let file = ganglion.file("m.toml", &text, 0o644);
         let manifest = ganglion::manifest::parse("m.toml", &text).unwrap();
         let head = State::genesis(Arc::new(manifest)).unwrap().head().to_hex();
