@@ -23,7 +23,7 @@ area! { PACKAGES "Packages"
     DEV_WARNING "dev-warning" "A project drew a warning from `ganglion dev --strict`."
         "Follow the advice of each warning, or omit --strict.";
     LEAST_SCORE "least-score"
-        "With this least_score, a project's useless miner would earn alone, or its best miner would not earn."
+        "With this `least_score`, a project's useless miner would earn alone, or its best miner would not earn."
         "Set a least_score between the scores of those two miners.";
     OTHER_TASKS "other-tasks" "This machine draws other tasks from a seed than the machine of the subnet's author."
         "The usual cause is a float whose last digits depend on the processor or a library: ask the author to \
