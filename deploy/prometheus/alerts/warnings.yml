@@ -226,6 +226,19 @@
     fails. Either the validators run different scorers, the task cannot be scored repeatably, or `least_agreement` is too high.
     Align the scorers, or revise the parameters with `ganglion subnet revise`.
 
+- alert: GanglionScorerSlow
+  rules:
+    - severity: warning
+      for: 15m
+      expr: |-
+        (sum without (cause) (increase(ganglion_round_problems_total{job="ganglion",cause="scorer_slow"}[1h])) >= 3)
+        > 0.5 * increase(ganglion_epochs_certified_total{job="ganglion"}[1h])
+      summary: 'The scorer of {{ $labels.instance }} runs out of time in most rounds'
+  runbook: |
+    In most rounds of the last hour, this validator left some tasks or most miners unscored, so its weights follow their work
+    slowly. `ganglion rounds` shows the scorer's time for each miner. Give the scorer a faster machine, or have a longer
+    `scoring_time` [proposed](guides/upgrade.md).
+
 - alert: GanglionProbesSkipped
   rules:
     - severity: warning

@@ -472,6 +472,17 @@ tests:
       - expr: ALERTS{alertname="GanglionGatewayBusy", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  - name: GanglionScorerSlow fires only if most rounds run out of time
+    interval: 1m
+    input_series:
+      - {series: 'ganglion_epochs_certified_total{job="ganglion",instance="v1"}', values: 0+5x60}
+      - {series: 'ganglion_epochs_certified_total{job="ganglion",instance="v2"}', values: 0+5x60}
+      - {series: 'ganglion_round_problems_total{job="ganglion",instance="v1",cause="scorer_slow"}', values: 0+4x60}
+      - {series: 'ganglion_round_problems_total{job="ganglion",instance="v2",cause="scorer_slow"}', values: 0+1x60}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GanglionScorerSlow", alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{labels: '{instance="v1"}', value: 1}]
   - name: GanglionProbesSkipped fires for audit probes while own probes pass
     interval: 1m
     input_series:

@@ -42,6 +42,7 @@ pub use host::Host;
 pub use install::{InstallError, Site, note_quoted, prepare, sample, unpack};
 pub use installer::PIP_INSTALL;
 pub use pack::{Packed, describe, index_of, parts};
+pub use play::answer_log::AnswerLog;
 pub use play::comparison::{Comparison, Rival, RivalFiles, compare};
 pub use play::evaluating::evaluate;
 pub use play::fingerprint::Fingerprint;

@@ -17,7 +17,7 @@ use crate::scoring::{Answer, Assessed};
 use crate::values::{ERROR_CHARS_MAX, payload, read, response};
 
 /// The bytes that the result for one answer may take, with its reason, metrics and notes.
-const RESULT_BYTES: usize = 16 * 1024;
+const RESULT_BYTES: usize = 40 * 1024;
 
 /// `score_miner`: score one miner's answers in a process of their own.
 #[derive(Debug, Serialize)]

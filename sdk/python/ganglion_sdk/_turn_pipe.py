@@ -33,6 +33,7 @@ class _Item(_Required, total=False):
     reasons: list[str | None]
     metrics: list[_Metric]
     notes: str
+    seconds: list[float]
     error: str
 
 

@@ -333,12 +333,14 @@ class Scorer:
         self, task: Task, response: Response, context: Context, failures: list[str]
     ) -> dict[str, Any]:
         """Returns the result for one answer. All answers of a turn share `failures`."""
+        began = time.perf_counter()
         try:
             verdict = self._judge(task, response, context, failures)
         except _ScorerFault as fault:
             verdict = _Verdict(reason=_raised(ValueError()), error=printable(str(fault)))
+        timed = {"seconds": [round(time.perf_counter() - began, 6)]} if self.is_timed else {}
         if verdict.error is None:
-            return _result([verdict])
+            return _result([verdict]) | timed
         return {"scores": [0.0], "reasons": [verdict.reason], "error": verdict.error}
 
     def _judge(

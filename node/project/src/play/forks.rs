@@ -11,9 +11,6 @@ use super::report::Outcome;
 use super::scoring::{Batch, Call};
 use super::starting::{explain, miner_hotkey};
 
-const NEEDS_SHARING: &str = "Under rules 6, each miner is scored in a fork, which has no threads, \
-    connections or GPU. Load models in @setup, or write @score(shared=True)";
-
 impl Batch<'_> {
     /// Gives each miner a turn of at most `time`, and notes its length in `times`. Breaks if the scorer
     /// fails only in a fork.
@@ -33,10 +30,10 @@ impl Batch<'_> {
         }
 
         let mut calls = Vec::new();
-        for (miner, outcome) in outcomes.iter_mut().enumerate() {
+        for (miner, took) in times.iter_mut().enumerate() {
             let began = Instant::now();
             let own = self.take_turn(miner, concurrency, began + time).await;
-            times[miner] = began.elapsed();
+            *took = began.elapsed();
 
             // An answer that fails in a fork is tried without one, to see whether the fork is the cause.
             if let Some((task, error)) =
@@ -44,10 +41,7 @@ impl Batch<'_> {
             {
                 let deadline = Instant::now() + Duration::from_millis(self.plan.times.scoring_ms);
                 if self.call(task, vec![miner], deadline).await.result.is_ok() {
-                    let error = explain(error);
-                    outcome
-                        .scorer_errors
-                        .add(format!("it fails only in a fork: {error}. {NEEDS_SHARING}"));
+                    outcomes.iter_mut().for_each(|it| it.fork_failure = Some(explain(error)));
                     return ControlFlow::Break(());
                 }
             }

@@ -38,9 +38,9 @@ impl Reader {
         match self {
             Self::Miner => None,
             Self::Author(file) => Some(format!("raise {setting}{to} in {file}")),
-            // A running subnet has no such parameters: they follow from its epoch.
+            // A running subnet has no such parameters: `propose` derives its epoch from them.
             Self::Validator if matches!(setting, "answer_time" | "scoring_time") => {
-                Some("lengthen the epoch with `ganglion subnet revise`".into())
+                Some(format!("raise {setting}{to} in testnet.toml, for `ganglion propose`"))
             }
             Self::Validator => {
                 Some(format!("raise competition.{setting}{to} with `ganglion subnet revise`"))

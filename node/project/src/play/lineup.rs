@@ -9,6 +9,7 @@ use ganglion_sandbox::Sandbox;
 use ganglion_types::Manifest;
 use ganglion_worker::{Program, Role, TestData};
 
+use super::answer_log::AnswerLog;
 use super::comparison::{self, Rival};
 use super::evaluating::evaluate;
 use super::exposure::Exposure;
@@ -85,6 +86,8 @@ pub struct Lineup<'a> {
     pub is_strict: bool,
     /// Whether cross-marking will be switched off if the validator's features rule it out.
     pub fits_marking: bool,
+    /// See [`Plan::log`].
+    pub log: Option<AnswerLog>,
     /// Who reads the advice about limits.
     pub reader: Reader,
     /// The directory of the workers' state, which is emptied for each track.
@@ -120,6 +123,7 @@ impl<'a> Lineup<'a> {
             is_whole: false,
             is_strict: false,
             fits_marking: false,
+            log: None,
             reader: Reader::Miner,
             state,
             time: PLAY_TIME,
@@ -196,6 +200,7 @@ impl<'a> Lineup<'a> {
                 startup_ms: self.startup_ms,
                 reader: self.reader.clone(),
                 is_strict: self.is_strict,
+                log: self.log.clone(),
                 enough: (ROUNDS, self.time),
                 dir: Some(self.state.clone()),
                 exposure: if self.is_whole {

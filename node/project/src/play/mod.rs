@@ -5,6 +5,7 @@
 //! `comparison` says whether one entry is better than another.
 
 pub(crate) mod advice;
+pub(crate) mod answer_log;
 pub(crate) mod comparison;
 mod distinct;
 mod episodes;

@@ -10,6 +10,7 @@ use ganglion_types::{
 };
 use ganglion_worker::{Program, TestData};
 
+use super::answer_log::AnswerLog;
 use super::exposure::Exposure;
 use super::headroom::Reader;
 use super::repeating::RepeatCheck;
@@ -72,6 +73,8 @@ pub struct Plan {
     pub exposure: Exposure,
     /// Finds out whether scores repeat.
     pub repeat_check: RepeatCheck,
+    /// Where to keep each answer with its score.
+    pub log: Option<AnswerLog>,
 }
 
 impl Plan {
@@ -103,6 +106,7 @@ impl Plan {
             dir: None,
             exposure: Exposure::default(),
             repeat_check: RepeatCheck::default(),
+            log: None,
         }
     }
 

@@ -87,6 +87,10 @@ pub struct Outcome {
     pub(super) scoring: Duration,
     /// The scorer's longest time for this miner's answers to one batch, or zero if it is unknown.
     pub(super) scorer_time: Duration,
+    /// The least time for which its answers to one batch kept the scorer from all others, if known.
+    pub(super) turn: Option<Duration>,
+    /// How the scorer failed in a fork, on an answer that it scores without one.
+    pub(super) fork_failure: Option<String>,
     pub(super) largest_input: usize,
     pub(super) largest_output: usize,
     /// The first task that a second validator process made differently.
@@ -143,6 +147,8 @@ impl Outcome {
             needed: None,
             scoring: Duration::ZERO,
             scorer_time: Duration::ZERO,
+            turn: None,
+            fork_failure: None,
             largest_input: 0,
             largest_output: 0,
             first_difference: None,
@@ -289,6 +295,11 @@ impl Outcome {
     pub(super) fn problems(&self, plan: &Plan) -> Vec<Problem> {
         let mut problems = Vec::new();
         let mut add = |code, message| problems.push(Problem { code, message });
+        if let Some(error) = &self.fork_failure {
+            let message =
+                "under rules 6 each miner is scored in a fork, and the scorer fails in one";
+            add(Code::WORKER_FORK, format!("{message}: {error}"));
+        }
         for (errors, role) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
             if let Some(first) = errors.first.first() {
                 let failed = errors.count;

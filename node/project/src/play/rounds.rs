@@ -212,6 +212,11 @@ impl Workers<'_> {
                 plan,
                 validator: self.validator.in_epoch(plan.epoch(round)),
                 attempts: attempts.iter().map(|all| &all[range.clone()]).collect(),
+                names: self
+                    .miners
+                    .iter()
+                    .map(|(name, _)| name.trim_start_matches("miner "))
+                    .collect(),
                 tasks: &tasks[range],
             };
             let means = batch.score(outcomes).await?;

@@ -11,9 +11,10 @@ use ganglion_types::{Digest, Hotkey, Payload, Uid};
 use ganglion_worker::{Answer, Assessed, MadeTask, WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
+use super::answer_log::Line;
 use super::plan::Plan;
 use super::reasons::reason_of;
-use super::report::Outcome;
+use super::report::{Outcome, ms};
 use super::sample::Sample;
 use super::starting::{explain, miner_hotkey};
 use crate::replies::{disqualification_text, is_forking, record_call};
@@ -62,6 +63,7 @@ pub(super) struct Batch<'a> {
     pub(super) tasks: &'a [MadeTask],
     /// Indexed by miner and then by task. A miner's position is its uid.
     pub(super) attempts: Vec<&'a [Attempt]>,
+    pub(super) names: Vec<&'a str>,
 }
 
 /// One `score` call, or what a fork made of one answer.
@@ -83,11 +85,16 @@ impl Batch<'_> {
         let mut tally = Tally::new(self.plan.scoring_rules(), &responses, self.tasks.len());
         let mut counted = BatchResult::for_all(responses.len());
 
+        self.log_gaps(outcomes[0].rounds);
+
         let began = Instant::now();
         let time = self.plan.patience.max(Duration::from_millis(self.plan.times.scoring_ms));
         let concurrency = usize::try_from(outcomes[0].validator.info.max_concurrency).unwrap_or(1);
         let mut times = vec![Duration::ZERO; responses.len()];
-        let mut calls = if is_forking(&self.validator, &self.plan.rules) {
+        let mut lanes = 1;
+        let is_forking = is_forking(&self.validator, &self.plan.rules);
+        let mut calls = if is_forking {
+            lanes = u32::try_from(concurrency / self.tasks.len().max(1)).unwrap_or(1).max(1);
             let calls = self.score_in_forks(concurrency, time, &mut times, outcomes).await?;
             futures::stream::iter(calls).left_stream()
         } else {
@@ -107,7 +114,9 @@ impl Batch<'_> {
                     for miner in record_call(&mut tally, *task, miners, &responses, assessed) {
                         self.show_disqualification(miner, &call, &mut outcomes[miner]);
                     }
-                    miners.iter().zip(&assessed.0.times).for_each(|(it, time)| times[*it] += *time);
+                    // A turn is timed as a whole, with its fork.
+                    let took = miners.iter().zip(&assessed.0.times).filter(|_| !is_forking);
+                    took.for_each(|(miner, time)| times[*miner] += *time);
                 }
                 Err(WorkerError::WentDown { .. }) => return ControlFlow::Break(()),
                 Err(WorkerError::Timeout { .. }) => drop(counted.unfinished.insert(*task)),
@@ -115,7 +124,7 @@ impl Batch<'_> {
             }
         }
 
-        note_times(outcomes, &times, began.elapsed());
+        note_times(outcomes, &times, began.elapsed(), lanes);
         for outcome in &mut *outcomes {
             if let Some(reason) = tally.void_reason() {
                 outcome.lose_round(format!("the round is void: {reason}"), self.tasks.len());
@@ -168,7 +177,7 @@ impl Batch<'_> {
     fn show_call(&self, call: &Call, outcomes: &mut [Outcome]) {
         let task = call.task;
         for (position, &miner) in call.miners.iter().enumerate() {
-            let Some(output) = self.attempts[miner][task].output() else { continue };
+            let Attempt::Answered { output, .. } = &self.attempts[miner][task] else { continue };
             let outcome = &mut outcomes[miner];
             let (score, reason) = match &call.result {
                 Ok((scored, reasons, metrics)) => {
@@ -179,10 +188,47 @@ impl Batch<'_> {
                 Err(error) => (None, Some(explain(error))),
             };
 
+            let took =
+                call.result.as_ref().ok().and_then(|(it, ..)| it.times.get(position).copied());
+            self.log((outcome.rounds, miner, task), score, reason.as_deref(), took);
             outcome.add_score(score, reason.as_deref(), call.result.is_ok());
             if outcome.weighing.is_none() || score.is_some() || call.result.is_err() {
                 let task = &self.tasks[task];
                 Sample::keep_worst(&mut outcome.sample, task, Some(output), score, reason);
+            }
+        }
+    }
+
+    fn log(
+        &self,
+        (round, miner, task): (u32, usize, usize),
+        score: Option<i64>,
+        reason: Option<&str>,
+        took: Option<Duration>,
+    ) {
+        let Some(log) = &self.plan.log else { return };
+        let attempt = &self.attempts[miner][task];
+        let latency =
+            if let Attempt::Answered { latency, .. } = attempt { Some(*latency) } else { None };
+        let json = |bytes| serde_json::from_slice(bytes).ok();
+        log.add(&Line {
+            track: self.plan.track.as_deref(),
+            round,
+            miner: self.names[miner],
+            input: json(&self.tasks[task].input),
+            secret: json(&self.tasks[task].secret),
+            answer: attempt.output().and_then(json),
+            score: score.map(|score| score as f64 / 1e6),
+            reason,
+            answer_ms: latency.map(ms),
+            scoring_ms: took.filter(|took| !took.is_zero()).map(ms),
+        });
+    }
+
+    fn log_gaps(&self, round: u32) {
+        for (miner, attempts) in self.attempts.iter().enumerate() {
+            for (task, _) in attempts.iter().enumerate().filter(|(_, it)| it.output().is_none()) {
+                self.log((round, miner, task), None, Some("no answer"), None);
             }
         }
     }
@@ -222,8 +268,8 @@ impl Batch<'_> {
 }
 
 /// Records the scorer's `times` for each miner, in a batch that took `all`. A miner that takes most of
-/// that is the only one to answer for it.
-fn note_times(outcomes: &mut [Outcome], times: &[Duration], all: Duration) {
+/// that is the only one to answer for it. A node would run `lanes` times as many turns at once.
+fn note_times(outcomes: &mut [Outcome], times: &[Duration], all: Duration, lanes: u32) {
     let total: Duration = times.iter().sum();
     let dearest = times.iter().position(|time| *time > total * 2 / 3);
     for (miner, (outcome, time)) in outcomes.iter_mut().zip(times).enumerate() {
@@ -231,6 +277,8 @@ fn note_times(outcomes: &mut [Outcome], times: &[Duration], all: Duration) {
         let own_part = rival.map_or(1.0, |rival| 1.0 - rival.div_duration_f64(total));
         outcome.scoring = outcome.scoring.max(all.mul_f64(own_part));
         outcome.scorer_time = outcome.scorer_time.max(*time);
+        let turn = (!time.is_zero()).then(|| all.mul_f64(time.div_duration_f64(total)) / lanes);
+        outcome.turn = outcome.turn.into_iter().chain(turn).min();
     }
 }
 

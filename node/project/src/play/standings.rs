@@ -27,6 +27,9 @@ use super::{advice, least_score, metric_advice};
 /// The name, or its beginning, of a miner that answers without a model.
 pub(super) const USELESS: &str = "useless";
 
+/// The spare time is for marks, for slower machines, and for a withheld answer, which halves a round.
+const TURNS_PER_MINER: u32 = 3;
+
 /// How one miner did.
 #[derive(Debug, Default)]
 pub(super) struct Standing {
@@ -51,6 +54,8 @@ pub(super) struct Standing {
     pub(super) time: Option<Duration>,
     /// The scorer's longest time for its answers to one batch.
     pub(super) scorer_time: Option<Duration>,
+    /// See [`Outcome::turn`].
+    pub(super) turn: Option<Duration>,
     pub(super) times: Vec<TimeUse>,
     pub(super) spaces: Vec<SpaceUse>,
     pub(super) problems: Vec<Problem>,
@@ -62,6 +67,13 @@ pub(super) struct Standing {
     /// Why the scorer's scores did not count in the first round in which they did not.
     pub(super) lost_round: Option<String>,
     pub(super) sample: Option<Sample>,
+}
+
+/// Returns how many miners fit into a round. Each gets [`TURNS_PER_MINER`] times its `turn`.
+fn miners_that_fit(plan: &Plan, turn: Duration) -> u16 {
+    let phase = Duration::from_millis(plan.times.transfer_ms + plan.times.scoring_ms);
+    let miners = phase.as_micros() / (turn * TURNS_PER_MINER).as_micros().max(1);
+    u16::try_from(miners).unwrap_or(u16::MAX)
 }
 
 fn metric_values(means: &Means) -> Vec<MetricValue> {
@@ -78,6 +90,7 @@ impl Standing {
             is_unscored: score.is_none(),
             weighed: outcome.weighing.as_ref().map(|weighing| weighing.share.unwrap_or(0.0)),
             time: outcome.needed,
+            turn: outcome.turn,
             scorer_time: Some(outcome.scorer_time).filter(|time| !time.is_zero()),
             times: outcome.times(plan).into(),
             problems: outcome.problems(plan),
@@ -118,6 +131,8 @@ pub struct Standings {
     unfit: Option<Failure>,
     /// What keeps cross-marking from relying on the scorer, if the subnet has it.
     pub obstacle: Option<Obstacle>,
+    /// The number of miners like the best one that the scorer has time for, if that is known.
+    pub capacity: Option<u16>,
     /// What the author should change.
     pub warnings: Vec<String>,
     /// Further warnings, which do not fail `--strict`. They may be harmless: metrics never affect
@@ -145,6 +160,8 @@ impl Standings {
         }
         let pay = is_whole.then(|| track.map_or(1.0, |track| f64::from(track.share) / 1e6));
         let measured = Measured::of(&rows, plan.exposure.repeats());
+        let capacity = rows.first().and_then(|best| best.turn).filter(|_| is_whole);
+        let capacity = capacity.map(|turn| miners_that_fit(plan, turn));
         let track = plan.track.clone();
         let unfit = if is_whole { least_score::check(plan, &rows).err() } else { None };
         Self {
@@ -155,6 +172,7 @@ impl Standings {
             saved: None,
             measured,
             forecast: None,
+            capacity,
             unfit,
             obstacle: plan.repeat_check.obstacle(),
             warnings,
@@ -247,6 +265,9 @@ impl Standings {
         if burned >= 0.5 {
             text += &format!("{burned:.0} % of the miners' pay goes to none of them.\n");
         }
+        text.extend(
+            self.capacity.map(|it| format!("The scorer has time for about {it} miners.\n")),
+        );
         if let Some((name, sample)) =
             self.shown().and_then(|row| Some((&row.name, row.sample.as_ref()?)))
         {
@@ -283,6 +304,7 @@ impl Standings {
         json!({
             "track": self.track,
             "miners": miners,
+            "capacity": self.capacity,
             "warnings": self.warnings,
             "notes": self.notes,
             "saved": saved,

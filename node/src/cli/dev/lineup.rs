@@ -162,6 +162,9 @@ impl Project {
             let tables = self.play(&installed, data.as_ref(), subnet, shorten).await?;
             note_all(&tables)?;
             self.fit_marking(&mut manifest.hyperparameters, &reader, &tables)?;
+            if matches!(reader, Reader::Author(_)) {
+                fit_uids(manifest, &tables);
+            }
             Fingerprint::record(manifest, &installed).await
         }))
     }
@@ -200,6 +203,30 @@ impl Project {
     }
 }
 
+/// Offers no more uids than the scorer has time for. All miners may choose the same track.
+fn fit_uids(manifest: &mut Manifest, tables: &[Standings]) {
+    let Some(miners) = tables.iter().filter_map(|table| table.capacity).min() else { return };
+    let founders = u16::try_from(manifest.participants.len()).unwrap_or(u16::MAX);
+    let uids = founders.saturating_add(miners.max(LEAST_MINERS));
+    let rules = &mut manifest.hyperparameters;
+    if rules.extensions.rules < Rules::V6 || uids >= rules.max_allowed_uids {
+        return;
+    }
+
+    output::note(&format!(
+        "Note: the subnet has {uids} uids instead of {}, so that the scorer has time for all miners. \
+         A longer scoring_time, a smaller batch_size or a faster scorer allows more.",
+        rules.max_allowed_uids
+    ));
+    rules.max_allowed_uids = uids;
+    for limit in [&mut rules.max_validators, &mut rules.min_allowed_weights] {
+        *limit = uids.min(*limit);
+    }
+    rules.min_non_immune_uids = rules.min_non_immune_uids.min(uids / 2);
+}
+
+/// A launch has uids for this many miners in any case, since a subnet needs some to compete.
+const LEAST_MINERS: u16 = 8;
 /// After this long, the check before a signature begins no further round.
 const CHECK_TIME: Duration = Duration::from_secs(5);
 

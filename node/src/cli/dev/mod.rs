@@ -1,5 +1,6 @@
 //! `ganglion dev`: runs a project's rounds without a network, and again after each edit.
 
+pub(crate) mod fork_trial;
 pub(crate) mod joined;
 pub(crate) mod lineup;
 pub(crate) mod own_subnet;
@@ -11,11 +12,11 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::files::FileError;
+use ganglion_base::files::{self, Access, FileError};
 use ganglion_config::package::{FILE_NAME, Project as ProjectFile};
 use ganglion_config::settings::HostArgs;
 use ganglion_project::{
-    Entry, Host, Installed, Lineup, PLAY_TIME, Packed, Standings, Watched, scratch,
+    AnswerLog, Entry, Host, Installed, Lineup, PLAY_TIME, Packed, Standings, Watched, scratch,
 };
 use ganglion_types::Manifest;
 use ganglion_worker::{Enforcement, Program, Role};
@@ -72,6 +73,7 @@ metrics, lost rounds, and parts of README.md and sample.json that the explorer c
 Examples:
   ganglion dev
   ganglion dev --once --strict --json
+  ganglion dev --once --log ../answers.jsonl
   ganglion dev --score-power 4
   ganglion dev --test-data ~/private --package-path ~/models
   ganglion dev -- python3 my_miner.py
@@ -88,6 +90,9 @@ pub(crate) struct DevArgs {
     /// Also fail on a warning
     #[arg(long, requires = "once")]
     strict: bool,
+    /// Write each task with every miner's answer, score and times to this file, as JSON lines
+    #[arg(long, value_name = "FILE", requires = "once", conflicts_with = "submission")]
+    log: Option<PathBuf>,
     /// Try another exponent for turning scores into pay, 1 to 8; a higher one favours the best
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=8))]
     score_power: Option<u32>,
@@ -114,6 +119,7 @@ impl DevArgs {
             dir,
             once: true,
             strict: false,
+            log: None,
             score_power: None,
             submission: None,
             rival: RivalArgs::default(),
@@ -170,9 +176,13 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
     };
     let node = if uses_node { api.local_config(global) } else { None };
     let host = Host::resolve(&args.host, global.home().path(), node.as_ref())?;
-    let session = Session { global, args, api, dir, host, uses_node, leaders: Leaders::default() };
+    let log = args.log.as_ref().map(|_| AnswerLog::default());
+    let leaders = Leaders::default();
+    let session = Session { global, args, api, dir, host, uses_node, leaders, log };
     if args.once {
-        return report(global, args, session.play(None).await.map(Option::unwrap_or_default));
+        let tables = session.play(None).await.map(Option::unwrap_or_default);
+        session.write_log()?;
+        return report(global, args, tables);
     }
 
     // No edit would cure a missing node.
@@ -233,9 +243,22 @@ struct Session<'a> {
     host: Host,
     uses_node: bool,
     leaders: Leaders,
+    log: Option<AnswerLog>,
 }
 
 impl Session<'_> {
+    fn write_log(&self) -> Result<(), FileError> {
+        let Some((path, log)) = self.args.log.as_ref().zip(self.log.as_ref()) else {
+            return Ok(());
+        };
+        let (lines, is_cut) = log.take();
+        if is_cut {
+            output::note("Warning: the log ends after 1 GiB.");
+        }
+        // It has the tasks' secrets.
+        files::write_atomic(path, &lines, Access::Private, true)
+    }
+
     fn watch(&self) -> Watched {
         let file = self.dir.join(tested::FILE_NAME);
         let tested = Tested::load(&file).ok();
@@ -269,6 +292,7 @@ impl Session<'_> {
         let installed = project.install(&self.host).await?;
         let choose = |lineup: &mut Lineup<'_>| {
             lineup.time = time;
+            lineup.log.clone_from(&self.log);
             let Some(path) = &self.args.submission else { return Ok(()) };
             lineup.keep_submission(path);
             self.add_rivals(lineup, None)
@@ -316,6 +340,7 @@ impl Session<'_> {
         let mut lineup = node.lineup(node.manifest.clone(), package.as_ref().unwrap_or(&empty))?;
         lineup.validators = node.validators().unwrap_or(1);
         lineup.time = time;
+        lineup.log.clone_from(&self.log);
         lineup.keep_track(node.track());
 
         let _own_libraries = self.add_own(&mut lineup, package.as_ref()).await?;

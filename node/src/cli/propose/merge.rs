@@ -31,7 +31,7 @@ pub(super) struct Versions<T> {
 }
 
 impl<T> Versions<T> {
-    fn map<U>(self, change: impl Fn(T) -> U) -> Versions<U> {
+    pub(super) fn map<U>(self, change: impl Fn(T) -> U) -> Versions<U> {
         let Self { launched, own, current } = self;
         Versions { launched: change(launched), own: change(own), current: change(current) }
     }
@@ -76,7 +76,7 @@ impl Merge {
     }
 
     /// Returns whether the project's version of a value is the one to propose.
-    fn takes_own(&mut self, name: &str, value: Versions<Option<String>>) -> bool {
+    pub(super) fn takes_own(&mut self, name: &str, value: Versions<Option<String>>) -> bool {
         let Versions { launched, own, current } = value;
         let earlier = self.proposed.get(name);
         let is_changed = match earlier {

@@ -1,6 +1,7 @@
 //! `ganglion propose`: runs a project's code and params, and then proposes exactly those.
 
 mod merge;
+mod times;
 
 use std::path::PathBuf;
 
@@ -12,9 +13,10 @@ use ganglion_config::settings::HostArgs;
 use ganglion_project::{Host, Reader};
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::{PackageId, without_package};
-use ganglion_types::{Epoch, Hyperparameters, Manifest, Operation, Parameters, TaskParams, Tracks};
+use ganglion_types::{Epoch, Manifest, Operation, Parameters, TaskParams, Tracks};
 
 use self::merge::{Merge, Versions};
+use self::times::NewTimes;
 use crate::api::types::RevisionRow;
 use crate::cli::dev::joined::Joined;
 use crate::cli::dev::lineup::Project;
@@ -38,8 +40,11 @@ the subnet's limits, times and tracks. If that fails, nothing is signed. Your no
 running, because it serves the package to the others. Proposing also allows it to run that code.
 
 The other validators then run `ganglion review`. If you have changed the tracks in
-testnet.toml, this command says so, but proposes them only with --tracks. `ganglion subnet revise`
-changes everything else, such as the times.
+testnet.toml, this command says so, but proposes them only with --tracks.
+
+If you have changed answer_time or scoring_time, it proposes only those, with as many epochs in each
+period as keep its duration. Repeat the command for the code once they are approved. `ganglion subnet
+revise` changes everything else.
 
 Examples:
   ganglion propose
@@ -82,6 +87,10 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let voter = Voter::new(global, &args.sign)?;
     let current = decided_params(&voter)?.unwrap_or(in_force);
     let mut merge = Merge::begin(&node.config.data_dir);
+    let decided = decided_values(&voter, &node.manifest);
+    let own = project.tested.as_ref().map(|tested| &tested.manifest);
+    let times = own.and_then(|own| NewTimes::of(&mut merge, (&launched, own), &decided));
+    let times = times.map(|times| (times, merge.clone()));
     let params = params_of(args, &project, (&launched, &current), &mut merge)?;
     let (tracks, tracks_text) = tracks_of(args, &project, (&launched, &voter), &mut merge)?;
     merge.note_kept();
@@ -89,11 +98,15 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let has_new_code = new != old;
     let has_new_tracks = args.tracks && !tracks_text.is_empty();
     let rules = node.manifest.hyperparameters.extensions.rules;
-    require_change(has_new_code, has_new_tracks, rules, &tracks_text)?;
+    if times.is_none() {
+        require_change(has_new_code, has_new_tracks, rules, &tracks_text)?;
+    }
 
     let changes = describe(&voter, &project, &current, &params)? + &tracks_text;
     let mut manifest = node.manifest.clone();
-    manifest.hyperparameters = decided_rules(&voter, &manifest);
+    let values = times.as_ref().map_or(decided, |(times, _)| times.values);
+    manifest.hyperparameters = values.hyperparameters;
+    (manifest.epoch_ms, manifest.phases) = (values.timing.epoch_ms, values.timing.phases);
     manifest.task.params = Some(params);
     manifest.extensions.tracks.tracks = tracks.clone();
     // The node's own test set is only for the scorer in force.
@@ -104,10 +117,40 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
         output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
     })?;
     node.warn_of_unfit_data(&project.packed.project);
-    let params = manifest.task.params.unwrap_or_default();
+    if let Some((times, merge)) = times {
+        return propose_times(
+            global,
+            args,
+            &voter,
+            (times, &merge),
+            has_new_code || has_new_tracks,
+        );
+    }
 
+    let params = manifest.task.params.unwrap_or_default();
+    let upgrade = Upgrade { params, tracks, has_new_code, has_new_tracks, text: changes };
+    propose_upgrade(global, args, (&voter, &node, &project), (upgrade, &merge))
+}
+
+/// New code, params or tracks that have passed the local run.
+struct Upgrade {
+    params: TaskParams,
+    tracks: Tracks,
+    has_new_code: bool,
+    has_new_tracks: bool,
+    text: String,
+}
+
+fn propose_upgrade(
+    global: &Global,
+    args: &ProposeArgs,
+    (voter, node, project): (&Voter<'_>, &Joined, &Project),
+    (upgrade, merge): (Upgrade, &Merge),
+) -> Result<(), Failure> {
+    let Upgrade { params, tracks, has_new_code, has_new_tracks, text: changes } = upgrade;
+    let send = &args.sign.sign.send;
     let delay = voter.report.revision_delay;
-    let notice = show_ms(delay.saturating_mul(manifest.epoch_ms));
+    let notice = show_ms(delay.saturating_mul(node.manifest.epoch_ms));
     let summary = format!("{changes}\nIt takes effect {notice} after it is approved.");
     output::note(&summary);
     let proposal = |voter: &Voter<'_>| {
@@ -120,11 +163,11 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
             (true, false) => Operation::ReviseTaskParams { effective, params },
         }
     };
-    voter.warn_of(proposal(&voter))?;
+    voter.warn_of(proposal(voter))?;
     terminal::confirm(global, args.yes || send.dry_run, "", "Propose?")?;
 
     // The ledger has moved on meanwhile.
-    let voter = Voter::new(global, &args.sign)?.after(&voter);
+    let voter = Voter::new(global, &args.sign)?.after(voter);
     if !send.dry_run {
         project.share_downloads(global.home().path())?;
         pack::upload(&voter.sender.client, &project.packed)?;
@@ -138,6 +181,33 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
         output::note(
             "Your node may run the upgrade. Keep it running, so that others can fetch it.",
         );
+    }
+    Ok(())
+}
+
+/// One revision cannot change both parameters and code, and a validator can have only one undecided
+/// proposal. So the times go first, because new code may need them.
+fn propose_times(
+    global: &Global,
+    args: &ProposeArgs,
+    earlier: &Voter<'_>,
+    (times, merge): (NewTimes, &Merge),
+    has_more: bool,
+) -> Result<(), Failure> {
+    let send = &args.sign.sign.send;
+    output::note(&times.text);
+    if has_more {
+        output::note(
+            "Only the times are proposed now. Once they are approved, repeat this command for the rest.",
+        );
+    }
+    terminal::confirm(global, args.yes || send.dry_run, "", "Propose?")?;
+
+    let voter = Voter::new(global, &args.sign)?.after(earlier);
+    let effective = Epoch::new(voter.report.epoch.saturating_add(voter.report.revision_delay));
+    revise::send_proposal(&voter, Operation::Revise { effective, changes: times.changes })?;
+    if !send.dry_run {
+        merge.record()?;
     }
     Ok(())
 }
@@ -162,8 +232,8 @@ fn decided_params(voter: &Voter<'_>) -> Result<Option<TaskParams>, Failure> {
     all.max_by_key(|(order, _)| *order).map(|(_, json)| task_params::from_json(json)).transpose()
 }
 
-/// Returns the hyperparameters with the decided revisions that will precede this proposal.
-fn decided_rules(voter: &Voter<'_>, in_force: &Manifest) -> Hyperparameters {
+/// Returns the parameters with the decided revisions that will precede this proposal.
+fn decided_values(voter: &Voter<'_>, in_force: &Manifest) -> Parameters {
     let mut rows = Vec::from_iter(voter.report.revisions.iter().filter(|row| precedes(voter, row)));
     rows.sort_by_key(|row| (row.effective, row.id));
     let mut values = Parameters::of(in_force);
@@ -173,7 +243,7 @@ fn decided_rules(voter: &Voter<'_>, in_force: &Manifest) -> Hyperparameters {
             let _ = values.set(&change);
         }
     }
-    values.hyperparameters
+    values
 }
 
 fn precedes(voter: &Voter<'_>, row: &RevisionRow) -> bool {

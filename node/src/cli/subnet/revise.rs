@@ -7,6 +7,7 @@ use ganglion_api::types::{InForce, Revisions};
 use ganglion_base::text::line;
 use ganglion_config::{TrackChanges, parameters};
 use ganglion_consensus::ledger::{OWNER_DELAY, closes_registration};
+use ganglion_types::parameters::Declaration;
 use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
@@ -17,11 +18,13 @@ use super::{consequences, marking, payout, tracks};
 use crate::api::types::RevisionRow;
 use crate::cli::common::api::units;
 use crate::cli::common::clock::EpochClock;
+use crate::cli::dev::fork_trial::require_forks;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
 use crate::cli::wallet::sending::Summary;
 use crate::cli::{Global, output};
 
+const RULES: &Declaration = Declaration::known("rules");
 /// Maximum number of other voters that a note lists.
 const VOTERS_SHOWN: usize = 8;
 
@@ -107,6 +110,10 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
         .collect();
     output::note(&approval_note(&names, &voter, owner_decides, has_leader_rule));
 
+    for change in changes.iter().filter(|change| change.parameter == RULES.number) {
+        require_forks(global, &args.sign.sign.send.api, change.value)?;
+    }
+
     let effective = Epoch::new(effective);
     let operation = match (params, tracks) {
         (Some(params), _) => Operation::ReviseTaskParams { effective, params },
@@ -143,6 +150,13 @@ pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure
 }
 
 pub(crate) fn send_approval(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
+    let rows = voter.report.revisions.iter().filter(|revision| revision.id == id);
+    let changes = rows.flat_map(|revision| &revision.changes);
+    for rules in changes.filter(|it| it.number == RULES.number).filter_map(|it| it.to.parse().ok())
+    {
+        require_forks(voter.sender.global, &voter.sender.args.api, rules)?;
+    }
+
     voter.send(Operation::Approve { revision: id }, |sender| {
         let after: Revisions = sender.client.get("/v1/revisions")?;
         Ok(revision_summary(

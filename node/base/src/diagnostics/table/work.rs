@@ -18,6 +18,9 @@ area! { WORKERS "Workers and tasks"
          everything else to standard error; see docs/spec/worker.md.";
     WORKER_SEED "worker-seed" "The worker generates different tasks from the same seed."
         "Derive all randomness from the seed: other validators audit tasks by regenerating them.";
+    WORKER_FORK "worker-fork" "The scorer fails in a fork, and works without one."
+        "Load models in @setup. If the scorer needs a GPU, a pool or a connection, write \
+         @score(shared=True).";
     WORKER_FEATURE "worker-feature"
         "The worker uses `weigh` or `live_data`, which this subnet's rules do not allow."
         "Use `weigh` in a subnet without [marking], [competition] and tracks, and `live_data` in a \
