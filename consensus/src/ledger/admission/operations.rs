@@ -2,6 +2,7 @@
 
 use ganglion_types::extensions::Rules;
 use ganglion_types::op::PowChallenge;
+use ganglion_types::parameters::Declaration;
 use ganglion_types::sign::is_sound_key;
 use ganglion_types::{
     Change, Coldkey, CutId, Digest, Epoch, Hotkey, Operation, RegistryOp, Role, SubnetId,
@@ -14,6 +15,8 @@ use super::extensions::{
     admit_heartbeat, admit_link, admit_revoke, admit_submission, admit_task, admit_tracks, require,
 };
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
+
+const RULES: u32 = Declaration::known("rules").number;
 
 pub(in crate::ledger) fn admit_operation(
     state: &State,
@@ -232,6 +235,17 @@ fn admit_changes(state: &State, effective: Epoch, changes: &[Change]) -> Result<
     if let Some(change) = changes.iter().find(|change| !parameters.set(change)) {
         return Err(Inadmissible::Change { change: *change });
     }
+
+    // The releases before rules 6 refuse its parameters as unknown, and would stop at a cut with
+    // one. They have stopped anyway at any proposal of those rules.
+    let raises = |change: &Change| change.parameter == RULES && change.value >= 6;
+    let decided = state.revisions().values().filter(|revision| revision.approved_at.is_some());
+    let has_rules_6 = state.rules() >= Rules::V6
+        || decided.flat_map(|revision| &revision.changes).chain(changes).any(raises);
+    let is_new = |change: &Change| {
+        Declaration::of(change.parameter).is_some_and(|declared| declared.since >= Rules::V6)
+    };
+    require(has_rules_6 || !changes.iter().any(is_new), Refusal::OldRules)?;
     admit_effective(state, effective)
 }
 

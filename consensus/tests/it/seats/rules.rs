@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_consensus::ledger::admissible;
 use ganglion_types::extensions::Rules;
 use ganglion_types::parameters::Declaration;
 use ganglion_types::{Change, Epoch, Hyperparameters, Item, Operation, Rao, Role, Uid};
@@ -44,7 +45,7 @@ impl Net {
 #[test]
 fn only_the_committee_raises_the_rules_and_nothing_lowers_them() {
     let mut net = net(Rules::V1, |_| ());
-    for unknown in [0, 6] {
+    for unknown in [0, 7] {
         assert_eq!(net.refusal(&net.propose(0, &[("rules", unknown)])), "change");
     }
     net.apply(&[net.propose(OWNER, &[("rules", 2)])]);
@@ -61,6 +62,18 @@ fn only_the_committee_raises_the_rules_and_nothing_lowers_them() {
         assert_eq!((rules.extensions.rules, rules.kappa), (Rules::V2, 32_767));
     }
     assert_eq!(net.refusal(&net.propose(0, &[("rules", 1)])), "rules");
+}
+
+#[test]
+fn a_parameter_of_rules_6_is_unknown_until_they_are_proposed_with_it_or_decided() {
+    let least = ("rewards.least_score", 100_000);
+    let mut net = net(Rules::V5, |_| ());
+    for changes in [&[least][..], &[("rewards.least_score", 0)], &[least, ("rules", 5)]] {
+        assert_eq!(net.refusal(&net.propose(1, changes)), "old_rules", "{changes:?}");
+    }
+    assert!(admissible(&net.state, &net.propose(1, &[least, ("rules", 6)])).is_ok());
+    net.apply(&[net.propose(0, &[("rules", 6)])]);
+    assert!(admissible(&net.state, &net.propose(1, &[least])).is_ok());
 }
 
 #[test]
