@@ -307,7 +307,7 @@ pub enum Refusal {
     )]
     NoRestaking,
     /// The operation needs a higher version of the rules.
-    #[error("the operation needs rules = 2 or later, which the subnet does not have")]
+    #[error("the operation needs a later version of the rules than the subnet has")]
     OldRules,
     /// Another coldkey proposed the revision.
     #[error("only the revision's proposer can withdraw it")]

@@ -233,7 +233,7 @@ area! { RULES "Ledger rules"
     RULE_NO_RESTAKING "rule-no-restaking" "The subnet has no automatic restaking."
         "Run `ganglion stake` instead, or propose `rewards.restaking=true`.";
     RULE_OLD_RULES "rule-old-rules" "The operation needs a higher version of the subnet's rules."
-        "Run `ganglion subnet revise rules=5`; the committee must approve it.";
+        "Run `ganglion subnet revise rules=6`; the committee must approve it.";
     RULE_NOT_PROPOSER "rule-not-proposer" "Another key proposed the revision."
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
