@@ -33,7 +33,8 @@ pub(crate) struct ScoreMiner {
 #[derive(Debug, Serialize)]
 pub(crate) struct KeyedOutput {
     task: u64,
-    output: Option<Box<RawValue>>,
+    /// The output as text, so that the scorer can leave the parsing to the fork.
+    json: Option<Box<str>>,
 }
 
 /// What a chunk says about one answer, besides the result of `score`.
@@ -109,6 +110,12 @@ impl WorkerHandle {
         self.call(request, time_left(deadline), Class::Round, None).await.map(drop)
     }
 
+    /// Returns the bytes of answers that fit into one `score_miner` call. Sent as text, they can double.
+    #[must_use]
+    pub fn fork_bytes(&self) -> usize {
+        self.payloads().line() / 2 - 2_048
+    }
+
     /// Scores the `answers` of one miner in a fork, up to `concurrency` at once. Each comes with the
     /// key of its task.
     pub fn score_miner(
@@ -123,7 +130,7 @@ impl WorkerHandle {
             .into_iter()
             .map(|(task, answer)| {
                 let checked = response(None, answer, self.payloads().output);
-                (KeyedOutput { task, output: checked.output }, checked.error)
+                (KeyedOutput { task, json: checked.output.map(Into::into) }, checked.error)
             })
             .unzip();
 

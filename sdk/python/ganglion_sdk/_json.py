@@ -144,12 +144,17 @@ def parse_call(line: bytes) -> Any:
         )
     params = call.get("params") if isinstance(call, dict) else None
     if isinstance(params, dict):
-        responses = params.get("responses", params.get("answers"))
+        responses = params.get("responses")
         for holder in [params, *(responses if isinstance(responses, list) else [])]:
             for key in ("input", "secret", "output", "action"):
                 if isinstance(holder, dict) and _contains_unreadable(holder.get(key)):
                     holder[key] = UNREADABLE
     return call
+
+
+def parse_output(text: str) -> Any:
+    """Parses an answer that the node has sent as text, as `parse_call` would."""
+    return parse_call(b'{"params":{"output":%b}}' % text.encode())["params"]["output"]
 
 
 def _without_deep_values(line: bytes) -> bytes:

@@ -42,7 +42,7 @@ class _Kept:
 @dataclass
 class _Answer:
     task: int
-    output: Any = None
+    json: str | None = None
 
 
 @dataclass
@@ -128,11 +128,17 @@ class Turns:
         tasks = self._tasks if params.epoch == self._epoch else {}
         failures: list[str] = []
         jobs: list[_Job] = []
+
+        def job(task: Task, answer: _Answer) -> dict[str, Any]:
+            # Parsing can take seconds, so it happens in the turn, which the node can cancel.
+            output = _json.parse_output(answer.json or "null")
+            response = Response(params.uid, output, params.hotkey, params.latency_ms)
+            return self._scorer.score_in_turn(task, response, context, failures)
+
         for answer in params.answers:
             if (task := tasks.get(answer.task)) is None:
                 raise InvalidInput(f"no task {answer.task} of epoch {params.epoch} was kept")
-            response = Response(params.uid, answer.output, params.hotkey, params.latency_ms)
-            jobs.append(partial(self._scorer.score_in_turn, task, response, context, failures))
+            jobs.append(partial(job, task, answer))
         return jobs
 
 

@@ -121,7 +121,7 @@ class WorkerProcess:
         return self.call("keep_task", epoch=epoch, key=key, input=input, secret=secret)
 
     def begin_turn(self, outputs, task=0, **params):
-        answers = [{"task": task, "output": output} for output in outputs]
+        answers = [{"task": task, "json": json.dumps(output)} for output in outputs]
         miner = {"uid": 4, "hotkey": "key4", "latency_ms": 7}
         defaults = {"epoch": 1, "concurrency": 1, "deadline_ms": 600_000, "answers": answers}
         return self.send("score_miner", **{**miner, **defaults, **params})

@@ -77,10 +77,16 @@ def test_dev_tells_the_author_of_a_scorer_that_needs_sharing(author):
     assert author.cli.json("dev", project.dir, "--once")["tracks"][0]["miners"][0]["score"] == 0.5
 
 
+def test_dev_does_not_blame_forks_for_an_answer_that_crashes_any_process(author):
+    refusal = author.refusal("dev", forking(author, "crashes").dir, "--once")
+    assert "error[worker-failed]: crashes" in refusal and "worker-fork" not in refusal
+
+
 @pytest.mark.slow
 def test_launch_offers_no_more_uids_than_the_scorer_has_time_for(author):
     project = forking(author)
-    project.worker("validator.py", SCORER.replace("    return STATE", "    time.sleep(0.01)\n    return STATE"))
+    slow = SCORER.replace("    return STATE", "    time.sleep(0.01)\n    return STATE")
+    project.worker("validator.py", slow)
     project.schedule(is_short=True)
     assert "uids instead of 256" in author.play(*project.launch_words())
     shown = author.cli.json("subnet", "show", project.dir / "subnet.toml")
@@ -95,7 +101,7 @@ def test_a_node_scores_an_honest_miner_beside_those_that_scale_crash_and_hang(au
     with project.testnet() as net:
 
         def scores():
-            rounds = net.node("validator").get("/v1/rounds")["rounds"]
+            rounds = net.nodes["validator"].get("/v1/rounds")["rounds"]
             rows = [one["validator"]["miners"] for one in rounds if one["finished"]]
             rounds = [[row["score"] for row in one] for one in rows]
             return [one for one in rounds if one[-1] is not None][:3] if len(rounds) > 6 else None

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use ganglion_subnet::queue::FRAME_BYTES;
 use ganglion_worker::protocol::{INTERNAL_ERROR, RpcError};
 use ganglion_worker::{ForkEvent, ForkScore, WorkerError};
 use tokio::time::Instant;
@@ -35,21 +36,43 @@ impl Batch<'_> {
             let own = self.take_turn(miner, concurrency, began + time).await;
             *took = began.elapsed();
 
-            // An answer that fails in a fork is tried without one, to see whether the fork is the cause.
-            if let Some((task, error)) =
-                own.iter().find_map(|it| Some((it.task, it.result.as_ref().err()?)))
-            {
-                let deadline = Instant::now() + Duration::from_millis(self.plan.times.scoring_ms);
-                if self.call(task, vec![miner], deadline).await.result.is_ok() {
-                    outcomes.iter_mut().for_each(|it| it.fork_failure = Some(explain(error)));
-                    return ControlFlow::Break(());
-                }
+            if let Some(call) = own.iter().find(|call| call.result.is_err()) {
+                self.find_cause(call, (concurrency, time), outcomes).await?;
             }
             calls.extend(own);
         }
 
         self.keep_for_repeating(&calls);
         ControlFlow::Continue(calls)
+    }
+
+    /// Tries an answer that has failed in a fork without one. Breaks if the fork is the cause, or if
+    /// that takes the scorer down.
+    async fn find_cause(
+        &self,
+        failed: &Call,
+        (concurrency, time): (usize, Duration),
+        outcomes: &mut [Outcome],
+    ) -> ControlFlow<()> {
+        let (task, miner) = (failed.task, failed.miners[0]);
+        let deadline = Instant::now() + Duration::from_millis(self.plan.times.scoring_ms);
+        match self.call(task, vec![miner], deadline).await.result {
+            Err(error @ (WorkerError::WentDown { .. } | WorkerError::Timeout { .. })) => {
+                outcomes[miner].scorer_errors.add(explain(&error));
+                ControlFlow::Break(())
+            }
+            Err(_) => ControlFlow::Continue(()),
+            Ok(_) => {
+                // A judge can fail now and then.
+                let again = self.take_turn(miner, concurrency, Instant::now() + time).await;
+                let again = again.into_iter().find(|call| call.task == task);
+                let Some(Err(error)) = again.map(|call| call.result) else {
+                    return ControlFlow::Continue(());
+                };
+                outcomes.iter_mut().for_each(|it| it.fork_failure = Some(explain(&error)));
+                ControlFlow::Break(())
+            }
+        }
     }
 
     /// Returns what the scorer makes of each answer of a miner, in the order of the tasks.
@@ -62,9 +85,9 @@ impl Batch<'_> {
         let mut failure = refusal("it gave no score".into());
 
         // Large answers need several forks, as in a real round.
-        let size = |task: &usize| attempts[*task].output().map_or(0, <[u8]>::len) + 64;
+        let size = |task: &usize| attempts[*task].output().map_or(0, <[u8]>::len) + FRAME_BYTES;
         let largest = tasks.iter().map(size).max().unwrap_or(1);
-        let count = (self.validator.payloads().line().saturating_sub(4_096) / largest).max(1);
+        let count = (self.validator.fork_bytes() / largest).max(1);
         for (tasks, results) in tasks.chunks(count).zip(results.chunks_mut(count)) {
             let answers = tasks.iter().map(|task| (*task as u64, attempts[*task].answer(uid)));
             let slots = concurrency.min(tasks.len());

@@ -71,7 +71,8 @@ fn with_timing(current: &Parameters, timing: Timing) -> Parameters {
         // A period of 0 is off, and one that is below its floor was put there on purpose.
         let Some(epochs) = period.get(current).filter(|epochs| *epochs > 0) else { continue };
         let ms = epochs.saturating_mul(current.timing.epoch_ms);
-        period.set(&mut values, ms.div_ceil(timing.epoch_ms.max(1)).max(floor.min(epochs)));
+        // The ledger refuses a revision whose periods are out of range.
+        let _ = period.set(&mut values, ms.div_ceil(timing.epoch_ms.max(1)).max(floor.min(epochs)));
     }
     values
 }

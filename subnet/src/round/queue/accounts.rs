@@ -19,6 +19,8 @@ const FIRST_BAR_EPOCHS: u64 = 4;
 const BAR_GROWTH: u64 = 4;
 /// The longest suspension, and the time for which one is remembered after its end.
 const MAX_BAR_EPOCHS: u64 = 1_024;
+/// The length of a probation. A miner that waits it out can cost the others one more round.
+const PROBATION_EPOCHS: u64 = 64;
 /// A miner's recent mean moves by one part in this many toward each new score.
 const MEAN_ROUNDS: u64 = 8;
 
@@ -103,6 +105,10 @@ impl Account {
 
     pub(super) const fn is_on_probation(&self, epoch: u64) -> bool {
         epoch < self.probation_until
+    }
+
+    pub(super) fn begin_probation(&mut self, epoch: u64) {
+        self.probation_until = self.probation_until.max(epoch.saturating_add(PROBATION_EPOCHS));
     }
 
     /// Takes its score in a round that counted for it, in millionths.

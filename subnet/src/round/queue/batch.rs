@@ -162,6 +162,7 @@ impl Queue {
             let mut waiting = queue.order.iter().flatten();
             let has_work = waiting.any(|place| match place.who {
                 Who::Together(id) => id == batch.id,
+                Who::Control => false,
                 Who::Miner(miner) => queue.has_work_in(batch, miner),
             });
             // A miner that has a turn for other batches is not in the order, but will be again.

@@ -12,8 +12,11 @@ use crate::round::scoring::Reply;
 
 /// The canary must fail this often in a row, because a judge's scores can be noisy.
 const CANARY_TRIES: u8 = 3;
-/// The length of a probation. A miner that waits it out can cost the others one more round.
-const PROBATION_EPOCHS: u64 = 64;
+/// A canary that has failed is scored this often in the next process. A scorer that pays an answer only
+/// once would pass the first time.
+const CONTROL_TRIES: u8 = 2;
+/// If it fails there too, the scorer does not repeat its scores, and no canary is used for this long.
+const DISTRUST_EPOCHS: u64 = 256;
 /// A pause ends this many times the lost time after the failure. Fresh hotkeys therefore take about
 /// a fifth of the rounds, however many there are.
 const PAUSE_FACTOR: u64 = 5;
@@ -46,6 +49,19 @@ impl Check {
     }
 }
 
+/// What the host's canary is good for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Canary {
+    #[default]
+    Missing,
+    /// It is from an open batch, and may be the answer that does the damage.
+    Recent,
+    /// Its round ended without a failure.
+    Proven,
+    /// It has failed since, and is to be tried in the next process.
+    Doubted(Isolation),
+}
+
 /// Whose answers the scorer's current process has had.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Contact {
@@ -76,7 +92,8 @@ pub(super) struct Health {
     /// Whether answers have run in the process itself, and not only in its forks.
     is_exposed: bool,
     blame: Blame,
-    has_canary: bool,
+    canary: Canary,
+    distrusts_canary_until: u64,
     /// The failures since a turn last earned.
     failures: u8,
     excused_until: Option<u64>,
@@ -106,6 +123,14 @@ impl Health {
         let is_first = self.contact == Contact::Nobody || self.contact == Contact::Only(who);
         self.contact = if is_first { Contact::Only(who) } else { Contact::Several };
         self.is_exposed |= isolation != Isolation::Forking;
+    }
+
+    /// Returns the scorer's kind, if the canary is now to be tried in a new process.
+    pub(super) fn begin_control(&mut self) -> Option<Isolation> {
+        let Canary::Doubted(isolation) = self.canary else { return None };
+        self.canary = Canary::Missing;
+        self.note_turn(Who::Control, isolation);
+        Some(isolation)
     }
 
     pub(super) fn note_reply(&mut self, now: u64, sent_at: u64) {
@@ -152,6 +177,13 @@ impl Queue {
     pub(super) fn check(&mut self, id: u64) {
         let Some(turn) = self.turns.get(&id) else { return };
         let Check { tries, failures } = turn.check;
+        if turn.who == Who::Control {
+            if failures > 0 {
+                self.health.distrusts_canary_until =
+                    self.clock.epoch.saturating_add(DISTRUST_EPOCHS);
+            }
+            return if tries < CONTROL_TRIES { self.send_canary(id) } else { self.end(id) };
+        }
         if failures >= CANARY_TRIES {
             return self.fail(Failure::Damage);
         }
@@ -165,21 +197,27 @@ impl Queue {
             return self.end(id);
         }
 
-        if !self.health.has_canary {
+        if self.health.canary == Canary::Missing {
             let canary = self.batches.values().find_map(canary_of);
-            self.set_canary(canary);
+            self.set_canary(canary, Canary::Recent);
         }
         let has_only_errors =
             !last_replies.is_empty() && last_replies.iter().all(|(reply, _)| reply.is_error());
-        if self.health.has_canary {
-            self.turns.entry(id).and_modify(|turn| turn.check.tries = tries.saturating_add(1));
-            self.send(id, Work::Canary);
+        if self.health.canary != Canary::Missing {
+            self.send_canary(id);
         } else if has_only_errors && self.health.backoff.allows(self.clock.epoch) {
             inject!(Bug::ErrorsNeverRestart, return self.end(id));
             self.fail(Failure::Damage);
         } else {
             self.end(id);
         }
+    }
+
+    fn send_canary(&mut self, id: u64) {
+        self.turns
+            .entry(id)
+            .and_modify(|turn| turn.check.tries = turn.check.tries.saturating_add(1));
+        self.send(id, Work::Canary);
     }
 
     /// Returns the replies to the later half of a turn's tasks, each with whether it earned.
@@ -190,6 +228,7 @@ impl Queue {
         let later = batch.tasks.get(batch.tasks.len() / 2..).unwrap_or_default();
         let entries = batch.entries.iter().filter(|(miner, entry)| match turn.who {
             Who::Together(_) => entry.is_together,
+            Who::Control => false,
             Who::Miner(own) => own == **miner,
         });
         let replies = entries.flat_map(|(_, entry)| entry.results(later));
@@ -198,13 +237,17 @@ impl Queue {
 
     pub(super) fn keep_canary(&mut self, batch: &OpenBatch) {
         if !batch.has_failed {
-            self.set_canary(canary_of(batch));
+            self.set_canary(canary_of(batch), Canary::Proven);
         }
     }
 
-    fn set_canary(&mut self, answer: Option<Answer>) {
-        self.health.has_canary |= answer.is_some();
-        self.actions.extend(answer.map(Action::KeepCanary));
+    fn set_canary(&mut self, answer: Option<Answer>, canary: Canary) {
+        if let Some(answer) =
+            answer.filter(|_| self.clock.epoch >= self.health.distrusts_canary_until)
+        {
+            self.health.canary = canary;
+            self.actions.push_back(Action::KeepCanary(answer));
+        }
     }
 
     /// Notes that a turn has earned without harm. Returns whether that has got a miner suspended.
@@ -235,9 +278,15 @@ impl Queue {
                 is_damage && turns.iter().any(|it| it.who == Who::Together(batch.id));
             batch.entries.values_mut().for_each(|entry| entry.is_together = false);
         }
-        self.health.joint_calls.note_shortfall(0);
+        // Damage in a turn has its culprit, and a noisy judge must not keep the joint calls away.
+        if !is_damage || turns.iter().any(|turn| matches!(turn.who, Who::Together(_))) {
+            self.health.joint_calls.note_shortfall(0);
+        }
         self.health.is_apart = true;
-        self.health.has_canary &= !is_damage;
+        if is_damage {
+            let doubted = turns.first().filter(|_| self.health.canary == Canary::Proven);
+            self.health.canary = doubted.map_or_default(|turn| Canary::Doubted(turn.isolation));
+        }
         if failure == Failure::Down(Fault::Stall) && !self.health.is_warm {
             self.health.warm_up_ms = None;
         }
@@ -291,7 +340,7 @@ impl Queue {
         self.progress_mut(miner).is_done |= !is_suspect;
         self.accounts.update(miner, |account| {
             account.is_suspect = is_suspect;
-            account.probation_until = epoch.saturating_add(PROBATION_EPOCHS);
+            account.begin_probation(epoch);
         });
     }
 

@@ -7,6 +7,8 @@ use super::{Batch, Isolation, Queue, scale, wide};
 /// A round keeps as many tasks as a usual turn scores in this part of the phase. Fewer would save
 /// little, because each turn also costs a fork.
 const LEAST_TURN_PARTS: u64 = 32;
+/// A long limit is at least this part of the phase.
+pub(super) const LEAST_LONG_PARTS: u64 = 4;
 /// A miner is dear if its answers cost this many times the usual, and more than its share of the time.
 const DEAR_FACTOR: u64 = 4;
 /// From this many unfinished rounds in a row, a miner's first turn has its long limit. A single one
@@ -120,7 +122,7 @@ impl Queue {
         let expected =
             |assumed| self.expected_ms(&account, answers, assumed).unwrap_or(batch.budget_ms / 3);
         let long = expected(self.typical.map(|it| it.usual)).saturating_mul(3);
-        let long = long.min(batch.longest_ms()).max(self.clock.phase_ms / 4);
+        let long = long.min(batch.longest_ms()).max(self.clock.phase_ms / LEAST_LONG_PARTS);
         let short = scale(expected(self.typical.map(|it| it.quick)), 3, 2);
         let short = short.max(self.share_ms(batch) / 2);
 

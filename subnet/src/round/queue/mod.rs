@@ -21,7 +21,8 @@
 //! 3. **Order.** Turns that fit into an equal share go first. Apart from that, the lowest limit per round
 //!    of waiting does, so that dearer miners share the rest of the time equally in the long run.
 //! 4. **Results.** A miner whose fork crashes, or that does not finish although it had its long limit,
-//!    gets 0 for the rest. Any other unfinished miner *waits*, and keeps its average. If its last score
+//!    gets 0 for the rest. So does one that fails to finish in a quarter of the phase for the third time in
+//!    a row. Any other unfinished miner *waits*, and keeps its average. If its last score
 //!    was under half of its recent ones, it gets 0 instead, so that waiting hides no decline.
 //! 5. **The scorer's own trouble.** A task does not count if no miner that earned has finished it, or if
 //!    all of those end in errors. A round with a failure in which nobody earned counts for nobody.
@@ -30,14 +31,15 @@
 //!
 //! 6. **Joint calls.** The answers to a task go into the same calls, because a scorer may work on them at
 //!    once. If that fails, or finishes fewer tasks than turns would, the miners get turns for 2 rounds,
-//!    doubling up to 64. Miners that are far dearer than usual always do, and all do when one of those
-//!    has waited for eight rounds.
+//!    doubling up to 64. Miners on *probation* always do, and all do when one of those has waited for
+//!    eight rounds. A miner that is far dearer than usual is put on probation.
 //! 7. **No late calls.** A call cannot be stopped, so a turn sends none that would end after the deadline.
 //! 8. **The canary** is an earning answer of the best-paid miner. It is scored again after each turn, and
-//!    after joint calls that stopped earning. If it fails three times, the process is damaged.
+//!    after joint calls that stopped earning. If it fails three times, the process is damaged, unless it
+//!    then fails in a new one too.
 //! 9. **Failures.** A scorer that crashes, stalls or is damaged is restarted, as is one whose `make_task`
-//!    fails after an answer. The miners whose turns were running are on *probation*: like those that have
-//!    never earned, they go last and alone. All of these pause for five times the time that was lost.
+//!    fails after an answer. The miners whose turns were running are on probation. In turns, such miners
+//!    and those that have never earned go last and alone. All of these pause for five times the time that was lost.
 //! 10. **Suspensions.** A miner whose turn saw a crash or a stall goes first in the next process. If that
 //!     fails too, and another miner then earns, it is suspended and scores 0. The next time, no new
 //!     process is needed as proof.

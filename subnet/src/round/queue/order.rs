@@ -80,15 +80,21 @@ impl Queue {
             self.health.is_apart = self.health.joint_calls.are_worse_than(in_turns)
                 || accounts.any(|account| account.waited >= STARVED_ROUNDS);
         }
+        if !batch.is_forking() {
+            // It cannot be stopped in a call, so it must go last also after a round in which it was fast.
+            for &miner in batch.entries.keys() {
+                if self.is_dear(&self.accounts.get(miner), &batch) {
+                    self.accounts.update(miner, |account| account.begin_probation(epoch));
+                }
+            }
+        }
         if batch.is_forking() || self.health.is_apart {
             batch.tasks.truncate(in_turns);
             return batch;
         }
 
-        let together = self.in_line(&batch).filter(|miner| {
-            let account = self.accounts.get(*miner);
-            !account.is_on_probation(epoch) && !self.is_dear(&account, &batch)
-        });
+        let together =
+            self.in_line(&batch).filter(|it| !self.accounts.get(*it).is_on_probation(epoch));
         for miner in together.collect::<Vec<_>>() {
             batch.entries.entry(miner).and_modify(|entry| entry.is_together = true);
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::accounts::MinerId;
 use super::failures::{Check, Failure};
-use super::limits::{Cost, Limits};
+use super::limits::{Cost, LEAST_LONG_PARTS, Limits, UNFINISHED_ROUNDS};
 use super::order::Group;
 use super::{Action, Answer, Call, Clock, FRAME_BYTES, Isolation, Outcome, Queue, Work};
 use super::{scale, wide};
@@ -13,12 +13,17 @@ use crate::round::scoring::Reply;
 /// A fork's answers are read before its clock starts. They are charged at this many bytes per millisecond.
 const READ_BYTES_PER_MS: usize = 50_000;
 
+/// An untrusted miner's call stalls when it passes the deadline by this part of the time until the next phase.
+const OVERRUN_PARTS: u64 = 4;
+
 /// Whose answers a turn scores.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Who {
     /// All miners of this batch that share calls. Nothing but the deadline stops them.
     Together(u64),
     Miner(MinerId),
+    /// Only the canary, to see whether it fails in a new process too.
+    Control,
 }
 
 #[derive(Debug)]
@@ -49,6 +54,28 @@ pub(super) struct Turn {
 }
 
 impl Turn {
+    /// Creates a turn without answers, which runs alone.
+    fn new(who: Who, isolation: Isolation, deadline: u64) -> Self {
+        Self {
+            who,
+            isolation,
+            batches: BTreeSet::new(),
+            is_alone: true,
+            slots: 1,
+            unsent: VecDeque::new(),
+            calls: BTreeMap::new(),
+            limit: None,
+            deadline,
+            last_call_at: deadline,
+            began: None,
+            read_ms: 0,
+            is_stopped: false,
+            replies: 0,
+            has_earned: false,
+            check: Check::default(),
+        }
+    }
+
     pub(super) const fn miner(&self) -> Option<MinerId> {
         if let Who::Miner(miner) = self.who { Some(miner) } else { None }
     }
@@ -103,6 +130,10 @@ impl Queue {
         };
 
         turn.replies = turn.replies.saturating_add(1);
+        if turn.isolation != Isolation::Forking && turn.miner().is_some() {
+            let took_ms = clock.now.saturating_sub(*sent_at);
+            turn.last_call_at = turn.last_call_at.min(turn.deadline.saturating_sub(took_ms));
+        }
         let Some(batch) = self.batches.get_mut(&answer.batch) else { return };
         let earns = batch.earns(reply);
         let Some((miner, entry)) = batch.entry_mut(answer) else { return };
@@ -152,6 +183,13 @@ impl Queue {
     pub(super) fn begin_turn(&mut self) -> bool {
         let mut order = self.order.take().unwrap_or_else(|| self.sorted());
         let has_free_slot = self.used_slots() < self.clock.slots;
+        if has_free_slot && let Some(isolation) = self.health.begin_control() {
+            self.order = Some(order);
+            let id = self.next_id();
+            self.turns.insert(id, Turn::new(Who::Control, isolation, self.clock.now));
+            return true;
+        }
+
         let next = order.first().filter(|_| has_free_slot).map(|place| self.turn_of(place.who));
         let is_due = match &next {
             Some(Some(turn)) => self.has_room_for(turn),
@@ -184,7 +222,7 @@ impl Queue {
         used <= self.clock.slots && (may_overlap || self.turns.is_empty())
     }
 
-    /// Prepares a turn, unless it has nothing to score or no time for a call.
+    /// Prepares a turn, unless it has nothing to score.
     fn turn_of(&self, who: Who) -> Option<Turn> {
         let slots = self.slots.max(1);
         let (batch, unsent, limit, is_alone, call_ms) = match who {
@@ -199,6 +237,7 @@ impl Queue {
                 };
                 (batch, batch.tasks.iter().flat_map(of_task).collect(), None, false, 0)
             }
+            Who::Control => return None,
             Who::Miner(miner) => {
                 let (batch, answers) = self.work_of(miner)?;
                 let limit = Some(self.limits(miner, batch, answers.len()));
@@ -210,26 +249,18 @@ impl Queue {
             }
         };
 
-        let last_call_at = batch.deadline.saturating_sub(call_ms);
         let answers = || unsent.iter().flatten();
         let bytes = answers().map(|answer| self.bytes(*answer)).fold(0, usize::saturating_add);
-        (!unsent.is_empty() && self.clock.now <= last_call_at).then(|| Turn {
-            who,
-            isolation: batch.described.isolation,
+        (!unsent.is_empty()).then(|| Turn {
             batches: answers().map(|answer| answer.batch).collect(),
             is_alone,
             slots: slots.min(if batch.is_forking() { answers().count() } else { unsent.len() }),
-            calls: BTreeMap::new(),
             limit,
-            deadline: batch.deadline,
-            last_call_at,
+            last_call_at: batch.deadline.saturating_sub(call_ms),
             began: (!batch.is_forking()).then_some(self.clock.now),
             read_ms: wide(bytes / READ_BYTES_PER_MS),
-            is_stopped: false,
-            replies: 0,
-            has_earned: false,
-            check: Check::default(),
             unsent: unsent.clone(),
+            ..Turn::new(who, batch.described.isolation, batch.deadline)
         })
     }
 
@@ -302,22 +333,40 @@ impl Queue {
             return;
         };
         let had_ms = until.saturating_sub(began);
+        // Miners that go first can leave less than a high long limit in every round.
+        let was_fair = had_ms >= self.clock.phase_ms / LEAST_LONG_PARTS;
+        let is_relapse = self.accounts.get(miner).unfinished_rounds >= UNFINISHED_ROUNDS;
         let progress = self.progress_mut(miner);
         progress.time_ms = progress.time_ms.saturating_add(now.saturating_sub(began));
-        progress.stops = progress.stops.saturating_add((had_ms >= limit.ms()).into());
-        progress.has_had_its_chance |= had_ms >= limit.long_ms;
+        progress.stops = progress.stops.saturating_add((had_ms >= limit.ms() || was_fair).into());
+        progress.has_had_its_chance |= had_ms >= limit.long_ms || (was_fair && is_relapse);
+    }
+
+    /// Ends a turn of a shared scorer whose next call would end after the deadline.
+    fn stop_early(&mut self, id: u64) {
+        let Some(turn) = self.turns.get(&id) else { return };
+        let (miner, has_sent) = (turn.miner(), turn.replies > 0);
+        self.stop(id, turn.deadline);
+
+        let Some(miner) = miner else { return };
+        self.progress_mut(miner).is_done = true;
+        // Only a call can show that its answers have become cheaper.
+        self.accounts.update(miner, |account| {
+            if let Some(cost) = account.cost.as_mut().filter(|_| !has_sent) {
+                cost.answer_us = scale(cost.answer_us, 7, 8);
+            }
+        });
     }
 
     /// Sends the calls for which the turns have room, and ends the turns that have none left.
     pub(super) fn advance_turns(&mut self) {
         for id in self.turns.keys().copied().collect::<Vec<_>>() {
-            let late = self.turns.get(&id).filter(|turn| {
+            if self.turns.get(&id).is_some_and(|turn| {
                 self.clock.now > turn.last_call_at
                     && !turn.unsent.is_empty()
                     && turn.calls.is_empty()
-            });
-            if let Some(deadline) = late.map(|turn| turn.deadline) {
-                self.stop(id, deadline);
+            }) {
+                self.stop_early(id);
             }
 
             let now = self.clock.now;
@@ -336,7 +385,14 @@ impl Queue {
     pub(super) fn send(&mut self, turn: u64, work: Work) {
         let id = self.next_id();
         let Some(turn) = self.turns.get_mut(&turn) else { return };
-        let limit_ms = turn.deadline.saturating_sub(self.clock.now).max(self.clock.phase_ms);
+        let Clock { now, epoch_ms, phase_ms, .. } = self.clock;
+        let left_ms = turn.deadline.saturating_sub(now);
+        // An untrusted miner could otherwise hold up the next round's tasks with its last call.
+        let limit_ms = if turn.is_alone && matches!(work, Work::Task(_)) {
+            left_ms.saturating_add(epoch_ms.saturating_sub(phase_ms) / OVERRUN_PARTS)
+        } else {
+            left_ms.max(phase_ms)
+        };
         let limit_ms = limit_ms.saturating_add(self.health.warm_up_ms());
         turn.calls.insert(id, (work.clone(), self.clock.now));
         self.actions.push_back(Action::Call(Call { id, work, limit_ms }));

@@ -211,17 +211,20 @@ impl OpenBatch {
         } else {
             Isolation::Shared
         };
-        // A fork's tasks are sent beforehand.
-        let tasks = self.tasks.iter().filter(|_| isolation != Isolation::Forking);
-        let task_bytes = tasks.map(|task| self.task_bytes(*task)).max().unwrap_or(0);
-        let line = self.worker.payloads().line();
+        let call_bytes = if isolation == Isolation::Forking {
+            self.worker.fork_bytes()
+        } else {
+            let task_bytes =
+                self.tasks.iter().map(|task| self.task_bytes(*task)).max().unwrap_or(0);
+            self.worker.payloads().line().saturating_sub(CALL_OVERHEAD_BYTES + task_bytes)
+        };
         Batch {
             is_own: self.is_own,
             isolation,
             deadline,
             tasks: self.tasks.clone(),
             marks: state.hyperparameters().active_marking().map_or(0, |it| it.marks as usize),
-            call_bytes: line.saturating_sub(CALL_OVERHEAD_BYTES + task_bytes),
+            call_bytes,
             miners: miners.collect(),
         }
     }

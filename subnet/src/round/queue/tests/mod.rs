@@ -71,6 +71,8 @@ struct Net {
     /// The time that a shared scorer needs for each call, and in the first call of a process.
     call_ms: u64,
     lazy_ms: u64,
+    /// Whether a shared scorer gives 0 to an answer that it has seen in its process.
+    pays_once: bool,
     /// The tasks of another validator that are marked in each round.
     marks: usize,
     miners: Vec<Miner>,
@@ -105,6 +107,7 @@ impl Net {
             load_ms: 5_000,
             call_ms: 0,
             lazy_ms: 0,
+            pays_once: false,
             marks: 0,
             miners: Vec::new(),
             epoch: 0,
@@ -305,6 +308,9 @@ impl Net {
                 match call.work {
                     Work::Fork { concurrency, .. } => self.fork(call.id, &answers, concurrency),
                     Work::Task(_) => self.score(&call, &answers),
+                    Work::Canary if self.pays_once && self.is_loaded => {
+                        self.score(&call, &[Does::Scores(0, 0)]);
+                    }
                     Work::Canary => self.score(&call, &[self.canary.unwrap()]),
                 }
                 self.calls.insert(call.id, call.work);

@@ -166,3 +166,32 @@ fn a_failing_make_task_restarts_only_a_process_that_has_had_answers() {
         assert_eq!(net.restarts, restarts);
     }
 }
+
+#[test]
+fn a_scorer_that_pays_an_answer_only_once_is_not_taken_for_damaged_again() {
+    let mut net = Net { pays_once: true, ..Net::shared(&[FINE; 8]) };
+    net.play(3).call_ms = 400;
+    net.play(1).call_ms = 0;
+    assert_eq!(net.play(30).restarts, 1);
+    (0..8).for_each(|uid| assert_eq!(net.counted(uid, 25), 25));
+}
+
+#[test]
+fn a_miner_that_is_slow_in_every_second_round_goes_last_in_all() {
+    let mut net = Net::shared(&[FINE; 5]);
+    net.play(20).miners[0].average = 2 * GOOD;
+    for round in 0..200 {
+        net.set(0, [Does::Scores(1_000_000, 0), Does::Scores(1_000_000, 4_300_000)][round % 2]);
+        net.play(1);
+    }
+    (1..5).for_each(|uid| assert!(net.counted(uid, 200) >= 190, "{}", net.counted(uid, 200)));
+}
+
+#[test]
+fn a_miner_cannot_hold_up_the_next_round_with_its_last_answer() {
+    let mut net = Net { phase_ms: 8_000, ..Net::shared(&[FINE; 5]) };
+    net.play(20).set(0, takes(490));
+    net.miners[0].answers[TASKS - 1] = takes(7_900);
+    net.play(200);
+    (1..5).for_each(|uid| assert!(net.counted(uid, 200) >= 190, "{}", net.counted(uid, 200)));
+}

@@ -138,3 +138,14 @@ fn a_round_in_which_every_fork_fails_is_void_although_garbage_gets_its_zero() {
     let mut net = Net::forking(&[Does::Crashes, Does::Crashes, Does::Scores(0, 0)]);
     assert_eq!(net.play(1).counted_tasks(), 0);
 }
+
+#[test]
+fn a_miner_that_has_raised_its_long_limit_cannot_hang_for_free() {
+    for mut net in [Net::forking(&[takes(8); 30]), Net::shared(&[takes(3); 30])] {
+        let third = takes(net.phase_ms / 3 / TASKS as u64);
+        net.play(20).set(0, third);
+        let before = net.play(3).miners[0].average;
+        net.set(0, Does::Hangs);
+        assert!(net.play(12).miners[0].average < before / 2, "{:?}", net.scores(0, 12));
+    }
+}
