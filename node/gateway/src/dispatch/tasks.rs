@@ -156,6 +156,16 @@ fn is_long(waited: Duration, allowed: Duration) -> bool {
     waited >= (allowed / 3).min(HEARTBEAT)
 }
 
+/// Returns whether the input may have occupied the miner's model. A refusal can come late too, as
+/// after a wait behind a round's tasks.
+const fn may_have_run(failure: Failure) -> bool {
+    let is_refusal = matches!(
+        failure,
+        Failure::Busy | Failure::Throttled | Failure::Declined | Failure::NoCopies
+    );
+    !(is_refusal || failure.is_unavailable() || failure.blames_request())
+}
+
 /// Waits until one of the attempts ends, and removes it. Cancel safe.
 async fn first_to_end<T>(running: &mut Vec<Attempt<T>>) -> (Attempt<T>, TaskReply<T>) {
     poll_fn(|context| {
@@ -314,7 +324,7 @@ where
     }
 
     fn end(&mut self, attempt: Attempt<T>, reply: TaskReply<T>) {
-        let has_run = reply.as_ref().is_err_and(|(failure, _)| !failure.is_unavailable());
+        let has_run = reply.as_ref().is_err_and(|(failure, _)| may_have_run(*failure));
         self.was_held |= has_run && attempt.is_held();
         let Attempt { lease, paid_by, was_silent, is_copy, .. } = attempt;
         if self.wanted == 1 {

@@ -310,6 +310,9 @@ async fn a_replacement_is_a_copy_only_if_the_input_may_have_caused_the_wait() {
     for (millis, error, answerer) in [
         (2_500, Failure::Failed, None),
         (2_500, Failure::NotReady, Some(1)),
+        (2_500, Failure::Throttled, Some(1)),
+        (2_500, Failure::Declined, Some(1)),
+        (2_500, Failure::Invalid, Some(1)),
         (100, Failure::Failed, Some(1)),
     ] {
         let market = beside_one_that_cannot_cancel(millis);
