@@ -285,9 +285,11 @@ impl Search {
         self.set_aside.push(lease.miner);
     }
 
-    /// Makes the miners that have declined a copy candidates again.
-    pub(super) fn take_back(&mut self) {
+    /// Makes the miners that have declined a copy candidates again. Returns whether there were any.
+    pub(super) fn take_back(&mut self) -> bool {
+        let has_any = !self.set_aside.is_empty();
         self.candidates.append(&mut self.set_aside);
+        has_any
     }
 
     /// Records a success, and penalises the miners that failed this call, since the request was

@@ -199,8 +199,8 @@ where
         let mut queued = Duration::ZERO;
 
         while self.outcome.answers.len() < self.wanted {
-            if !self.is_held() {
-                self.search.take_back();
+            if !self.is_held() && self.search.take_back() {
+                is_exhausted = false;
             }
             let now = Instant::now();
             let is_short = self.running.len() + self.outcome.answers.len() < self.wanted;

@@ -335,6 +335,15 @@ async fn a_miner_that_declined_a_copy_is_asked_again_once_the_first_misses_a_hea
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_miner_that_declined_a_copy_gives_the_second_answer_once_the_first_has_come() {
+    let market = Market::new(&[(100, 3_000), (100, 2_500), (20, 10)], 100);
+    *lock(&market.models[1].error) = Some(Failure::NotReady);
+    *lock(&market.models[2].takes_copies) = false;
+    let answers = market.run(2, LIMIT).await.answers;
+    assert_eq!(Vec::from_iter(answers.iter().map(|(miner, ())| miner.uid)), [0, 2]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_miner_cannot_keep_a_task_by_calling_it_a_copy() {
     let market = beside_one_that_cannot_cancel(10);
     *lock(&market.models[0].refusal) = Some(Failure::NoCopies);
