@@ -263,7 +263,9 @@ impl Queue {
                 let seconds = started.map_or(0.0, |at| at.elapsed().as_secs_f64());
                 let usage = &mut account.usage;
                 usage.spent += seconds;
-                if is_late {
+                // A call that only waited behind a blocking one must not share its blame. It counts
+                // as started once that one is cut off.
+                if is_late && started.is_some_and(|at| at < turn.deadline) {
                     usage.cut_off = Some(usage.cut_off.unwrap_or(0.0).max(seconds));
                 }
                 // The calls of a yielding validator would make its own look usual.

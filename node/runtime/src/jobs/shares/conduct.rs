@@ -14,7 +14,7 @@
 //!   rounds. Those 32 begin again whenever the deadline cuts off an unusually long call of its own.
 //! * It sits out like a small one from its third offence in eight rounds, if validators with over
 //!   half of the stake had none. It is blamed for a blocked worker only if no other validator had a
-//!   call there, and no external call has recently blocked it.
+//!   call running, and no external call has recently blocked it.
 //!
 //! A validator *starves* others if its calls keep them waiting for longer than both its share of the
 //! round and the smaller of half the round and twice its share. Its victims must together have 5 % of
@@ -41,7 +41,7 @@ pub(super) struct Usage {
     pub(super) was_early: bool,
     /// Whether a task that had asked for a turn ran out of time.
     pub(super) was_late: bool,
-    /// For how many seconds its longest call had run that was at the worker at the deadline.
+    /// For how many seconds its longest call had run that was running at the deadline.
     pub(super) cut_off: Option<f64>,
     pub(super) has_offended: bool,
 }

@@ -256,9 +256,16 @@ async fn a_founder_that_keeps_blocking_the_worker_has_it_restarted_and_then_sits
             round(&shares, epoch, &all, 4, has_cut_off_call(&shares)).await;
             restarts.extend(shares.take_blockage().then_some(epoch));
         }
-        // The others had calls at the worker in round 1, so that one is no offence.
-        assert_eq!(restarts, [2, 3, 4, 5, 8]);
+        assert_eq!(restarts, [2, 3, 4, 7, 12]);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_late_call_that_blocks_the_worker_is_blamed_although_others_wait_behind_it() {
+    let shares = Shares::default();
+    round(&shares, 1, &[(940, 0, 20), (60, 2_500, 60_000)], 300, false).await;
+    let _share = shares.open((0, 0), RoundStart { is_blocked: true, ..start(2, &[940, 60]) });
+    assert!(shares.take_blockage());
 }
 
 #[tokio::test(start_paused = true)]
