@@ -136,7 +136,9 @@ fn a_least_score_must_separate_the_useless_miner_from_the_best() {
         assert_fails(&home, line, "Set least_score = 0.6 under [rewards] in testnet.toml");
     }
 
-    edit(&home, "wine/testnet.toml", "[testnet]", "[rewards]\nleast_score = 0.6\n[testnet]");
+    edit(&home, "wine/testnet.toml", "[testnet]", "[rewards]\nleast_score = 0.51\n[testnet]");
+    assert_fails(&home, "dev wine --once", "would earn whenever its average is a bit high");
+    edit(&home, "wine/testnet.toml", "least_score = 0.51", "least_score = 0.6");
     assert_eq!(percentages(&json_of(&home, "dev wine --once"))[0], ("strong", 100.0));
     assert_eq!(run(&home, &launch).code, 0);
     let shown = json_of(&home, "subnet show wine/subnet.toml");

@@ -23,12 +23,16 @@ pub(super) fn check(plan: &Plan, rows: &[Standing]) -> Result<(), Failure> {
     let best = highest(false);
 
     let least = f64::from(plan.least_score()) / 1e6;
+    let range = [useless.map_or(0.0, |row| row.score), best.map_or(1.0, |row| row.score)];
+    let [lowest, highest] = safe_values(range);
     let (row, outcome) = match (useless, best) {
         (Some(row), _) if row.score > 0.0 && row.score >= least => {
             (row, "would take all of the miners' pay while it is alone")
         }
         // An average only approaches the score, so it never reaches an equal value.
         (_, Some(row)) if row.score <= least => (row, "would earn nothing"),
+        (Some(row), _) if least < lowest => (row, "would earn whenever its average is a bit high"),
+        (_, Some(row)) if least > highest => (row, "would earn only late, and not in every round"),
         _ => return Ok(()),
     };
     let track = plan.track.as_ref().map_or_default(|name| format!(" on track {name}"));
@@ -36,12 +40,19 @@ pub(super) fn check(plan: &Plan, rows: &[Standing]) -> Result<(), Failure> {
     let message =
         format!("with least_score = {least}{track}, {} {outcome}: it scores {score}", row.name);
 
-    let range = [useless.map_or(0.0, |row| row.score), best.map_or(1.0, |row| row.score)];
     let hint = match between(range) {
         Some(value) => cure(plan, value),
         None => "No value would do. Make score() give useless answers less than good ones.".into(),
     };
     Err(Failure::check(Code::LEAST_SCORE, message).with_hint(hint))
+}
+
+/// Returns the lowest and the highest value that varying averages seldom cross. The lower distance
+/// is at most half of that in [`between`], so that an advised value also passes in the next run. It
+/// shrinks with the useless score, because an average near 0 cannot vary much.
+fn safe_values([useless, best]: [f64; 2]) -> [f64; 2] {
+    let gap = (best - useless).max(0.0);
+    [useless + (gap / 32.0).min(useless / 2.0), best - gap / 8.0]
 }
 
 /// Returns a round value in the lower part of the range. It keeps a distance from the useless score,
@@ -76,6 +87,20 @@ fn cure(plan: &Plan, value: f64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_value_must_keep_a_distance_from_both_scores() {
+        let passes = |range, value| {
+            let [lowest, highest] = safe_values(range);
+            (lowest..=highest).contains(&value)
+        };
+        let template = [0.04, 0.1, 0.6, 0.75].map(|value| passes([0.036, 0.763], value));
+        assert_eq!(template, [false, true, true, false]);
+        assert!(passes([0.0, 1.0], 0.0));
+        for range in [[0.036, 0.763], [0.5, 1.0], [0.0, 0.05], [0.9, 0.91]] {
+            assert!(passes(range, between(range).unwrap()), "{range:?}");
+        }
+    }
 
     #[test]
     fn the_advised_value_is_round_and_lies_between_the_scores() {
