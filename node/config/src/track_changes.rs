@@ -47,16 +47,16 @@ impl TrackChanges {
         *self != Self::default()
     }
 
-    /// Applies the changes.
+    /// Applies the changes. A new track starts with the subnet's `least_score`, which its own replaces.
     ///
     /// # Errors
     /// If a change or the result is invalid. `tracks` then has the changes up to that point.
-    pub fn apply(&self, tracks: &mut Tracks) -> Result<(), TrackError> {
+    pub fn apply(&self, tracks: &mut Tracks, least_score: u32) -> Result<(), TrackError> {
         let old = tracks.clone();
         for text in &self.track_shares {
             let (name, share) = fraction(text)?;
             if share > 0 && tracks.id_of(name).is_none() {
-                tracks.0.push(Track { name: name.into(), ..Track::default() });
+                tracks.0.push(Track { name: name.into(), least_score, ..Track::default() });
             }
             find(tracks, name)?.share = share;
         }

@@ -141,6 +141,25 @@ fn the_committee_adds_and_retires_tracks_and_a_miner_switches() {
 }
 
 #[test]
+fn a_new_track_starts_with_the_subnets_least_score() {
+    let world = World::changed(&[80, 20], 1, |manifest| {
+        manifest.hyperparameters.revision_delay = 2;
+        manifest.hyperparameters.extensions.rules = Rules::V6;
+        manifest.hyperparameters.extensions.rewards.least_score = 100_000;
+    })
+    .eager();
+    let ganglion = home(&[0]);
+    let line = "subnet revise --coldkey c0 --track a=0.7 --track b=0.3 --track-least-score b=0";
+    ok(&ganglion, &world, &words(line));
+    world.close();
+    world.close();
+
+    let shown = json(&ganglion, &world, &words("subnet parameters"));
+    assert_eq!(shown["tracks"][0]["least_score_ppm"], 100_000);
+    assert_eq!(shown["tracks"][1]["least_score_ppm"], 0);
+}
+
+#[test]
 fn a_refused_revision_of_tracks_is_explained_and_not_signed() {
     let ganglion = home(&[0]);
     let (old, limited) = (subnet(Rules::V3, u16::MAX), subnet(Rules::V4, 40_000));

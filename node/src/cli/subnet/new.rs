@@ -157,7 +157,8 @@ fn new_genesis(
     base: Option<&Manifest>,
 ) -> Result<(Genesis, GenesisTracks), Failure> {
     let tested = base.map_or_default(|base| base.extensions.tracks.tracks.clone());
-    let tracks = super::tracks::changed(tested, &args.tracks)?;
+    let least_score = base.map_or(0, |base| base.hyperparameters.extensions.rewards.least_score);
+    let tracks = super::tracks::changed(tested, &args.tracks, least_score)?;
     let mut tracks = GenesisTracks { tracks, ..GenesisTracks::default() };
 
     let mut genesis = Genesis::default();

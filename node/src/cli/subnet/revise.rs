@@ -82,8 +82,11 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     } else {
         None
     };
-    let tracks =
-        if args.tracks.is_given() { Some(tracks::proposal(&voter, &args.tracks)?) } else { None };
+    let tracks = if args.tracks.is_given() {
+        Some(tracks::proposal(&voter, report, &args.tracks)?)
+    } else {
+        None
+    };
 
     let has_leader_rule = payout::has_leader_rule(report);
     let owner_decides = !has_leader_rule

@@ -1,6 +1,6 @@
 //! Tracks in the commands of `ganglion subnet`.
 
-use ganglion_api::types::Revisions;
+use ganglion_api::types::{InForce, Revisions};
 use ganglion_api::{LastUpgrade, TrackRule, TracksReport, track_changes};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
@@ -58,8 +58,12 @@ pub(crate) fn require_active(tracks: &Tracks, name: &str) -> Result<TrackId, Fai
     Err(Failure::input(Code::RULE_NO_TRACK, message).with_hint(list_shares(tracks)))
 }
 
-pub(super) fn changed(mut tracks: Tracks, changes: &TrackChanges) -> Result<Tracks, Failure> {
-    changes.apply(&mut tracks).map_err(|error| {
+pub(super) fn changed(
+    mut tracks: Tracks,
+    changes: &TrackChanges,
+    least_score: u32,
+) -> Result<Tracks, Failure> {
+    changes.apply(&mut tracks, least_score).map_err(|error| {
         let hint = format!("Check the --track flags. Their result: {}", list_shares(&tracks));
         Failure::input(Code::CHANGE_VALUE, error.to_string()).with_hint(hint)
     })?;
@@ -67,9 +71,15 @@ pub(super) fn changed(mut tracks: Tracks, changes: &TrackChanges) -> Result<Trac
 }
 
 /// Builds the table to propose on top of the decided ones, and prints what it changes.
-pub(super) fn proposal(voter: &Voter<'_>, changes: &TrackChanges) -> Result<Tracks, Failure> {
+pub(super) fn proposal(
+    voter: &Voter<'_>,
+    in_force: &InForce,
+    changes: &TrackChanges,
+) -> Result<Tracks, Failure> {
     let current = decided(&voter.sender.client, &voter.report)?;
-    let proposed = changed(current.clone(), changes)?;
+    let row = in_force.parameters.iter().find(|row| row.name == "rewards.least_score");
+    let least_score = row.and_then(|row| u32::try_from(row.value.0).ok()).unwrap_or(0);
+    let proposed = changed(current.clone(), changes, least_score)?;
 
     output::note(&format!("Tracks:\n{}", describe(&current, &proposed).trim_end()));
     for pending in &voter.report.proposed_tracks {

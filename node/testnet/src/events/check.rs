@@ -372,7 +372,7 @@ impl<'a> Rehearsal<'a> {
         self.tracks_before = self.tracks.clone();
         revision
             .tracks
-            .apply(&mut self.tracks)
+            .apply(&mut self.tracks, self.parameters.hyperparameters.extensions.rewards.least_score)
             .map_err(|error| (error.to_string(), list_shares(&self.tracks)))?;
         let mut manifest = self.manifest.clone();
         manifest.extensions.tracks.tracks = self.tracks.clone();

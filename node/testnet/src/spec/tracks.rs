@@ -34,7 +34,7 @@ impl TrackPlan {
         for event in events {
             if let Action::Revise(revision) = &event.action {
                 // `events::check` reports a change that does not apply.
-                let _ = revision.tracks.apply(&mut tracks);
+                let _ = revision.tracks.apply(&mut tracks, 0);
                 self.all.0.extend_from_slice(&tracks.0[self.all.0.len()..]);
             }
         }
