@@ -119,8 +119,13 @@ fn write(
 
 /// Returns a template's text for this version of the rules.
 fn under_rules(text: &str, rules: u32) -> String {
-    let is_known = |line: &&str| rules >= Rules::V6.number() || !line.starts_with("least_score =");
-    let text: String = text.split_inclusive('\n').filter(is_known).collect();
+    // Before rules 6, enforced marking lacks the safeguards that keep honest validators paid.
+    let is_old = rules < Rules::V6.number();
+    let parts = text.split_inclusive("\n\n");
+    let parts = parts.filter(|part| !(is_old && part.contains("\n[marking]\n")));
+    let lines = parts.flat_map(|part| part.split_inclusive('\n'));
+    let text: String =
+        lines.filter(|line| !(is_old && line.starts_with("least_score ="))).collect();
     let [newest, rules] = [Rules::LATEST.number(), rules].map(|it| format!("\nrules = {it} "));
     text.replace(&newest, &rules)
 }
@@ -141,6 +146,15 @@ fn task_name(dir: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn older_rules_get_neither_marking_nor_a_least_score() {
+        let template = include_str!("../../../template/task/testnet.toml");
+        assert_eq!(under_rules(template, Rules::LATEST.number()), template);
+        let old = under_rules(template, 5);
+        assert!(!old.contains("[marking]") && !old.contains("least_score"), "{old}");
+        assert!(old.contains("\n[rewards]\n") && old.contains("\n[records]\n"), "{old}");
+    }
 
     #[test]
     fn any_directory_gives_a_valid_task_name() {
