@@ -560,6 +560,22 @@ fn a_machine_that_draws_other_tasks_is_stopped_before_it_registers_or_votes() {
 }
 
 #[test]
+fn proposing_the_same_project_renews_a_void_fingerprint() {
+    let home = marked_project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
+    let api = format!("127.0.0.1:{}", free_port());
+    let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
+    json_of(&home, &format!("{LAUNCH} --yes {flags}"));
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until_epoch(1);
+
+    json_of(&home, "subnet revise --param factor=7");
+    let proposed = run(&home, "propose wine --yes");
+    assert!(proposed.code == 0 && proposed.err.contains("renews the fingerprint"), "{proposed:?}");
+    assert_fails(&home, "propose wine --yes", "nothing to propose");
+}
+
+#[test]
 fn proposing_code_keeps_a_param_whose_revision_is_decided() {
     let home = project();
     edit(&home, "wine/testnet.toml", "'1m'", "'2s'");

@@ -6,6 +6,7 @@
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::package::Project;
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::{PARAM, without_package};
 use ganglion_types::{Canonical as _, Manifest, ParamValue};
@@ -32,9 +33,7 @@ impl Fingerprint {
     /// # Errors
     /// If the validator draws no tasks.
     pub async fn record(manifest: &mut Manifest, installed: &Installed) -> Result<(), Failure> {
-        let rules = &manifest.hyperparameters;
-        let is_needed = rules.extensions.rules >= Rules::V6 && rules.active_marking().is_some();
-        if !is_needed || installed.project.validator.is_empty() {
+        if !is_needed(manifest, &installed.project) {
             return Ok(());
         }
 
@@ -51,6 +50,16 @@ impl Fingerprint {
     #[must_use]
     pub fn of(manifest: &Manifest) -> Option<Self> {
         manifest.hyperparameters.active_marking().filter(|marking| marking.enforce)?;
+        Self::stored(manifest)
+    }
+
+    /// Returns whether the subnet needs a fingerprint of this project, and has none that is valid.
+    #[must_use]
+    pub fn is_missing(manifest: &Manifest, project: &Project) -> bool {
+        is_needed(manifest, project) && Self::stored(manifest).is_none()
+    }
+
+    fn stored(manifest: &Manifest) -> Option<Self> {
         let ParamValue::Table(entry) = manifest.task.params.as_ref()?.0.get(PARAM)? else {
             return None;
         };
@@ -102,6 +111,13 @@ impl Fingerprint {
         }
         Ok(Self(short(&hasher)))
     }
+}
+
+fn is_needed(manifest: &Manifest, project: &Project) -> bool {
+    let rules = &manifest.hyperparameters;
+    rules.extensions.rules >= Rules::V6
+        && rules.active_marking().is_some()
+        && !project.validator.is_empty()
 }
 
 /// Returns the digest of all that a revision can change about the tasks, apart from the code.

@@ -10,7 +10,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_config::package::{self, Consent};
 use ganglion_config::parameters;
 use ganglion_config::settings::HostArgs;
-use ganglion_project::{Host, Reader};
+use ganglion_project::{Fingerprint, Host, Reader};
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::{PackageId, without_package};
 use ganglion_types::{Epoch, Manifest, Operation, Parameters, TaskParams, Tracks};
@@ -94,21 +94,28 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let params = params_of(args, &project, (&launched, &current), &mut merge)?;
     let (tracks, tracks_text) = tracks_of(args, &project, (&launched, &voter), &mut merge)?;
     merge.note_kept();
+
+    let mut manifest = node.manifest.clone();
+    let values = times.as_ref().map_or(decided, |(times, _)| times.values);
+    manifest.hyperparameters = values.hyperparameters;
+    (manifest.epoch_ms, manifest.phases) = (values.timing.epoch_ms, values.timing.phases);
+    manifest.task.params = Some(current.clone());
+    manifest.extensions.tracks.tracks = tracks.clone();
+    // The fingerprint is among the params, so only a revision of those can renew it.
+    let lacks_fingerprint = Fingerprint::is_missing(&manifest, &project.packed.project);
     let [new, old] = [&params, &current].map(|it| (PackageId::of(it), without_package(it)));
-    let has_new_code = new != old;
+    let has_new_code = new != old || lacks_fingerprint;
     let has_new_tracks = args.tracks && !tracks_text.is_empty();
     let rules = node.manifest.hyperparameters.extensions.rules;
     if times.is_none() {
         require_change(has_new_code, has_new_tracks, rules, &tracks_text)?;
     }
 
-    let changes = describe(&voter, &project, &current, &params)? + &tracks_text;
-    let mut manifest = node.manifest.clone();
-    let values = times.as_ref().map_or(decided, |(times, _)| times.values);
-    manifest.hyperparameters = values.hyperparameters;
-    (manifest.epoch_ms, manifest.phases) = (values.timing.epoch_ms, values.timing.phases);
+    let mut changes = describe(&voter, &project, &current, &params)? + &tracks_text;
+    if lacks_fingerprint && new == old {
+        changes += "\nThis renews the fingerprint, with which validators check their tasks.";
+    }
     manifest.task.params = Some(params);
-    manifest.extensions.tracks.tracks = tracks.clone();
     // The node's own test set is only for the scorer in force.
     let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
     Host::of(&node.config).check_published(&project.dir, &project.packed.selection.files)?;
