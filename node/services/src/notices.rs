@@ -30,6 +30,7 @@ pub const CODES: &[&str] = &[
     "upgrade_pending",
     "upgrade_needs_consent",
     "package_failed",
+    "other_tasks",
     "relaunched",
     "unseated",
     "uid_lost",

@@ -547,6 +547,11 @@ fn a_machine_that_draws_other_tasks_is_stopped_before_it_registers_or_votes() {
     let invitation = launched.split_whitespace().find(|it| it.starts_with("ganglion:")).unwrap();
     let node = Node::run(&home, "default", &api, &[]);
     node.until_epoch(1);
+    // The founder's own node lacks the variable too, and no command has checked it.
+    node.until("its notice", |node| {
+        let notices = node.get("/v1/status").unwrap()["notices"].to_string();
+        notices.contains("other_tasks") && notices.contains("round the inputs in make_task")
+    });
 
     let ports = "--listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0";
     let join = format!("join {invitation} --validate --yes --no-password --allow-code all {ports}");

@@ -124,6 +124,7 @@ impl Packages {
         let mut certified = self.0.view.certified();
         let mut tasks = JoinSet::new();
         tasks.spawn(self.clone().load_test_data());
+        tasks.spawn(self.clone().follow_fingerprint());
         let mut running: BTreeMap<(Step, PackageId), AbortHandle> = BTreeMap::new();
         loop {
             let this = self.clone();
@@ -184,7 +185,7 @@ impl Packages {
         self.0.wake.notify_one();
     }
 
-    fn is_syncing(&self) -> bool {
+    pub(super) fn is_syncing(&self) -> bool {
         self.0.view.read(|now| is_outdated(now, now_ms()))
     }
 

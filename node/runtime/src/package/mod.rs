@@ -4,9 +4,10 @@
 //! from the ledger, and `follow` runs a task for each: `transfer` fetches its archive, and
 //! `ganglion-project` unpacks it and, with consent, installs its requirements. `policy` decides which
 //! program the worker runs and which notices the operator sees. On a validator, `trial` runs a
-//! round of each approved upgrade.
+//! round of each approved upgrade, and `fingerprint` compares the tasks of the package in force.
 
 mod api;
+mod fingerprint;
 mod follow;
 mod policy;
 mod schedule;

@@ -405,11 +405,6 @@ impl Enrollment {
         let not_scoring =
             |_: &Failure| output::note("The subnet runs, but this validator cannot score:");
         self.wait_for_worker(client).and_then(|()| self.test_sandbox()).inspect_err(not_scoring)?;
-        // A restart needs no second validator process, and the launcher's machine is the author's.
-        let is_first = self.args.founding.as_ref().is_some_and(|founding| founding.is_confirmed);
-        if is_first && self.args.own_package.is_none() {
-            self.test_tasks(client)?;
-        }
         output::note(&format!(
             "Epoch {epoch} is certified, and this validator's worker is ready. The node runs until Ctrl-C."
         ));

@@ -292,7 +292,7 @@ impl Enrollment {
     }
 
     /// Tests that a validator draws the same tasks as the author, before it has anything to lose.
-    pub(crate) fn test_tasks(&self, client: &Client) -> Result<(), Failure> {
+    fn test_tasks(&self, client: &Client) -> Result<(), Failure> {
         if self.config.package_worker() != Some(Role::Validator) {
             return Ok(());
         }
