@@ -70,6 +70,8 @@ struct Queue {
     /// When the round's first batch arrived, and the time that was left then.
     began: Option<Instant>,
     window: Duration,
+    /// The first deadline that cut off a turn. It counts for all batches, whose own differ by rounding.
+    ended: Option<Instant>,
     validators: BTreeMap<Validator, Account>,
     /// The number of calls that the worker runs at once. One more waits in its own queue.
     concurrency: usize,
@@ -258,6 +260,9 @@ impl Queue {
             if is_late {
                 self.next_cut_off_share = self.next_cut_off_share.max(account.share);
                 account.usage.was_late = true;
+                if self.ended <= self.began {
+                    self.ended = Some(turn.deadline);
+                }
             }
             if let Some(Call { started, is_contended, .. }) = call {
                 let seconds = started.map_or(0.0, |at| at.elapsed().as_secs_f64());
@@ -265,7 +270,7 @@ impl Queue {
                 usage.spent += seconds;
                 // A call that only waited behind a blocking one must not share its blame. It counts
                 // as started once that one is cut off.
-                if is_late && started.is_some_and(|at| at < turn.deadline) {
+                if is_late && started.is_some() && started < self.ended {
                     usage.cut_off = Some(usage.cut_off.unwrap_or(0.0).max(seconds));
                 }
                 // The calls of a yielding validator would make its own look usual.

@@ -261,6 +261,21 @@ async fn a_founder_that_keeps_blocking_the_worker_has_it_restarted_and_then_sits
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_waiting_call_whose_deadline_is_rounded_up_has_not_run() {
+    let shares = Shares::default();
+    let deadline = Instant::now() + WINDOW;
+    let call = async |uid: u16| {
+        let own = Duration::from_millis(uid.into());
+        sleep(own).await;
+        let share = shares.open((uid, 0), start(1, &[500, 500])).unwrap();
+        let _turn = share.turn(1, true, deadline + own).await;
+        sleep_until(deadline + own).await;
+    };
+    tokio::join!(call(0), call(1));
+    assert_eq!(shares.queue().validators[&(1, 0)].usage.cut_off, None);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_late_call_that_blocks_the_worker_is_blamed_although_others_wait_behind_it() {
     let shares = Shares::default();
     round(&shares, 1, &[(940, 0, 20), (60, 2_500, 60_000)], 300, false).await;
