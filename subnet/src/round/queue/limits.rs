@@ -76,6 +76,17 @@ impl Queue {
         Some(Typical { quick: cost_at(total.div_ceil(10))?, usual: cost_at(total.div_ceil(2))? })
     }
 
+    /// Returns whether the miners whose cost is known have most of the pay.
+    pub(super) fn is_most_pay_measured(&self, batch: &OpenBatch) -> bool {
+        let pay = |is_measured: bool| {
+            let entries = batch.entries.iter();
+            let chosen =
+                entries.filter(|(it, _)| self.accounts.get(**it).cost.is_some() == is_measured);
+            chosen.map(|(_, entry)| entry.pay).fold(0, u64::saturating_add)
+        };
+        pay(true) >= pay(false)
+    }
+
     /// Returns the number of a batch's tasks for which all miners' turns have time.
     pub(super) fn tasks_that_fit(&self, batch: &Batch) -> usize {
         let Some(typical) = self.typical.filter(|_| batch.is_own) else { return usize::MAX };

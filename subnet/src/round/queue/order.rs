@@ -77,7 +77,10 @@ impl Queue {
         let epoch = self.clock.epoch;
         if batch.described.is_own {
             let mut accounts = batch.entries.keys().map(|miner| self.accounts.get(*miner));
-            self.health.is_apart = self.health.joint_calls.are_worse_than(in_turns)
+            // One slow miner, if it alone has had a turn, must not make turns look hopeless.
+            let hoped =
+                if self.is_most_pay_measured(&batch) { in_turns } else { batch.tasks.len() };
+            self.health.is_apart = self.health.joint_calls.are_worse_than(hoped)
                 || accounts.any(|account| account.waited >= STARVED_ROUNDS);
         }
         if !batch.is_forking() {
