@@ -62,7 +62,7 @@ pub(super) const TRIAL_ROUNDS: Setting = setting!(
     "\"true\"",
     "Whether a validator runs a test round of an approved upgrade before it takes effect, if the \
      node may run its code. The new validator and miner then run beside the worker, and need \
-     memory of their own."
+     memory of their own. With false, it does not compare its tasks with the author's either."
 );
 
 pub(super) const TEST_DATA: Setting = setting!(
