@@ -26,7 +26,7 @@ fn paid(cluster: &mut Cluster, epoch: u64) -> [u64; 3] {
     let result = &cluster.host(0).results[&epoch];
     let whole = result.header.emitted.get();
     [0..3, 3..4, 4..5].map(|uids| {
-        let paid: u64 = result.rows[uids].iter().map(|row| row.paid.get()).sum();
+        let paid = result.rows[uids].iter().fold(0, |sum, row| sum + row.paid.get());
         (paid * 100 + whole / 2) / whole
     })
 }
