@@ -212,13 +212,13 @@ async fn a_validator_that_yields_keeps_its_share() {
         let mut all = [(250, 30, cost); 4];
         all[0] = (250, 0, 6_000);
         round(&shares, 1, &all, 100, false).await;
-        assert_eq!(yielded(&shares), [0]);
 
         all[0] = (250, 0, cost);
         let mut own = 0;
         let mut total = 0;
         for epoch in 2..=30 {
             let answers = round(&shares, epoch, &all, 100, false).await;
+            assert!(epoch > 2 || yielded(&shares) == [0], "tasks of {cost} ms");
             own += answers[0];
             total += answers.iter().sum::<usize>();
         }
