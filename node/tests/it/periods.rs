@@ -120,7 +120,7 @@ fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
             .any(|entry| entry["topic"] == topic && entry["in_use"] == true)
     };
     assert_eq!(["Payout", "Links", "Timing"].map(in_use), [true, false, true]);
-    assert_shows(&run("withdraw 1 --coldkey c0"), &["needs rules = 2"]);
+    assert_shows(&run("withdraw 1 --coldkey c0"), &["needs a later version"]);
     assert_shows(&run("revise rules=7 --coldkey c0"), &["newer release"]);
     let raised = run("revise rules=2 revision_delay=360 committee.voting_epochs=8640 --coldkey c0");
     assert_shows(&raised, &["cannot be undone", "revision_delay 2 (20s) -> 360 (1h)"]);
