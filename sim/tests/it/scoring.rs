@@ -34,7 +34,7 @@ fn all_three_together_break_no_invariant() {
 
 #[test]
 fn damage_outages_least_scores_weigh_lazy_loading_and_forks_break_no_invariant() {
-    for seed in [4, 9, 12, 16, 21, 48, 52] {
+    for seed in [4, 9, 12, 16, 21, 48, 52, 114] {
         assert_eq!(check(seed), Ok(()), "{}", trace(seed));
     }
 }

@@ -49,7 +49,9 @@ impl Validator<'_> {
     fn check_bars(&self) -> Check {
         self.bars().try_for_each(|(epoch, miner)| {
             let is_guilty = self.plan.miners[miner].attack().is_some_and(|it| {
-                it.from <= epoch && matches!(it.answer, Answer::Crashes | Answer::Hangs)
+                // An answer that poisons the process crashes it on the miner's own next valid one.
+                it.from <= epoch
+                    && matches!(it.answer, Answer::Crashes | Answer::Hangs | Answer::Poisons)
             });
             let is_defective = self.scorer.defect.as_ref().is_some_and(|defect| {
                 (defect.epochs.start..defect.epochs.end + self.failure_epochs()).contains(&epoch)

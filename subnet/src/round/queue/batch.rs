@@ -114,7 +114,7 @@ impl OpenBatch {
         self.entries.values().filter(has_earned)
     }
 
-    /// Returns the tasks that count. `had_trouble` says whether any turn failed or ran out of time.
+    /// Returns the tasks that count. `had_trouble` says whether any turn failed or is missing.
     fn counted_tasks(&self, had_trouble: bool) -> Vec<usize> {
         let earners: Vec<_> = self.earners().collect();
         // Zeros may be all that a failing scorer can give, and would lower everybody's average.
@@ -191,7 +191,7 @@ impl Queue {
     fn result(&self, batch: &OpenBatch) -> BatchResult {
         let is_cut_short = |(miner, entry): (&MinerId, &Entry)| {
             !entry.is_together
-                && self.progress.contains_key(miner)
+                && self.accounts.get(*miner).active_bar(self.clock.epoch).is_none()
                 && batch.open_answers(entry).next().is_some()
         };
         let counted =

@@ -25,7 +25,7 @@
 //!    a row. Any other unfinished miner *waits*, and keeps its average. If its last score
 //!    was under half of its recent ones, it gets 0 instead, so that waiting hides no decline.
 //! 5. **The scorer's own trouble.** A task does not count if no miner that earned has finished it, or if
-//!    all of those end in errors. A round with a failure in which nobody earned counts for nobody.
+//!    all of those end in errors. An incomplete round in which nobody earned counts for nobody.
 //!
 //! # A shared scorer
 //!
