@@ -82,7 +82,7 @@ const COMMON: [Row; 21] = [
         "testnet up",
         "validators miners epoch-length epochs learner genesis-in dir junit html test-data",
     ),
-    ("dev", "once strict score-power submission leader against node test-data package-path"),
+    ("dev", "once strict log score-power submission leader against node test-data package-path"),
     ("doctor", "node offline strict"),
     ("submit", "track coldkey payee give-up-lead dry-run yes node password-file no-password"),
     ("config show", "node"),

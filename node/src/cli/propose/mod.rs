@@ -42,8 +42,8 @@ running, because it serves the package to the others. Proposing also allows it t
 The other validators then run `ganglion review`. If you have changed the tracks in
 testnet.toml, this command says so, but proposes them only with --tracks.
 
-If you have changed answer_time or scoring_time, it proposes only those, with as many epochs in each
-period as keep its duration. Repeat the command for the code once they are approved. `ganglion subnet
+If you have changed answer_time or scoring_time, it proposes only those, and keeps the duration of
+the subnet's periods. Repeat the command for the code once they are approved. `ganglion subnet
 revise` changes everything else.
 
 Examples:
