@@ -229,7 +229,7 @@ impl<'a> Host<'a> {
 
     fn send(&mut self, call: Call, random: &mut Random) {
         let answers = call.work.answers().iter().map(|it| self.batches[&it.batch].given(*it));
-        let canary = self.canary.filter(|_| call.work == Work::Canary);
+        let canary = if call.work == Work::Canary { self.canary } else { None };
         let given: Vec<_> = answers.chain(canary).collect();
         self.scorer.send(self.clock, &call, &given, random);
         self.calls.insert(call.id, call.work);

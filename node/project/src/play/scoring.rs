@@ -115,8 +115,10 @@ impl Batch<'_> {
                         self.show_disqualification(miner, &call, &mut outcomes[miner]);
                     }
                     // A turn is timed as a whole, with its fork.
-                    let took = miners.iter().zip(&assessed.0.times).filter(|_| !is_forking);
-                    took.for_each(|(miner, time)| times[*miner] += *time);
+                    if !is_forking {
+                        let took = miners.iter().zip(&assessed.0.times);
+                        took.for_each(|(miner, time)| times[*miner] += *time);
+                    }
                 }
                 Err(WorkerError::WentDown { .. }) => return ControlFlow::Break(()),
                 Err(WorkerError::Timeout { .. }) => drop(counted.unfinished.insert(*task)),

@@ -160,7 +160,7 @@ impl Standings {
         }
         let pay = is_whole.then(|| track.map_or(1.0, |track| f64::from(track.share) / 1e6));
         let measured = Measured::of(&rows, plan.exposure.repeats());
-        let capacity = rows.first().and_then(|best| best.turn).filter(|_| is_whole);
+        let capacity = if is_whole { rows.first().and_then(|best| best.turn) } else { None };
         let capacity = capacity.map(|turn| miners_that_fit(plan, turn));
         let track = plan.track.clone();
         let unfit = if is_whole { least_score::check(plan, &rows).err() } else { None };

@@ -100,7 +100,9 @@ impl JobContext {
             self.track_problem(id, Cause::NoAnswers, message.into());
         }
 
-        if let Some(error) = batch.raised.take().filter(|_| batch.has_mostly_errors()) {
+        if batch.has_mostly_errors()
+            && let Some(error) = batch.raised.take()
+        {
             let message = format!("the scorer failed on most answers: {error}. See the node's log");
             self.track_problem(id, Cause::ScorerFailed, message);
         }

@@ -52,7 +52,10 @@ impl Packages {
     fn loaded_package(&self, state: &State) -> Option<Arc<Installed>> {
         let (worker, _) = self.0.worker.get()?;
         let is_ready = matches!(*worker.state().borrow(), WorkerState::Ready(_));
-        let id = super::of(state).filter(|_| is_ready && !self.is_syncing())?;
+        if !is_ready || self.is_syncing() {
+            return None;
+        }
+        let id = super::of(state)?;
         let local = lock(&self.0.local);
         self.policy(state, &local, None).runnable(id).ok()?;
         local.progress.get(&id.digest)?.installed.clone()

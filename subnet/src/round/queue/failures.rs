@@ -242,8 +242,8 @@ impl Queue {
     }
 
     fn set_canary(&mut self, answer: Option<Answer>, canary: Canary) {
-        if let Some(answer) =
-            answer.filter(|_| self.clock.epoch >= self.health.distrusts_canary_until)
+        if let Some(answer) = answer
+            && self.clock.epoch >= self.health.distrusts_canary_until
         {
             self.health.canary = canary;
             self.actions.push_back(Action::KeepCanary(answer));
@@ -284,8 +284,10 @@ impl Queue {
         }
         self.health.is_apart = true;
         if is_damage {
-            let doubted = turns.first().filter(|_| self.health.canary == Canary::Proven);
-            self.health.canary = doubted.map_or_default(|turn| Canary::Doubted(turn.isolation));
+            self.health.canary = match (self.health.canary, turns.first()) {
+                (Canary::Proven, Some(turn)) => Canary::Doubted(turn.isolation),
+                _ => Canary::Missing,
+            };
         }
         if failure == Failure::Down(Fault::Stall) && !self.health.is_warm {
             self.health.warm_up_ms = None;
@@ -361,7 +363,10 @@ impl Queue {
 
 /// Returns the best answer of the best-paid miner that has earned in this batch.
 fn canary_of(batch: &OpenBatch) -> Option<Answer> {
-    let entry = batch.earners().max_by_key(|entry| entry.pay).filter(|_| !batch.is_forking())?;
+    if batch.is_forking() {
+        return None;
+    }
+    let entry = batch.earners().max_by_key(|entry| entry.pay)?;
     let earning = entry.results(&batch.tasks).filter(|(_, reply)| batch.earns(*reply));
     let (task, _) = earning.max_by_key(|(_, reply)| reply.score())?;
     Some(Answer { batch: batch.id, task, miner: entry.index })

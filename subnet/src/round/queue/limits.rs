@@ -60,8 +60,7 @@ impl Queue {
     pub(super) fn typical_cost(&self, batch: &Batch) -> Option<Typical> {
         let costs = batch.miners.iter().filter_map(|entrant| {
             let account = self.accounts.get(MinerId::of(entrant));
-            let cost = account.cost.filter(|_| account.has_earned())?;
-            Some((cost, entrant.pay.saturating_add(1)))
+            account.has_earned().then_some((account.cost?, entrant.pay.saturating_add(1)))
         });
         let mut costs: Vec<_> = costs.collect();
         costs.sort_unstable();
@@ -89,7 +88,7 @@ impl Queue {
 
     /// Returns the number of a batch's tasks for which all miners' turns have time.
     pub(super) fn tasks_that_fit(&self, batch: &Batch) -> usize {
-        let Some(typical) = self.typical.filter(|_| batch.is_own) else { return usize::MAX };
+        let (Some(typical), true) = (self.typical, batch.is_own) else { return usize::MAX };
         let usual_us = typical.usual.answer_us;
         // A dear miner counts as a usual one, because the limits keep it to its share.
         let costs = batch.miners.iter().map(|entrant| self.accounts.get(MinerId::of(entrant)).cost);

@@ -157,7 +157,10 @@ impl Queue {
     /// Returns a miner's place, if it waits for a turn.
     pub(super) fn place(&self, miner: MinerId) -> Option<Place> {
         let progress = self.progress(miner);
-        let (batch, answers) = self.work_of(miner).filter(|_| !progress.is_done)?;
+        if progress.is_done {
+            return None;
+        }
+        let (batch, answers) = self.work_of(miner)?;
         let limits = self.limits(miner, batch, answers.len());
         let rounds = self.accounts.get(miner).waited.saturating_add(1);
         Some(Place {

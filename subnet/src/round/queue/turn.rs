@@ -190,7 +190,7 @@ impl Queue {
             return true;
         }
 
-        let next = order.first().filter(|_| has_free_slot).map(|place| self.turn_of(place.who));
+        let next = if has_free_slot { order.first().map(|it| self.turn_of(it.who)) } else { None };
         let is_due = match &next {
             Some(Some(turn)) => self.has_room_for(turn),
             Some(None) => true,
@@ -242,7 +242,7 @@ impl Queue {
                 let (batch, answers) = self.work_of(miner)?;
                 let limit = Some(self.limits(miner, batch, answers.len()));
                 let is_alone = self.group(miner, batch) != Group::Regular;
-                let cost = self.accounts.get(miner).cost.filter(|_| !batch.is_forking());
+                let cost = if batch.is_forking() { None } else { self.accounts.get(miner).cost };
                 let call_ms = cost.map_or(0, |cost| batch.longest_ms().min(cost.answer_us / 1_000));
                 let call_bytes = if batch.is_forking() { batch.described.call_bytes } else { 0 };
                 (batch, self.packed(answers, call_bytes), limit, is_alone, call_ms)
@@ -290,10 +290,11 @@ impl Queue {
 
     /// Returns when a turn must give way, if it has a limit and others wait.
     pub(super) fn stops_at(&self, turn: &Turn) -> Option<u64> {
-        let order = self.order.as_ref().filter(|_| !turn.is_stopped)?;
-        let is_next_spent = order.first()?.group == Group::Spent;
-        let began = turn.began?;
-        let limit = turn.limit.filter(|_| !is_next_spent)?;
+        let order = self.order.as_ref()?;
+        if turn.is_stopped || order.first()?.group == Group::Spent {
+            return None;
+        }
+        let (began, limit) = (turn.began?, turn.limit?);
         let left = turn.deadline.saturating_sub(began);
         let share = scale(left, self.lanes(turn.slots), wide(order.len()).saturating_add(1));
         Some(began.saturating_add(limit.short_ms.unwrap_or(limit.long_ms.max(share))))
@@ -352,7 +353,7 @@ impl Queue {
         self.progress_mut(miner).is_done = true;
         // Only a call can show that its answers have become cheaper.
         self.accounts.update(miner, |account| {
-            if let Some(cost) = account.cost.as_mut().filter(|_| !has_sent) {
+            if !has_sent && let Some(cost) = &mut account.cost {
                 cost.answer_us = scale(cost.answer_us, 7, 8);
             }
         });

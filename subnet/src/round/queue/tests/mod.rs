@@ -240,8 +240,9 @@ impl Net {
         let counts = !tasks.is_empty() && !self.last.miners.is_empty();
         for (uid, miner) in self.miners.iter_mut().enumerate() {
             let index = self.present.iter().position(|other| *other == uid);
-            let score = match index.filter(|_| counts).map(|at| (at, self.last.miners[at])) {
-                None => counts.then_some(0),
+            let score = match index.and_then(|at| Some((at, *self.last.miners.get(at)?))) {
+                _ if !counts => None,
+                None => Some(0),
                 Some((_, Status::Waiting)) => None,
                 Some((_, Status::Barred(_))) => Some(0),
                 Some((at, _)) => {
@@ -393,8 +394,10 @@ impl Net {
         let took_ms = took_us / 1_000;
         let outcome = if took_ms > call.limit_ms { Outcome::Down(Fault::Stall) } else { outcome };
         let due = self.now + took_ms.min(call.limit_ms);
-        let replies = replies.into_iter().enumerate().filter(|_| outcome == Outcome::Done);
-        self.events.extend(replies.map(|(at, reply)| (due, call.id, Event::Reply(at, reply))));
+        if outcome == Outcome::Done {
+            let replies = replies.into_iter().enumerate();
+            self.events.extend(replies.map(|(at, reply)| (due, call.id, Event::Reply(at, reply))));
+        }
         self.events.push((due, call.id, Event::End(outcome)));
     }
 }
