@@ -37,13 +37,28 @@ impl Batch<'_> {
             *took = began.elapsed();
 
             if let Some(call) = own.iter().find(|call| call.result.is_err()) {
-                self.find_cause(call, (concurrency, time), outcomes).await?;
+                self.find_cause(call, concurrency, outcomes).await?;
             }
             calls.extend(own);
         }
 
+        if !calls.iter().any(earns) {
+            self.find_hidden_failure(outcomes).await?;
+        }
         self.keep_for_repeating(&calls);
         ControlFlow::Continue(calls)
+    }
+
+    /// Breaks if answers that all got 0 in forks earn without one. A scorer may catch its own failure.
+    async fn find_hidden_failure(&self, outcomes: &mut [Outcome]) -> ControlFlow<()> {
+        let deadline = Instant::now() + Duration::from_millis(self.plan.times.scoring_ms);
+        let miners = Vec::from_iter(0..self.attempts.len());
+        if self.tasks.is_empty() || !earns(&self.call(0, miners, deadline).await) {
+            return ControlFlow::Continue(());
+        }
+        let failure = "it gives 0 to all answers there, also to one that earns without a fork";
+        outcomes.iter_mut().for_each(|it| it.fork_failure = Some(failure.into()));
+        ControlFlow::Break(())
     }
 
     /// Tries an answer that has failed in a fork without one. Breaks if the fork is the cause, or if
@@ -51,12 +66,12 @@ impl Batch<'_> {
     async fn find_cause(
         &self,
         failed: &Call,
-        (concurrency, time): (usize, Duration),
+        concurrency: usize,
         outcomes: &mut [Outcome],
     ) -> ControlFlow<()> {
         let (task, miner) = (failed.task, failed.miners[0]);
-        let deadline = Instant::now() + Duration::from_millis(self.plan.times.scoring_ms);
-        match self.call(task, vec![miner], deadline).await.result {
+        let time = Duration::from_millis(self.plan.times.scoring_ms);
+        match self.call(task, vec![miner], Instant::now() + time).await.result {
             Err(error @ (WorkerError::WentDown { .. } | WorkerError::Timeout { .. })) => {
                 outcomes[miner].scorer_errors.add(explain(&error));
                 ControlFlow::Break(())
@@ -133,6 +148,13 @@ impl Batch<'_> {
             check.keep(made, answers, scores);
         }
     }
+}
+
+/// Returns whether any miner's answer in this call scored above 0.
+fn earns(call: &Call) -> bool {
+    call.result.as_ref().is_ok_and(|(scored, ..)| {
+        scored.scores.iter().take(call.miners.len()).any(|score| *score > Some(0))
+    })
 }
 
 /// Describes a failure on one answer as a shared scorer would report it.

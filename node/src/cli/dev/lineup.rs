@@ -164,6 +164,8 @@ impl Project {
             self.fit_marking(&mut manifest.hyperparameters, &reader, &tables)?;
             if matches!(reader, Reader::Author(_)) {
                 fit_uids(manifest, &tables);
+            } else if reader == Reader::Validator {
+                warn_of_capacity(&manifest.hyperparameters, &tables);
             }
             Fingerprint::record(manifest, &installed).await
         }))
@@ -223,6 +225,18 @@ fn fit_uids(manifest: &mut Manifest, tables: &[Standings]) {
         *limit = uids.min(*limit);
     }
     rules.min_non_immune_uids = rules.min_non_immune_uids.min(uids / 2);
+}
+
+/// Warns if a running subnet has far more uids than the scorer has time for. The measurement is noisy.
+fn warn_of_capacity(rules: &Hyperparameters, tables: &[Standings]) {
+    let Some(miners) = tables.iter().filter_map(|table| table.capacity).min() else { return };
+    let uids = rules.max_allowed_uids;
+    if rules.extensions.rules >= Rules::V6 && miners < uids / 2 {
+        output::note(&format!(
+            "Warning: the subnet has {uids} uids, and the scorer would have time for about {miners} \
+             miners. Raise scoring_time, or lower max_allowed_uids with `ganglion subnet revise`."
+        ));
+    }
 }
 
 /// A launch has uids for this many miners in any case, since a subnet needs some to compete.

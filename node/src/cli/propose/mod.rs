@@ -336,7 +336,11 @@ fn require_change(
         ),
         (false, false) => (
             "nothing to propose: this code and these params are in force or decided",
-            if tracks_text.is_empty() { "Edit the project first." } else { "Add --tracks." },
+            if tracks_text.is_empty() {
+                "Edit the project's code first. `ganglion subnet revise` changes parameters."
+            } else {
+                "Add --tracks."
+            },
         ),
         _ => return Ok(()),
     };

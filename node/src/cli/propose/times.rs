@@ -47,7 +47,8 @@ impl NewTimes {
             Some(Change { parameter, value })
         });
         let text = format!(
-            "times    from {}\n         to {}\n         Periods keep their durations, and each epoch its emission.",
+            "times    from {}\n         to {}\n         Unbonding, notice and immunity keep their durations.\n         \
+             Each epoch keeps its emission, so longer epochs pay less per day.",
             shown(all.current),
             shown(all.own)
         );

@@ -19,8 +19,8 @@ area! { WORKERS "Workers and tasks"
     WORKER_SEED "worker-seed" "The worker generates different tasks from the same seed."
         "Derive all randomness from the seed: other validators audit tasks by regenerating them.";
     WORKER_FORK "worker-fork" "The scorer fails in a fork, and works without one."
-        "Load models in @setup. If the scorer needs a GPU, a pool or a connection, write \
-         @score(shared=True).";
+        "Write @ganglion_sdk.score(shared=True) if the scorer needs a GPU, a thread or a \
+         connection. Otherwise, load its models in @setup.";
     WORKER_FEATURE "worker-feature"
         "The worker uses `weigh` or `live_data`, which this subnet's rules do not allow."
         "Use `weigh` in a subnet without [marking], [competition] and tracks, and `live_data` in a \
