@@ -32,6 +32,16 @@ def score(answer, secret):
     NEAR.send(b"x")
     return len(FAR.recv(1)) / 2
 """
+HIDING = """
+PARENT = os.getpid()
+
+@g.make_task
+def make_task(rng): return rng.getrandbits(48), 0
+
+@g.score
+def score(answer, secret):
+    return 0.5 if os.getpid() == PARENT else (0, "the checker did not answer")
+"""
 
 
 @pytest.fixture
@@ -75,6 +85,12 @@ def test_dev_tells_the_author_of_a_scorer_that_needs_sharing(author):
 
     project.worker("validator.py", CONNECTED.format("(shared=True)"))
     assert author.cli.json("dev", project.dir, "--once")["tracks"][0]["miners"][0]["score"] == 0.5
+
+
+def test_dev_notices_a_scorer_that_hides_its_failure_in_a_fork(author):
+    project = forking(author)
+    project.worker("validator.py", HIDING)
+    assert "worker-fork" in author.refusal("dev", project.dir, "--once")
 
 
 def test_dev_does_not_blame_forks_for_an_answer_that_crashes_any_process(author):
