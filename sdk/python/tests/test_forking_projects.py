@@ -32,6 +32,20 @@ def score(answer, secret):
     NEAR.send(b"x")
     return len(FAR.recv(1)) / 2
 """
+WAITING = """
+import asyncio
+import ganglion_sdk as g
+
+@g.make_task
+def make_task(rng): return rng.getrandbits(48), 0
+
+@g.score
+async def score(answer, secret):
+    await asyncio.sleep(0.5)
+    return 0.5
+
+g.serve(concurrency=64)
+"""
 HIDING = """
 PARENT = os.getpid()
 
@@ -91,6 +105,16 @@ def test_dev_notices_a_scorer_that_hides_its_failure_in_a_fork(author):
     project = forking(author)
     project.worker("validator.py", HIDING)
     assert "worker-fork" in author.refusal("dev", project.dir, "--once")
+
+
+@pytest.mark.slow
+def test_dev_accepts_a_judge_whose_turns_would_run_at_once(author):
+    project = forking(author, *"abcde")
+    project.program("validator.py", WAITING)
+    file = project.dir / "testnet.toml"
+    file.write_text(file.read_text().replace('scoring_time = "10m"', 'scoring_time = "2s"'))
+    (track,) = author.cli.json("dev", project.dir, "--once")["tracks"]
+    assert {row["score"] for row in track["miners"]} == {0.5}
 
 
 def test_dev_does_not_blame_forks_for_an_answer_that_crashes_any_process(author):

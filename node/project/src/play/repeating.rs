@@ -162,6 +162,10 @@ impl RepeatCheck {
         for call in calls.into_iter().flatten().rev().filter(|call| drawn.contains(&call.task)) {
             let miners = Vec::from_iter(call.answers.iter().map(|(miner, _)| miner.clone()));
             let assessed = second.assess(call.task, call.answers, deadline).await;
+            // A scorer that is only slow must not lose its enforced marking.
+            if matches!(assessed, Err(WorkerError::Timeout { .. })) {
+                break;
+            }
             let again = assessed.map_or_default(|(scored, ..)| scored.scores);
 
             let again = again.into_iter().chain(std::iter::repeat(None));

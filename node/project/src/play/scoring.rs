@@ -274,10 +274,11 @@ impl Batch<'_> {
 fn note_times(outcomes: &mut [Outcome], times: &[Duration], all: Duration, lanes: u32) {
     let total: Duration = times.iter().sum();
     let dearest = times.iter().position(|time| *time > total * 2 / 3);
+    let at_once = u32::try_from(times.len()).map_or(lanes, |miners| lanes.min(miners.max(1)));
     for (miner, (outcome, time)) in outcomes.iter_mut().zip(times).enumerate() {
         let rival = dearest.filter(|dearest| *dearest != miner).map(|dearest| times[dearest]);
         let own_part = rival.map_or(1.0, |rival| 1.0 - rival.div_duration_f64(total));
-        outcome.scoring = outcome.scoring.max(all.mul_f64(own_part));
+        outcome.scoring = outcome.scoring.max(all.mul_f64(own_part) / at_once);
         outcome.scorer_time = outcome.scorer_time.max(*time);
         let turn = (!time.is_zero()).then(|| all.mul_f64(time.div_duration_f64(total)) / lanes);
         outcome.turn = outcome.turn.into_iter().chain(turn).min();
