@@ -242,9 +242,8 @@ impl Net {
             let index = self.present.iter().position(|other| *other == uid);
             let score = match index.and_then(|at| Some((at, *self.last.miners.get(at)?))) {
                 _ if !counts => None,
-                None => Some(0),
+                None | Some((_, Status::Barred(_))) => Some(0),
                 Some((_, Status::Waiting)) => None,
-                Some((_, Status::Barred(_))) => Some(0),
                 Some((at, _)) => {
                     let replies = tasks.iter().filter_map(|it| self.replies.get(&(batch, at, *it)));
                     let total = replies.fold(0, |sum, it| sum + it.score().unwrap_or(0));
