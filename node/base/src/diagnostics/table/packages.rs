@@ -26,8 +26,8 @@ area! { PACKAGES "Packages"
         "With this `least_score`, a project's useless miner would earn alone, or its best miner would not earn."
         "Set a least_score between the scores of those two miners.";
     OTHER_TASKS "other-tasks" "This machine draws other tasks from a seed than the machine of the subnet's author."
-        "The usual cause is a float whose last digits depend on the processor or a library: ask the author to \
-         round the inputs in make_task, and to run `ganglion propose`. Until then, use a machine like the author's.";
+        "Ask the author to round the inputs in make_task, and to run `ganglion propose`: the usual cause is \
+         a float whose last digits depend on the processor or a library. Until then, use a machine like the author's.";
     UNCONFIRMED "unconfirmed" "A launch or a vote needs a confirmation that was not given."
         "Run the command on a terminal and answer its question, or add --yes.";
     FOUNDER_LINE "founder-line"
