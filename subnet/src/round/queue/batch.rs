@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::accounts::MinerId;
+use super::accounts::{Accounts, MinerId};
 use super::limits::UNFINISHED_ROUNDS;
 use super::turn::Who;
 use super::{Action, Answer, Batch, BatchResult, Isolation, Queue, Status, scale, wide};
@@ -18,6 +18,8 @@ pub(super) struct Entry {
     /// Its position among the batch's miners, by which the host knows it.
     pub(super) index: usize,
     pub(super) pay: u64,
+    /// Whether its miner had earned when the batch opened.
+    had_earned: bool,
     sizes: Vec<usize>,
     pub(super) replies: BTreeMap<usize, Reply>,
     /// Whether its answers go into joint calls.
@@ -60,10 +62,12 @@ pub(super) struct OpenBatch {
 }
 
 impl OpenBatch {
-    pub(super) fn new(id: u64, described: Batch, now: u64) -> Self {
+    pub(super) fn new(id: u64, described: Batch, accounts: &Accounts, now: u64) -> Self {
         let entries = described.miners.iter().enumerate().map(|(index, entrant)| {
             let (pay, sizes) = (entrant.pay, entrant.sizes.clone());
-            let entry = Entry { index, pay, sizes, replies: BTreeMap::new(), is_together: false };
+            let had_earned = accounts.get(MinerId::of(entrant)).has_earned();
+            let replies = BTreeMap::new();
+            let entry = Entry { index, pay, had_earned, sizes, replies, is_together: false };
             (MinerId::of(entrant), entry)
         });
         Self {
@@ -131,22 +135,30 @@ impl OpenBatch {
                 together.iter().all(|entry| !entry.is_open(*task))
             }
         };
-        let sound = self.tasks.iter().take(self.tasks_before_errors(&earners));
-        sound.copied().filter(is_finished).collect()
+        let first_unsound = if earners.is_empty() { None } else { self.first_unsound_task() };
+        let is_sound = |task: &usize| first_unsound.is_none_or(|first| *task < first);
+        self.tasks.iter().copied().filter(is_sound).filter(is_finished).collect()
     }
 
-    /// Returns the number of tasks before the scorer began to fail on all `earners`. A single miner's
-    /// errors say nothing about the scorer, and must not let it drop the tasks that it answers badly.
-    fn tasks_before_errors(&self, earners: &[&Entry]) -> usize {
-        let first_error = |entry: &&Entry| {
-            let errors = entry.results(&self.tasks).rev().take_while(|(_, it)| it.is_error());
-            let (task, _) = errors.skip(TRAILING_ERRORS - 1).last()?;
-            self.tasks.iter().position(|other| *other == task)
+    /// Returns the task from which the scorer failed on all miners. Only those that had earned before
+    /// are asked, if there are any, so that fresh hotkeys can neither fake that nor hide it. A single
+    /// miner's errors say nothing about the scorer, and must not let it drop the tasks that it answers badly.
+    fn first_unsound_task(&self) -> Option<usize> {
+        let scored = self.entries.values().filter(|it| it.results(&self.tasks).next().is_some());
+        let has_proven = scored.clone().any(|entry| entry.had_earned);
+        let first_error = |entry: &Entry| {
+            let latest = || entry.results(&self.tasks).rev();
+            let ends_in_errors = latest().take(TRAILING_ERRORS).all(|(_, it)| it.is_error());
+            let (task, _) = latest().take_while(|(_, it)| it.is_error()).last()?;
+            ends_in_errors.then_some(task)
         };
-        let starts: Option<Vec<usize>> = earners.iter().map(first_error).collect();
-        let latest = starts.filter(|all| all.len() > 1).and_then(|all| all.into_iter().max());
+        let asked = scored.filter(|entry| entry.had_earned || !has_proven);
+        let starts: Vec<usize> = asked.map(first_error).collect::<Option<_>>()?;
+        if starts.len() < 2 {
+            return None;
+        }
         // The harm may be done in the task before, in which only the miners ahead of it were scored.
-        latest.map_or(usize::MAX, |start| start.saturating_sub(1))
+        starts.into_iter().max().map(|start| start.saturating_sub(1))
     }
 }
 
@@ -168,7 +180,8 @@ impl Queue {
             // A miner that has a turn for other batches is not in the order, but will be again.
             let mut running = queue.turns.values().filter_map(|turn| turn.miner());
             let has_later_work = running.any(|miner| queue.has_work_in(batch, miner));
-            queue.order.is_some() && !is_running && !has_work && !has_later_work
+            let is_over = !is_running && !has_work && !has_later_work;
+            queue.order.is_some() && is_over && !queue.health.needs_witness()
         });
     }
 

@@ -125,10 +125,22 @@ impl Health {
         self.is_exposed |= isolation != Isolation::Forking;
     }
 
-    /// Returns the scorer's kind, if the canary is now to be tried in a new process.
-    pub(super) fn begin_control(&mut self) -> Option<Isolation> {
-        let Canary::Doubted(isolation) = self.canary else { return None };
-        self.canary = Canary::Missing;
+    /// Returns whether a miner is accused, and the canary could show that the scorer works.
+    pub(super) const fn needs_witness(&self) -> bool {
+        matches!((self.blame, self.canary), (Blame::Accused(..), Canary::Recent | Canary::Proven))
+    }
+
+    /// Returns the scorer's kind, if the canary is now to be tried in a new process. `idle_scorer` is
+    /// that kind, if a batch is open and no miner waits for a turn.
+    pub(super) fn begin_control(&mut self, idle_scorer: Option<Isolation>) -> Option<Isolation> {
+        let isolation = match self.canary {
+            Canary::Doubted(isolation) => {
+                self.canary = Canary::Missing;
+                isolation
+            }
+            _ if self.needs_witness() => idle_scorer?,
+            _ => return None,
+        };
         self.note_turn(Who::Control, isolation);
         Some(isolation)
     }
@@ -181,8 +193,15 @@ impl Queue {
             if failures > 0 {
                 self.health.distrusts_canary_until =
                     self.clock.epoch.saturating_add(DISTRUST_EPOCHS);
+                self.health.canary = Canary::Missing;
             }
-            return if tries < CONTROL_TRIES { self.send_canary(id) } else { self.end(id) };
+            if tries < CONTROL_TRIES {
+                return self.send_canary(id);
+            }
+            if self.health.needs_witness() {
+                self.confirm_scorer(Who::Control);
+            }
+            return self.end(id);
         }
         if failures >= CANARY_TRIES {
             return self.fail(Failure::Damage);

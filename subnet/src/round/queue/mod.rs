@@ -41,7 +41,7 @@
 //!    fails after an answer. The miners whose turns were running are on probation. In turns, such miners
 //!    and those that have never earned go last and alone. All of these pause for five times the time that was lost.
 //! 10. **Suspensions.** A miner whose turn saw a crash or a stall goes first in the next process. If that
-//!     fails too, and another miner then earns, it is suspended and scores 0. The next time, no new
+//!     fails too, and another miner or the canary then earns, it is suspended and scores 0. The next time, no new
 //!     process is needed as proof.
 //!
 //! Rules 9 and 10 also apply if the parent of a forking scorer ends. `docs/spec/scorer-failures.md` states

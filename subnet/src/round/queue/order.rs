@@ -73,7 +73,7 @@ impl Queue {
     /// Decides which of a new batch's miners are scored together, and on how many tasks.
     pub(super) fn plan(&mut self, id: u64, described: Batch) -> OpenBatch {
         let in_turns = self.tasks_that_fit(&described).min(described.tasks.len());
-        let mut batch = OpenBatch::new(id, described, self.clock.now);
+        let mut batch = OpenBatch::new(id, described, &self.accounts, self.clock.now);
         let epoch = self.clock.epoch;
         if batch.described.is_own {
             let mut accounts = batch.entries.keys().map(|miner| self.accounts.get(*miner));

@@ -22,7 +22,7 @@ pub(super) enum Who {
     /// All miners of this batch that share calls. Nothing but the deadline stops them.
     Together(u64),
     Miner(MinerId),
-    /// Only the canary, to see whether it fails in a new process too.
+    /// Only the canary, to see whether it works in a new process.
     Control,
 }
 
@@ -135,13 +135,15 @@ impl Queue {
             turn.last_call_at = turn.last_call_at.min(turn.deadline.saturating_sub(took_ms));
         }
         let Some(batch) = self.batches.get_mut(&answer.batch) else { return };
-        let earns = batch.earns(reply);
+        let (earns, is_own) = (batch.earns(reply), batch.described.is_own);
         let Some((miner, entry)) = batch.entry_mut(answer) else { return };
         entry.replies.insert(answer.task, reply);
         if earns && entry.bytes(answer.task) > 0 {
             turn.has_earned = true;
             self.health.note_earning();
-            self.accounts.update(miner, |account| account.note_earning());
+            if is_own {
+                self.accounts.update(miner, |account| account.note_earning());
+            }
         }
     }
 
@@ -183,7 +185,10 @@ impl Queue {
     pub(super) fn begin_turn(&mut self) -> bool {
         let mut order = self.order.take().unwrap_or_else(|| self.sorted());
         let has_free_slot = self.used_slots() < self.clock.slots;
-        if has_free_slot && let Some(isolation) = self.health.begin_control() {
+        let is_idle = order.is_empty() && self.turns.is_empty();
+        let idle_batch = if is_idle { self.batches.values().next() } else { None };
+        let idle_scorer = idle_batch.map(|batch| batch.described.isolation);
+        if has_free_slot && let Some(isolation) = self.health.begin_control(idle_scorer) {
             self.order = Some(order);
             let id = self.next_id();
             self.turns.insert(id, Turn::new(Who::Control, isolation, self.clock.now));

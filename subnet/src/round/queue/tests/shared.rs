@@ -114,6 +114,13 @@ fn a_culprit_is_suspended_for_ever_longer_and_a_restart_of_the_node_does_not_lif
 }
 
 #[test]
+fn a_culprit_that_goes_last_is_suspended_in_the_same_round() {
+    let mut net = Net { load_ms: 100, ..Net::shared(&[FINE, Does::Crashes]) };
+    assert_eq!(net.play(1).bars, [1]);
+    assert_eq!(net.counted(0, 1), 1);
+}
+
+#[test]
 fn a_rival_that_makes_an_honest_answer_crash_gets_nobody_suspended() {
     let mut net = Net { load_ms: 100, ..Net::shared(&[FINE; 3]) };
     net.play(3).set(0, Does::Poisons);
