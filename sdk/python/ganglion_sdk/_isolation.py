@@ -11,6 +11,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+from ._files import read_small
 from ._function import forget_event_loop
 
 # A fork copies no pool of threads. GNU's OpenMP would wait for its pool for ever, and OpenBLAS
@@ -76,9 +77,10 @@ def _thread_setters(_modules: int) -> list[Callable[[int], object]]:
         return []  # Only GNU's OpenMP hangs in a fork, and macOS has LLVM's.
     import ctypes  # Some builds of Python lack it, and can still score without forks.
 
-    lines = os.fsdecode(Path("/proc/self/maps").read_bytes()).splitlines()
+    with open("/proc/self/maps", "rb") as maps:
+        paths = {os.fsdecode(line).rstrip("\n").split(maxsplit=5)[-1] for line in maps}
     setters: list[Callable[[int], object]] = []
-    for path in {line.split(maxsplit=5)[-1].removesuffix(" (deleted)") for line in lines}:
+    for path in {path.removesuffix(" (deleted)") for path in paths}:
         name = os.path.basename(path)
         # A library with a similar name lacks the symbol.
         with contextlib.suppress(OSError, AttributeError, ValueError):
@@ -107,7 +109,7 @@ def _memory_bytes() -> int:
 
 def _text(path: Path) -> str:
     try:
-        return path.read_text()
+        return read_small(path)
     except OSError:
         return ""
 
