@@ -158,10 +158,11 @@ impl Queue {
 
     fn set_clock(&mut self, clock: Clock) {
         self.clock = clock;
-        if clock.slots == 0 {
-            self.health.note_new_process();
-        } else {
+        if clock.slots > 0 {
             self.slots = clock.slots;
+        } else if self.turns.is_empty() {
+            // Otherwise the end of a call is still to come, and its blame depends on the old process.
+            self.health.note_new_process();
         }
     }
 

@@ -286,6 +286,10 @@ impl Net {
                 self.calls.remove(&call);
                 if outcome == Outcome::Down(Fault::Crash) {
                     self.lose_process(500 + self.load_ms);
+                    // A host can see that the scorer is down before it sees the call end.
+                    while let Some(action) = self.queue.poll(self.clock()) {
+                        self.perform(action);
+                    }
                 }
                 self.queue.finish(self.clock(), call, outcome);
             }
