@@ -9,7 +9,7 @@ import { HEADLINE, lesser, pay, REPORTED, TOKEN } from "../unit/support/prizes.m
 import { audit } from "./support/audit.mjs";
 import { gallery } from "./support/fixtures.mjs";
 import { assertInert, MARKUP } from "./support/markup.mjs";
-import { card, figure, go, visit } from "./support/pages.mjs";
+import { card, figure, visit } from "./support/pages.mjs";
 import { openComplete } from "./support/views.mjs";
 
 const COMPETITION = board("submissions", {
@@ -132,8 +132,9 @@ describe("a sponsor's prize", () => {
   test("miners are told to name a payee", async (t) => {
     const page = await openWith(t, "/", { prizes: { prizes: [HEADLINE] } });
     await card(page, "Join as a miner").getByText("--payee ADDRESS").waitFor();
-    await go(page, "/join");
-    await page.getByText(/--mine.* --payee ADDRESS$/).waitFor();
+    // Leaving the front page would revoke the URLs of pictures that may still be loading.
+    const join = await openWith(t, "/join", { prizes: { prizes: [HEADLINE] } });
+    await join.getByText(/--mine.* --payee ADDRESS$/).waitFor();
   });
 
   test("a miner, a contestant and their account show what is paid, and what pay waits for", async (t) => {
