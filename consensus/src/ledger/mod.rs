@@ -88,7 +88,7 @@ pub use growth::{ENTRIES_FREE, ENTRIES_MAX};
 pub use hotkey_changes::HotkeyChanges;
 pub use links::Link;
 pub use marking::owed::{Owed, Prefix};
-pub use marking::{Assessment, MarkingRecord, MarkingStatus, Measure, PairSums};
+pub use marking::{Assessment, Distances, MarkingRecord, MarkingStatus, Measure, PairSums};
 pub use preflight::{Preflight, preflight};
 pub use receipt::{Failure, Outcome, Receipt, Refusal};
 pub use records::Record;

@@ -263,6 +263,58 @@ fn an_overloaded_committee_keeps_its_factors_from_rules_6_but_a_copier_does_not(
 }
 
 #[test]
+fn from_rules_6_a_minority_of_miners_cannot_make_an_honest_validator_disagree() {
+    // Two of six miners send validator 0 answers whose scores its markers cannot repeat.
+    let framed: Judge = |seed, task, miner| {
+        honest(seed, if [7, 8].contains(&miner.get()) { task + 100 } else { task }, miner)
+    };
+    let factors_under = |version| {
+        let mut run = MarkedSubnet::new(&STAKES, 6, |manifest| {
+            manifest.hyperparameters.extensions.rules = version;
+        });
+        let epochs = (0..20).map(|_| {
+            let mut reveals = run.judged(&WITH_COPIER);
+            let sheet = Sheet { own: run.sheet(0, framed).own, ..run.sheet(0, honest) };
+            reveals[0] = run.reveal(0, sheet.to_bytes());
+            factors(&run.close(reveals, Vec::new()))
+        });
+        Vec::from_iter(epochs).split_off(ENFORCED as usize)
+    };
+    assert!(factors_under(Rules::V5).iter().all(|it| *it == [0, ONE, ONE, ONE, 0]));
+    assert!(factors_under(Rules::V6).iter().all(|it| *it == [ONE, ONE, ONE, ONE, 0]));
+}
+
+/// `--nocapture` shows the figures of `docs/MEASUREMENTS.md`.
+#[test]
+fn a_part_time_copier_keeps_less_the_less_it_works() {
+    // In the other epochs it withholds its seed, so that nobody can mark it, and gives no marks.
+    let percent = |period: u64| {
+        let mut run = MarkedSubnet::new(&STAKES, 6, |manifest| {
+            manifest.hyperparameters.extensions.rules = Rules::V6;
+            manifest.hyperparameters.extensions.excuse_unanswered = true;
+            rules(manifest).tolerance = 250_000;
+            rules(manifest).slack = 500_000;
+        });
+        let epochs = (0..200).map(|epoch| {
+            let is_working = epoch % period == 0;
+            let judges = if is_working { HONEST } else { WITH_COPIER };
+            let reveals = (0..).zip(judges).map(|(number, judge)| {
+                let mut sheet = run.sheet(number, judge);
+                sheet.marks.retain(|it| is_working || (number != 4 && it.author != Uid::new(4)));
+                run.reveal(number, sheet.to_bytes())
+            });
+            let factors = factors(&run.close(reveals.collect(), Vec::new()));
+            assert_eq!(factors[..4], [ONE; 4]);
+            u64::from(factors[4])
+        });
+        Vec::from_iter(epochs)[100..].iter().copied().fold(0, u64::saturating_add) / u64::from(ONE)
+    };
+    let kept = [2, 4, 8].map(percent);
+    eprintln!("mean factors in percent, working in every 2nd, 4th and 8th epoch: {kept:?}");
+    assert!(kept[0] > kept[1] && kept[1] > kept[2] && kept[2] < 50, "{kept:?}");
+}
+
+#[test]
 fn a_standard_of_0_gives_the_factor_1() {
     let measure = Measure { as_author: Some(0), as_marker: Some(0), standard: 0, floor: 0 };
     assert_eq!(measure.factor(), ONE);

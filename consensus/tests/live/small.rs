@@ -147,7 +147,7 @@ fn a_small_validator_that_invents_its_only_line_is_found() {
     }
     let as_author = &run.state.marking_record(Uid::new(4)).unwrap().pairs;
     assert_eq!(as_author.len(), 4);
-    assert!(as_author.values().all(|sums| 2 * sums.miss > sums.chance), "{as_author:?}");
+    assert!(as_author.values().all(|sums| 2 * sums.all.miss > sums.all.chance), "{as_author:?}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The validators and the manifest of a run.
 
 use ganglion_subnet::Behaviour;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Hyperparameters, Manifest, Marking, Phases, Rao, TaskSpec, Uid};
 
 use super::{Case, Options, Scenario, Scorer};
@@ -58,6 +59,7 @@ pub(super) fn manifest(options: &Options, case: Case, validators: &[Validator]) 
     let mut hyperparameters =
         Hyperparameters { marking: Some(marking), ..Hyperparameters::default() };
     hyperparameters.extensions.excuse_unanswered = true;
+    hyperparameters.extensions.rules = Rules::V6;
     Manifest {
         name: "marking".into(),
         salt: u128::from(case.seed).to_be_bytes(),

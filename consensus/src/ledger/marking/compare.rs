@@ -7,6 +7,7 @@ use ganglion_types::marking::{Lines, Sample, Selection, TOP_SCORE};
 use ganglion_types::{CutId, Digest, Epoch, Sheet, TrackId, Uid, inject, seed};
 
 use super::super::state::State;
+use super::distance::{Cell, Distances};
 use super::importance::Importance;
 use super::owed::whole_tasks;
 use super::{ONE, PairSums, fraction, total};
@@ -15,11 +16,6 @@ use super::{ONE, PairSums, fraction, total};
 const PAIR_DECAY_DIVISOR: u64 = 16;
 /// In each epoch, completion moves `1 / COMPLETION_DECAY_DIVISOR` of the way to the epoch's value.
 const COMPLETION_DECAY_DIVISOR: u64 = 64;
-/// The number of `miss` and `chance` units in one score step. The fine unit lets small sums decay
-/// evenly.
-const DISTANCE_UNIT: u64 = 256;
-/// The largest common offset between two lines that is ignored, in score steps: a score of 0.1.
-const OFFSET_MAX: i16 = 25;
 
 /// A sheet of the epoch before the one being closed, with the rest of its reveal.
 #[derive(Debug)]
@@ -75,7 +71,7 @@ pub(in crate::ledger) fn compare(
     let unclaimed = state.hyperparameters().extensions.excuse_unanswered.then(|| {
         sheets.keys().map(|uid| (*uid, importance.unclaimed(state.weights(*uid)))).collect()
     });
-    let comparison = Comparison { previous, importance, unclaimed, owed };
+    let comparison = Comparison { previous, rules: state.rules(), importance, unclaimed, owed };
 
     for (marker, marking) in sheets {
         let sample = Sample::new(previous, &marking.element);
@@ -126,9 +122,18 @@ impl PairSums {
         *self = Self {
             due,
             done: decayed(self.done).saturating_add(added.done).min(due),
+            all: self.all.decayed_plus(added.all),
+            majority: added.majority.map(|it| self.majority.unwrap_or_default().decayed_plus(it)),
+        };
+    }
+}
+
+impl Distances {
+    fn decayed_plus(self, added: Self) -> Self {
+        Self {
             miss: decayed(self.miss).saturating_add(added.miss),
             chance: decayed(self.chance).saturating_add(added.chance),
-        };
+        }
     }
 }
 
@@ -161,6 +166,7 @@ struct Excuse {
 struct Comparison<'a> {
     /// The cut before the sheets' epoch.
     previous: &'a CutId,
+    rules: Rules,
     importance: Importance,
     /// With `excuse_unanswered`, [`Importance::unclaimed`] of each validator that has a sheet.
     unclaimed: Option<BTreeMap<Uid, Vec<u64>>>,
@@ -201,7 +207,8 @@ impl Comparison<'_> {
         let lines: Vec<Option<&[u8]>> = (0..own.iter().len()).map(|task| own.get(task)).collect();
         // A miner that answers every other task must still be compared.
         let reach = if self.unclaimed.is_some() { lines.len() } else { 1 };
-        let mut sums = PairSums { due: 0, done: 0, miss: 0, chance: 0 };
+        let mut sums = PairSums { due: 0, done: 0, ..PairSums::default() };
+        let mut compared = Vec::new();
 
         for (position, task) in selection.tasks.iter().enumerate() {
             let Some(line) = own.get(*task) else { continue };
@@ -214,10 +221,15 @@ impl Comparison<'_> {
 
             let others = lines.iter().skip(task.saturating_add(1)).chain(lines.iter().take(*task));
             let next: Vec<&[u8]> = others.flatten().copied().take(reach).collect();
-            let covered = add_distances(&mut sums, &columns, [line, mark], &next, spare);
+            let cells = cells(&columns, [line, mark], &next, spare);
+            let covered = total(cells.iter().map(|cell| cell.importance));
             let done = self.coverage_credit(covered, excused(&excuses, [line, mark]));
             sums.done = sums.done.saturating_add(done);
+            compared.push(cells);
         }
+
+        sums.all = Distances::of_all(&compared);
+        sums.majority = (self.rules >= Rules::V6).then(|| Distances::of_majority(&compared));
         (sums.due > 0).then_some(sums)
     }
 
@@ -267,75 +279,27 @@ fn excused(excuses: &[Excuse], lines: [&[u8]; 2]) -> u128 {
     }))
 }
 
-/// Adds a mark's distances from the author's line of its task, and from each miner's first score in
-/// the `next` lines, or else in the marker's `spare` ones. Returns the importance of the miners that
-/// were compared.
-fn add_distances(
-    sums: &mut PairSums,
+/// Compares a mark with the author's line of its task, and with each miner's first score in the `next`
+/// lines, or else in the marker's `spare` ones.
+fn cells(
     columns: &[Column],
     [line, mark]: [&[u8]; 2],
     next: &[&[u8]],
     spare: Option<&Lines>,
-) -> u128 {
-    let mut same = Vec::new();
-    let mut other = Vec::new();
-    let mut covered = 0_u128;
-    for column in columns {
-        let Some((line, mark)) = score(line, column.in_author).zip(score(mark, column.in_marker))
-        else {
-            continue;
-        };
-        let next = next.iter().find_map(|next| score(next, column.in_author));
-        let next = next.or_else(|| spare?.iter().find_map(|line| score(line, column.in_marker)));
-        let Some(next) = next else { continue };
-
-        same.push(line.saturating_sub(mark));
-        other.push(next.saturating_sub(mark));
-        covered = covered.saturating_add(column.importance.into());
-    }
-
-    sums.miss = sums.miss.saturating_add(distance(same).saturating_mul(DISTANCE_UNIT));
-    sums.chance = sums.chance.saturating_add(distance(other).saturating_mul(DISTANCE_UNIT));
-    covered
-}
-
-/// The distance between two lines of scores, given their `differences`. It ignores a common offset
-/// and the largest eighth of the differences.
-///
-/// Ignoring the offset tolerates a stricter judge. The offset is limited, because any two lines
-/// with a single miner differ only by an offset. The trimming keeps a few miners, whose answers
-/// judges score at random, from making honest validators disagree.
-fn distance(mut differences: Vec<i16>) -> u64 {
-    let count = differences.len();
-    if count == 0 {
-        return 0;
-    }
-
-    let median = *differences.select_nth_unstable(count / 2).1;
-    let offset = median.clamp(-OFFSET_MAX, OFFSET_MAX);
-    let mut terms: Vec<u16> =
-        differences.iter().map(|difference| difference.abs_diff(offset)).collect();
-
-    let kept = count.saturating_sub(count / 8);
-    if kept < count {
-        terms.select_nth_unstable(kept);
-    }
-    terms.iter().take(kept).fold(0, |sum, term| sum.saturating_add((*term).into()))
+) -> Vec<Cell> {
+    let cell = |&Column { in_author, in_marker, importance }: &Column| {
+        let mark = score(mark, in_marker)?;
+        let miss = score(line, in_author)?.saturating_sub(mark);
+        let next = next.iter().find_map(|next| score(next, in_author));
+        let next = next.or_else(|| spare?.iter().find_map(|line| score(line, in_marker)))?;
+        Some(Cell { miner: in_author, importance, miss, chance: next.saturating_sub(mark) })
+    };
+    columns.iter().filter_map(cell).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn distance_ignores_a_small_common_offset_and_the_largest_eighth() {
-        assert_eq!(distance(vec![]), 0);
-        assert_eq!(distance(vec![-25; 5]), 0);
-        assert_eq!(distance(vec![250]), 225);
-        assert_eq!(distance(vec![0, 10, -250]), 260);
-        assert_eq!(distance(vec![0, 0, 250, 0, 0, 0, 0]), 250);
-        assert_eq!(distance(vec![0, 0, 250, 0, 0, 0, -3, 0]), 3);
-    }
 
     #[test]
     fn completion_reaches_a_constant_share() {

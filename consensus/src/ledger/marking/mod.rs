@@ -8,6 +8,7 @@
 mod assess;
 mod assessment;
 mod compare;
+mod distance;
 mod importance;
 pub(crate) mod owed;
 mod record;
@@ -19,6 +20,7 @@ use ganglion_types::marking::{Sample, Selection};
 pub(super) use assess::{assess, withhold};
 pub use assessment::{Assessment, MarkingStatus, Measure};
 pub(super) use compare::{Revealed, compare};
+pub use distance::Distances;
 pub use record::{MarkingRecord, PairSums};
 
 use super::state::State;

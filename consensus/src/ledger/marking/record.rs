@@ -9,7 +9,7 @@ use ganglion_types::{Epoch, Sheet, TaskSpec, TrackId, Uid, average};
 use super::super::state::State;
 use super::super::tracks::{TrackState, track_weights, weights_in_track};
 use super::owed::{Owed, Prefix};
-use super::{ONE, fraction};
+use super::{Distances, ONE, fraction};
 use crate::yuma::SparseRow;
 
 /// The number of millionths in one step of a sheet's score.
@@ -45,26 +45,26 @@ pub struct PairSums {
     pub due: u64,
     /// Marks that were compared, in the same unit.
     pub done: u64,
-    /// Distance of the marks from the author's lines of the same tasks, in 1/256 of a score step.
-    pub miss: u64,
-    /// Distance of the marks from the author's lines of other tasks, in 1/256 of a score step.
-    pub chance: u64,
+    /// The distances for all miners.
+    pub all: Distances,
+    /// From `rules = 6`, those for the closest miners that have half of the pay.
+    pub majority: Option<Distances>,
 }
 
 impl Default for PairSums {
     fn default() -> Self {
         let prior = PRIOR_MARKS.saturating_mul(ONE.into());
-        Self { due: prior, done: prior, miss: 0, chance: 0 }
+        Self { due: prior, done: prior, all: Distances::default(), majority: None }
     }
 }
 
 impl PairSums {
-    /// The pair's agreement, out of 65535: `1 − miss / chance`, at least 0. `None` while no
-    /// comparison has shown any difference.
+    /// The pair's agreement, out of 65535: the higher of those for all miners and for the majority. The
+    /// first has more data, and the second leaves out a minority of hostile miners. `None` while one of them has
+    /// not shown any difference.
     #[must_use]
     pub fn agreement(&self) -> Option<u16> {
-        let matched = self.chance.saturating_sub(self.miss);
-        fraction(matched.into(), self.chance.max(self.miss).into())
+        Some(self.all.agreement()?.max(self.majority.unwrap_or(self.all).agreement()?))
     }
 
     /// The pair's coverage, out of 65535: `done / due`. `None` if `due` is 0.

@@ -2,7 +2,7 @@
 
 use ganglion_types::{Epoch, Uid, average, proto};
 
-use super::super::marking::{MarkingRecord, PairSums};
+use super::super::marking::{Distances, MarkingRecord, PairSums};
 use super::values::Value;
 
 impl Value for MarkingRecord {
@@ -10,8 +10,10 @@ impl Value for MarkingRecord {
 
     fn to_proto(&self) -> proto::MarkingRow {
         let pairs = self.pairs.iter().map(|(marker, sums)| {
-            let PairSums { due, done, miss, chance } = *sums;
-            proto::MarkingPair { marker: marker.get().into(), due, done, miss, chance }
+            let PairSums { due, done, all: Distances { miss, chance }, majority } = *sums;
+            let majority =
+                majority.map(|Distances { miss, chance }| proto::Distances { miss, chance });
+            proto::MarkingPair { marker: marker.get().into(), due, done, miss, chance, majority }
         });
         proto::MarkingRow {
             since: self.since.get(),
@@ -30,9 +32,11 @@ impl Value for MarkingRecord {
             (1..=average::ONE).contains(&value.into()).then_some((miner, value))
         });
         let pairs = proto.pairs.into_iter().map(|pair| {
-            let proto::MarkingPair { marker, due, done, miss, chance } = pair;
+            let proto::MarkingPair { marker, due, done, miss, chance, majority } = pair;
             let marker = Uid::new(marker.try_into().ok()?);
-            (done <= due).then_some((marker, PairSums { due, done, miss, chance }))
+            let all = Distances { miss, chance };
+            let majority = majority.map(|it| Distances { miss: it.miss, chance: it.chance });
+            (done <= due).then_some((marker, PairSums { due, done, all, majority }))
         });
         Some(Self {
             since: Epoch::new(proto.since),

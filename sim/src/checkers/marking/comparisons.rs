@@ -9,7 +9,10 @@ use super::sheets::{Line, Lines, Revealed, is_void};
 use super::view::{ByUid, Sums};
 use super::{Step, WHOLE};
 
-const NEW_PAIR: Sums = Sums { due: 8 * WHOLE, done: 8 * WHOLE, miss: 0, chance: 0 };
+const NEW_PAIR: Sums = Sums { due: 8 * WHOLE, done: 8 * WHOLE, miss: 0, chance: 0, majority: None };
+
+/// For one task, each miner's differences from the mark: in that task, and in another one.
+type Differences = BTreeMap<u32, [i64; 2]>;
 
 pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
     if step.now.marking().is_none() {
@@ -31,23 +34,7 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
     step.events.count("epochs marked", 1);
     step.events.count("epochs marked with excuses", is_excusing.into());
     for uid in active.keys() {
-        let share = match whole_tasks(step, *uid) {
-            0 => WHOLE * u64::from(sheets.contains_key(uid)),
-            due => {
-                let lines = own(uid).into_iter().flat_map(|own| &own.lines).take(due as usize);
-                lines.filter(|line| !line.is_empty()).count() as u64 * WHOLE / due
-            }
-        };
-        let record = step.now.records.entry(*uid).or_default();
-        let moved = share.abs_diff(record.completion).div_ceil(64);
-        record.completion = if share > record.completion {
-            record.completion + moved
-        } else {
-            record.completion - moved
-        };
-        if record.since == 0 {
-            record.since = step.epoch;
-        }
+        update_completion(step, *uid, sheets.get(uid));
     }
     let previous = *assignments.previous(step.epoch - 1);
     let payments = payments(step, &sheets);
@@ -78,8 +65,31 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
                 owed,
                 spare: if is_small { sheet.own.as_ref() } else { None },
             };
-            record(step, (author, *marker), &pair.compare(&tasks));
+            let (added, differences): (Vec<_>, Vec<_>) = pair.compare(&tasks).into_iter().unzip();
+            let majority = (step.now.extensions().rules >= 6)
+                .then(|| [0, 1].map(|side| majority_distance(&differences, side, &payments)));
+            record(step, (author, *marker), &added, majority);
         }
+    }
+}
+
+fn update_completion(step: &mut Step<'_>, uid: u32, sheet: Option<&Revealed>) {
+    let share = match whole_tasks(step, uid) {
+        0 => WHOLE * u64::from(sheet.is_some()),
+        due => {
+            let lines = sheet.iter().flat_map(|sheet| &sheet.own).flat_map(|own| &own.lines);
+            lines.take(due as usize).filter(|line| !line.is_empty()).count() as u64 * WHOLE / due
+        }
+    };
+    let record = step.now.records.entry(uid).or_default();
+    let moved = share.abs_diff(record.completion).div_ceil(64);
+    record.completion = if share > record.completion {
+        record.completion + moved
+    } else {
+        record.completion - moved
+    };
+    if record.since == 0 {
+        record.since = step.epoch;
     }
 }
 
@@ -103,7 +113,12 @@ fn payments(step: &Step<'_>, sheets: &BTreeMap<u32, Revealed>) -> ByUid {
 }
 
 /// Adds the comparisons of the sampled tasks to an author-marker pair's sums.
-fn record(step: &mut Step<'_>, (author, marker): (u32, u32), added: &[Sums]) {
+fn record(
+    step: &mut Step<'_>,
+    (author, marker): (u32, u32),
+    added: &[Sums],
+    majority: Option<[u64; 2]>,
+) {
     if added.is_empty() {
         return;
     }
@@ -121,7 +136,10 @@ fn record(step: &mut Step<'_>, (author, marker): (u32, u32), added: &[Sums]) {
     let due = next(|sums| sums.due);
     let miss = next(|sums| sums.miss);
     let chance = next(|sums| sums.chance);
-    pairs.insert(marker, Sums { due, done: next(|sums| sums.done).min(due), miss, chance });
+    let done = next(|sums| sums.done).min(due);
+    let kept = old.majority.unwrap_or_default().map(|sum| sum - sum.div_ceil(16));
+    let majority = majority.map(|added| [0, 1].map(|side| kept[side] + added[side]));
+    pairs.insert(marker, Sums { due, done, miss, chance, majority });
 }
 
 /// Returns the part of each miner's payment that a validator's weights support.
@@ -146,12 +164,13 @@ struct Pair<'a> {
 
 impl Pair<'_> {
     /// Compares each sampled task that the author scored.
-    fn compare(&self, tasks: &[usize]) -> Vec<Sums> {
+    fn compare(&self, tasks: &[usize]) -> Vec<(Sums, Differences)> {
         let due = tasks.iter().enumerate().filter(|(_, task)| self.is_due(**task));
         due.map(|(position, task)| {
             let mark = self.marks.and_then(|marks| Some((marks, marks.lines.get(position)?)));
-            let sums = mark.map(|(marks, mark)| self.compare_mark(*task, marks, mark));
-            Sums { due: WHOLE, ..sums.unwrap_or_default() }
+            let (sums, differences) =
+                mark.map_or_default(|(marks, mark)| self.compare_mark(*task, marks, mark));
+            (Sums { due: WHOLE, ..sums }, differences)
         })
         .collect()
     }
@@ -160,7 +179,7 @@ impl Pair<'_> {
         (task as u64) < self.owed && !self.own.lines[task].is_empty()
     }
 
-    fn compare_mark(&self, task: usize, marks: &Lines, mark: &Line) -> Sums {
+    fn compare_mark(&self, task: usize, marks: &Lines, mark: &Line) -> (Sums, Differences) {
         let lines = &self.own.lines;
         let line = &lines[task];
         let reach = if self.claims.is_some() { lines.len() } else { 1 };
@@ -173,8 +192,7 @@ impl Pair<'_> {
                 .chain(spare)
                 .find_map(|line| line.get(miner))
         };
-        let mut same = Vec::new();
-        let mut other = Vec::new();
+        let mut differences = Differences::new();
         let mut covered = 0;
         let mut all = 0;
         for (miner, paid) in self.payments {
@@ -184,15 +202,35 @@ impl Pair<'_> {
             if let (Some(x), Some(n), Some(y)) = (line.get(miner), next(miner), mark.get(miner))
                 && self.own.tags.get(miner) == marks.tags.get(miner)
             {
-                same.push(x - y);
-                other.push(n - y);
+                differences.insert(*miner, [x - y, n - y]);
                 covered += paid;
             }
         }
         let done = (3 * covered * WHOLE).checked_div(2 * all).unwrap_or(0);
         let done = if self.claims.is_some() { done } else { done.min(WHOLE) };
-        Sums { due: WHOLE, done, miss: 256 * distance(same), chance: 256 * distance(other) }
+        let [miss, chance] =
+            [0, 1].map(|side| 256 * distance(differences.values().map(|it| it[side]).collect()));
+        (Sums { due: WHOLE, done, miss, chance, majority: None }, differences)
     }
+}
+
+/// Returns the mean distance of the closest miners that have half of the payments.
+fn majority_distance(tasks: &[Differences], side: usize, payments: &ByUid) -> u64 {
+    let mut distances = ByUid::new();
+    for (miner, differences) in tasks.iter().flatten() {
+        *distances.entry(*miner).or_default() += differences[side].unsigned_abs();
+    }
+
+    let mut closest: Vec<_> = distances.iter().map(|(uid, it)| (*it, payments[uid])).collect();
+    closest.sort_unstable();
+    let half = closest.iter().map(|(_, paid)| paid).sum::<u64>().div_ceil(2);
+    let mut left = half;
+    let mut sum = 0;
+    for (distance, paid) in closest {
+        sum += u128::from(distance) * u128::from(paid.min(left));
+        left -= paid.min(left);
+    }
+    (256 * sum / u128::from(half.max(1))) as u64
 }
 
 pub(super) fn distance(mut differences: Vec<i64>) -> u64 {

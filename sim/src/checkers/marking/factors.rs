@@ -20,11 +20,12 @@ const MILLION: u64 = 1_000_000;
 const UNKNOWN: u64 = u64::MAX;
 
 fn agreement(sums: &Sums) -> u64 {
-    match (sums.miss, sums.chance) {
+    let of = |[miss, chance]: [u64; 2]| match (miss, chance) {
         (0, 0) => UNKNOWN,
-        (miss, chance) if miss >= chance => 0,
-        (miss, chance) => (chance - miss) * WHOLE / chance,
-    }
+        _ if miss >= chance => 0,
+        _ => (chance - miss) * WHOLE / chance,
+    };
+    of([sums.miss, sums.chance]).max(sums.majority.map_or(0, of))
 }
 
 fn coverage(sums: &Sums) -> u64 {

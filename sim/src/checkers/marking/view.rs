@@ -41,6 +41,8 @@ pub(super) struct Sums {
     pub(super) done: u64,
     pub(super) miss: u64,
     pub(super) chance: u64,
+    /// From rules 6, the miss and the chance of the closest miners with half of the pay.
+    pub(super) majority: Option<[u64; 2]>,
 }
 
 /// A validator's row in the marking table.
@@ -61,8 +63,9 @@ impl Default for Record {
 
 impl Record {
     fn of(row: proto::MarkingRow) -> Self {
-        let pair = |proto::MarkingPair { marker, due, done, miss, chance }| {
-            (marker, Sums { due, done, miss, chance })
+        let pair = |proto::MarkingPair { marker, due, done, miss, chance, majority }| {
+            let majority = majority.map(|it| [it.miss, it.chance]);
+            (marker, Sums { due, done, miss, chance, majority })
         };
         Self {
             since: row.since,
