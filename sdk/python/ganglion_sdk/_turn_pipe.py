@@ -83,7 +83,7 @@ class Receiver:
         return self._is_ready and not self._open
 
     def receive(self, data: bytes, items: list[bytes]) -> None:
-        """Appends the results that `data` completes to `items`, encoded anew.
+        """Appends the results that `data` completes to `items`, encoded again.
 
         Raises Garbled, or CallError if the process could not get ready.
         """

@@ -69,7 +69,8 @@ impl Batch<'_> {
         concurrency: usize,
         outcomes: &mut [Outcome],
     ) -> ControlFlow<()> {
-        let (task, miner) = (failed.task, failed.miners[0]);
+        let task = failed.task;
+        let miner = failed.miners[0];
         let time = Duration::from_millis(self.plan.times.scoring_ms);
         match self.call(task, vec![miner], Instant::now() + time).await.result {
             Err(error @ (WorkerError::WentDown { .. } | WorkerError::Timeout { .. })) => {

@@ -21,7 +21,8 @@ impl Session {
         let Some(call) = self.in_flight.get_mut(&id).map(|flight| &mut flight.call) else { return };
         let Some(chunks) = &mut call.chunks else { return };
         chunks.bytes += output.get().len();
-        let (bytes, bytes_max) = (chunks.bytes, chunks.bytes_max);
+        let bytes = chunks.bytes;
+        let bytes_max = chunks.bytes_max;
         if bytes > bytes_max || chunks.sender.try_send(output).is_err() {
             call.abandon(WorkerError::TooLarge { what: "the streamed output", bytes, bytes_max });
         }

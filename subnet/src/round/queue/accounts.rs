@@ -70,6 +70,8 @@ pub(super) struct Account {
     pub(super) bar: Option<Bar>,
     #[serde(rename = "apart_until")]
     pub(super) probation_until: u64,
+    /// It has no turn, unless as a suspect.
+    pub(super) own_pause_until: u64,
     /// Releases up to 0.7.0 stored this for a slow miner.
     #[serde(skip_serializing)]
     slow_until: u64,

@@ -31,7 +31,7 @@ impl Entry {
         self.sizes.get(task).copied().unwrap_or(0)
     }
 
-    /// Whether the scorer has yet to handle its answer to `task`. Only joint calls take missing ones.
+    /// Whether the scorer must still handle its answer to `task`. Only joint calls take missing ones.
     pub(super) fn is_open(&self, task: usize) -> bool {
         !self.replies.contains_key(&task) && (self.is_together || self.bytes(task) > 0)
     }
@@ -64,10 +64,14 @@ pub(super) struct OpenBatch {
 impl OpenBatch {
     pub(super) fn new(id: u64, described: Batch, accounts: &Accounts, now: u64) -> Self {
         let entries = described.miners.iter().enumerate().map(|(index, entrant)| {
-            let (pay, sizes) = (entrant.pay, entrant.sizes.clone());
-            let had_earned = accounts.get(MinerId::of(entrant)).has_earned();
-            let replies = BTreeMap::new();
-            let entry = Entry { index, pay, had_earned, sizes, replies, is_together: false };
+            let entry = Entry {
+                index,
+                pay: entrant.pay,
+                had_earned: accounts.get(MinerId::of(entrant)).has_earned(),
+                sizes: entrant.sizes.clone(),
+                replies: BTreeMap::new(),
+                is_together: false,
+            };
             (MinerId::of(entrant), entry)
         });
         Self {
@@ -113,14 +117,13 @@ impl OpenBatch {
             || (reply == Reply::NoScore && self.described.isolation == Isolation::Weighing)
     }
 
-    pub(super) fn earners(&self) -> impl Iterator<Item = &Entry> {
-        let has_earned = |entry: &&Entry| entry.results(&self.tasks).any(|(_, it)| self.earns(it));
-        self.entries.values().filter(has_earned)
+    pub(super) fn has_earned(&self, entry: &Entry) -> bool {
+        entry.results(&self.tasks).any(|(_, reply)| self.earns(reply))
     }
 
     /// Returns the tasks that count. `had_trouble` says whether any turn failed or is missing.
     fn counted_tasks(&self, had_trouble: bool) -> Vec<usize> {
-        let earners: Vec<_> = self.earners().collect();
+        let earners: Vec<_> = self.entries.values().filter(|it| self.has_earned(it)).collect();
         // Zeros may be all that a failing scorer can give, and would lower everybody's average.
         if self.is_damaged || (earners.is_empty() && had_trouble) {
             return Vec::new();
@@ -211,7 +214,8 @@ impl Queue {
             batch.counted_tasks(batch.has_failed || batch.entries.iter().any(is_cut_short));
 
         let status = |miner: MinerId| {
-            let (account, progress) = (self.accounts.get(miner), self.progress(miner));
+            let account = self.accounts.get(miner);
+            let progress = self.progress(miner);
             let entry = batch.entries.get(&miner);
             let is_open = |task: &usize| entry.is_some_and(|entry| entry.is_open(*task));
             match account.active_bar(self.clock.epoch) {

@@ -20,6 +20,11 @@ const DISTRUST_EPOCHS: u64 = 256;
 /// A pause ends this many times the lost time after the failure. Fresh hotkeys therefore take about
 /// a fifth of the rounds, however many there are.
 const PAUSE_FACTOR: u64 = 5;
+/// The same for the own pause of a miner that fails again on probation. One that behaves whenever it is
+/// suspected is never suspended, and this keeps it to about 3 % of the rounds.
+const RELAPSE_PAUSE_FACTOR: u64 = 100;
+/// It may also be the victim of a rival's answer, or be hiding a decline.
+const MAX_RELAPSE_PAUSE_EPOCHS: u64 = 64;
 /// Rounds are excused after this many failures in a row. A scorer that keeps failing must become stale.
 const EXCUSED_FAILURES: u8 = 4;
 /// The longest extra time for a scorer that loads its model in its first call.
@@ -217,7 +222,7 @@ impl Queue {
         }
 
         if self.health.canary == Canary::Missing {
-            let canary = self.batches.values().find_map(canary_of);
+            let canary = self.batches.values().find_map(|batch| self.canary_of(batch));
             self.set_canary(canary, Canary::Recent);
         }
         let has_only_errors =
@@ -256,8 +261,26 @@ impl Queue {
 
     pub(super) fn keep_canary(&mut self, batch: &OpenBatch) {
         if !batch.has_failed {
-            self.set_canary(canary_of(batch), Canary::Proven);
+            self.set_canary(self.canary_of(batch), Canary::Proven);
         }
+    }
+
+    /// Returns the best answer of the best-paid miner that has earned in this batch. One on probation
+    /// replaces no canary, because a slow one would cost time after every turn.
+    fn canary_of(&self, batch: &OpenBatch) -> Option<Answer> {
+        if batch.is_forking() {
+            return None;
+        }
+        let is_eligible = |miner: MinerId| {
+            self.health.canary == Canary::Missing
+                || !self.accounts.get(miner).is_on_probation(self.clock.epoch)
+        };
+        let entries = batch.entries.iter().filter(|(miner, _)| is_eligible(**miner));
+        let earners = entries.map(|(_, entry)| entry).filter(|entry| batch.has_earned(entry));
+        let entry = earners.max_by_key(|entry| entry.pay)?;
+        let earning = entry.results(&batch.tasks).filter(|(_, reply)| batch.earns(*reply));
+        let (task, _) = earning.max_by_key(|(_, reply)| reply.score())?;
+        Some(Answer { batch: batch.id, task, miner: entry.index })
     }
 
     fn set_canary(&mut self, answer: Option<Answer>, canary: Canary) {
@@ -290,7 +313,6 @@ impl Queue {
     pub(super) fn fail(&mut self, failure: Failure) {
         let turns: Vec<Turn> = std::mem::take(&mut self.turns).into_values().collect();
         let is_damage = failure == Failure::Damage;
-        let epoch = self.clock.epoch;
         for batch in self.batches.values_mut() {
             batch.has_failed = true;
             batch.is_damaged |=
@@ -321,11 +343,8 @@ impl Queue {
             self.blame(miner, failure, turns.len() == 1, is_first_failure);
         }
         if !miners.is_empty() {
-            let stall_ms =
-                if failure == Failure::Down(Fault::Stall) { self.clock.phase_ms } else { 0 };
-            let lost_ms = self.clock.load_ms.saturating_add(stall_ms);
-            let until = epoch.saturating_add(scale(lost_ms, PAUSE_FACTOR, self.clock.epoch_ms));
-            self.accounts.paused_until = until.saturating_add((until > epoch).into());
+            let until = self.end_of_pause(failure, PAUSE_FACTOR);
+            self.accounts.paused_until = self.accounts.paused_until.max(until);
         }
 
         self.lose_process(match failure {
@@ -337,6 +356,14 @@ impl Queue {
             self.accounts = super::Accounts::default();
             self.health = Health::default();
         });
+    }
+
+    /// Returns the first epoch after a pause of `factor` times the time that `failure` has cost.
+    fn end_of_pause(&self, failure: Failure, factor: u64) -> u64 {
+        let Clock { epoch, epoch_ms, phase_ms, load_ms, .. } = self.clock;
+        let stall_ms = if failure == Failure::Down(Fault::Stall) { phase_ms } else { 0 };
+        let epochs = scale(load_ms.saturating_add(stall_ms), factor, epoch_ms);
+        epoch.saturating_add(epochs).saturating_add((epochs > 0).into())
     }
 
     fn blame(&mut self, miner: MinerId, failure: Failure, was_alone: bool, may_accuse: bool) {
@@ -359,9 +386,15 @@ impl Queue {
             }
         };
         self.progress_mut(miner).is_done |= !is_suspect;
+        let pause_until = self
+            .end_of_pause(failure, RELAPSE_PAUSE_FACTOR)
+            .min(epoch.saturating_add(MAX_RELAPSE_PAUSE_EPOCHS));
         self.accounts.update(miner, |account| {
+            if is_suspect && account.is_on_probation(epoch) {
+                account.own_pause_until = pause_until;
+            }
             account.is_suspect = is_suspect;
-            account.begin_probation(epoch);
+            account.begin_probation(epoch.max(account.own_pause_until));
         });
     }
 
@@ -378,15 +411,4 @@ impl Queue {
         let until = now.saturating_add(load_ms.saturating_mul(2)).saturating_add(epoch_ms);
         self.health.excused_until = (self.health.failures <= EXCUSED_FAILURES).then_some(until);
     }
-}
-
-/// Returns the best answer of the best-paid miner that has earned in this batch.
-fn canary_of(batch: &OpenBatch) -> Option<Answer> {
-    if batch.is_forking() {
-        return None;
-    }
-    let entry = batch.earners().max_by_key(|entry| entry.pay)?;
-    let earning = entry.results(&batch.tasks).filter(|(_, reply)| batch.earns(*reply));
-    let (task, _) = earning.max_by_key(|(_, reply)| reply.score())?;
-    Some(Answer { batch: batch.id, task, miner: entry.index })
 }

@@ -34,12 +34,14 @@
 //!    doubling up to 64. Miners on *probation* always do, and all do when one of those has waited for
 //!    eight rounds. A miner that is far dearer than usual is put on probation.
 //! 7. **No late calls.** A call cannot be stopped, so a turn sends none that would end after the deadline.
-//! 8. **The canary** is an earning answer of the best-paid miner. It is scored again after each turn, and
-//!    after joint calls that stopped earning. If it fails three times, the process is damaged, unless it
-//!    then fails in a new one too.
+//! 8. **The canary** is an earning answer of the best-paid miner, unless that is on probation and another
+//!    canary exists. It is scored again after each turn, and after joint calls that stopped earning. If it
+//!    fails three times, the process is damaged, unless it then fails in a new one too.
 //! 9. **Failures.** A scorer that crashes, stalls or is damaged is restarted, as is one whose `make_task`
 //!    fails after an answer. The miners whose turns were running are on probation. In turns, such miners
-//!    and those that have never earned go last and alone. All of these pause for five times the time that was lost.
+//!    and those that have never earned go last and alone. All of these pause for five times the time that
+//!    was lost. A miner that is suspected again on probation pauses for 100 times that time,
+//!    or 64 epochs if that is less.
 //! 10. **Suspensions.** A miner whose turn saw a crash or a stall goes first in the next process. If that
 //!     fails too, and another miner or the canary then earns, it is suspended and scores 0. The next time, no new
 //!     process is needed as proof.
@@ -75,7 +77,7 @@ pub struct Queue {
     batches: BTreeMap<u64, OpenBatch>,
     /// How far each miner has come with the open batches.
     progress: BTreeMap<MinerId, Progress>,
-    /// Who has yet to be scored, in order. `None` if that must be worked out again.
+    /// The turns that wait, in order. `None` if that must be worked out again.
     order: Option<BTreeSet<Place>>,
     /// The turns that are running, by id. A shared scorer's can outlast their batches.
     turns: BTreeMap<u64, Turn>,

@@ -135,9 +135,12 @@ impl Queue {
         let miners = batch.entries.keys().copied();
         let miners = miners.filter(move |it| self.accounts.get(*it).active_bar(epoch).is_none());
         // A pause protects the regular miners, so it needs one.
-        let is_paused = epoch < self.accounts.paused_until
-            && miners.clone().any(|miner| self.group(miner, batch) == Group::Regular);
-        miners.filter(move |miner| !is_paused || self.group(*miner, batch) != Group::Untrusted)
+        let has_regular = miners.clone().any(|miner| self.group(miner, batch) == Group::Regular);
+        let is_paused = move |miner| {
+            let until = self.accounts.paused_until.max(self.accounts.get(miner).own_pause_until);
+            has_regular && epoch < until && self.group(miner, batch) == Group::Untrusted
+        };
+        miners.filter(move |miner| !is_paused(*miner))
     }
 
     /// Returns whether a miner needs a turn of its own for this batch.

@@ -35,7 +35,7 @@ pub(super) struct Turn {
     pub(super) is_alone: bool,
     /// The scorer's slots that it holds.
     slots: usize,
-    /// The answers of each call that it has yet to send.
+    /// The answers of each unsent call.
     unsent: VecDeque<Vec<Answer>>,
     /// The calls that have not ended, by id, each with the time at which it was sent.
     pub(super) calls: BTreeMap<u64, (Work, u64)>,
@@ -135,7 +135,8 @@ impl Queue {
             turn.last_call_at = turn.last_call_at.min(turn.deadline.saturating_sub(took_ms));
         }
         let Some(batch) = self.batches.get_mut(&answer.batch) else { return };
-        let (earns, is_own) = (batch.earns(reply), batch.described.is_own);
+        let earns = batch.earns(reply);
+        let is_own = batch.described.is_own;
         let Some((miner, entry)) = batch.entry_mut(answer) else { return };
         entry.replies.insert(answer.task, reply);
         if earns && entry.bytes(answer.task) > 0 {
@@ -299,7 +300,8 @@ impl Queue {
         if turn.is_stopped || order.first()?.group == Group::Spent {
             return None;
         }
-        let (began, limit) = (turn.began?, turn.limit?);
+        let began = turn.began?;
+        let limit = turn.limit?;
         let left = turn.deadline.saturating_sub(began);
         let share = scale(left, self.lanes(turn.slots), wide(order.len()).saturating_add(1));
         Some(began.saturating_add(limit.short_ms.unwrap_or(limit.long_ms.max(share))))
@@ -351,7 +353,8 @@ impl Queue {
     /// Ends a turn of a shared scorer whose next call would end after the deadline.
     fn stop_early(&mut self, id: u64) {
         let Some(turn) = self.turns.get(&id) else { return };
-        let (miner, has_sent) = (turn.miner(), turn.replies > 0);
+        let miner = turn.miner();
+        let has_sent = turn.replies > 0;
         self.stop(id, turn.deadline);
 
         let Some(miner) = miner else { return };

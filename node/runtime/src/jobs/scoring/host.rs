@@ -194,7 +194,8 @@ impl Host {
     }
 
     fn call(&mut self, Call { id, work, limit_ms }: Call) {
-        let (worker, events) = (self.worker.clone(), self.events.clone());
+        let worker = self.worker.clone();
+        let events = self.events.clone();
         let caller = Caller { id, worker, limit: Duration::from_millis(limit_ms), events };
         let (cancel, cancelled) = oneshot::channel();
         match (work.clone(), self.canary.clone()) {
@@ -204,7 +205,8 @@ impl Host {
                 self.calls.spawn(caller.score(batch, answers[0].task, miners));
             }
             (Work::Fork { answers, concurrency }, _) => {
-                let (batches, kept) = (self.batches.clone(), Arc::clone(&self.kept));
+                let batches = self.batches.clone();
+                let kept = Arc::clone(&self.kept);
                 let turn = (answers, concurrency);
                 self.calls.spawn(caller.score_in_fork(batches, turn, kept, cancelled));
             }

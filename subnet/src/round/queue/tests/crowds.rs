@@ -15,11 +15,11 @@ enum Attack {
     Creep,
     /// Takes a little less than the long limit.
     Linger,
-    /// Hangs, and eight spent hotkeys register anew in each epoch.
+    /// Hangs, and eight spent hotkeys register again in each epoch.
     Renew,
     /// Hangs in every second round, so that it keeps its short limit.
     Alternate,
-    /// All of these at random, in every round anew.
+    /// One of these, drawn again in every round.
     Mix,
 }
 
@@ -93,6 +93,16 @@ fn with_the_templates_scorer_199_hostile_hotkeys_cost_honest_miners_no_rounds() 
         let (percent, waited) = crowd(7).besiege(attack, withholds, ROUNDS);
         eprintln!("template, {attack:?}, withholding {withholds}: {percent} %, waits {waited}");
         assert!(percent >= 95 && waited < 5, "{attack:?} {withholds}: {percent} %, {waited}");
+    }
+}
+
+#[test]
+fn the_templates_own_phase_is_enough_for_the_uids_that_launch_offers() {
+    for attack in ATTACKS {
+        let mut net = Net { phase_ms: 4_400, marks: 4, ..Net::forking(&[FINE; 128]) };
+        let (percent, waited) = net.besiege(attack, true, ROUNDS);
+        eprintln!("template with 128 uids, {attack:?}: {percent} %, waits {waited}");
+        assert!(percent >= 95 && waited < 5, "{attack:?}: {percent} %, {waited}");
     }
 }
 

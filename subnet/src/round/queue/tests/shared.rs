@@ -131,6 +131,15 @@ fn a_rival_that_makes_an_honest_answer_crash_gets_nobody_suspended() {
 }
 
 #[test]
+fn its_victims_keep_their_averages_while_they_pause() {
+    let mut net = Net::shared(&[FINE; 3]);
+    net.play(30).set(0, Does::Poisons);
+    net.miners[0].average = GOOD * 2;
+    net.play(200);
+    assert!(net.bars.is_empty() && net.counted(1, 200) >= 4 && net.counted(2, 200) >= 4);
+}
+
+#[test]
 fn an_outage_gets_nobody_suspended_and_excuses_few_rounds() {
     let mut net = Net::shared(&[FINE; 3]);
     net.play(3);
@@ -195,10 +204,20 @@ fn a_miner_that_is_slow_in_every_second_round_goes_last_in_all() {
 }
 
 #[test]
-fn a_last_answer_that_overruns_costs_about_a_fifth_of_the_rounds() {
-    let mut net = Net { phase_ms: 8_000, ..Net::shared(&[FINE; 5]) };
-    net.play(20).set(0, takes(490));
-    net.miners[0].answers[TASKS - 1] = takes(7_900);
-    net.play(200);
-    (1..5).for_each(|uid| assert!(net.counted(uid, 200) >= 155, "{}", net.counted(uid, 200)));
+fn a_culprit_that_behaves_whenever_it_is_suspected_costs_few_rounds() {
+    // Its answers take `each_ms`, apart from the last one, in every round or in every fifth.
+    for (miners, each_ms, last_ms, period) in
+        [(5, 268, 2_640, 1), (57, 132, 4_312, 1), (5, 0, 60_000, 5)]
+    {
+        let mut net = Net::shared(&vec![FINE; miners]);
+        net.play(20);
+        for _ in 0..300 / period {
+            net.set(0, takes(each_ms));
+            net.miners[0].answers[TASKS - 1] = takes(last_ms);
+            net.play(1).set(0, FINE);
+            net.play(period - 1);
+        }
+        let least = (1..miners).map(|uid| net.counted(uid, 300)).min().unwrap();
+        assert!(least >= 285, "{least} rounds with answers of {each_ms} and {last_ms} ms");
+    }
 }
