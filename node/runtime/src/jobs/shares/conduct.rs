@@ -11,7 +11,8 @@
 //! * A *small* validator, with under 5 % of the stake, sits out rounds after each offence: 1, then
 //!   3, 7 and so on up to 255. The count starts again after 255 rounds without an offence.
 //! * A larger one *yields* for 32 rounds after it has starved others, or after two offences in eight
-//!   rounds. Those 32 begin again whenever the deadline cuts off an unusually long call of its own.
+//!   rounds. Those begin again whenever the deadline cuts off an unusually long call of its own. If it
+//!   starves others again afterwards, it yields for eight times as long, up to 2,048 rounds.
 //! * It sits out like a small one from its third offence in eight rounds, if validators with over
 //!   half of the stake had none. It is blamed for a blocked worker only if no other validator had a
 //!   call running, and no external call has recently blocked it.
@@ -26,8 +27,12 @@ use super::{Account, Queue, RoundStart, SMALL, Validator};
 
 /// A call is unusually long from this multiple of the mean.
 const UNUSUAL: f64 = 4.0;
-/// The rounds for which a validator yields. It can starve the others again after that.
+/// The rounds for which a validator first yields. It can starve the others again after that, so each
+/// further time is longer by this factor.
 const YIELDING_ROUNDS: u64 = 32;
+const YIELDING_GROWTH: u64 = 8;
+/// The most rounds for which it yields, and the rounds after which that is forgotten.
+const YIELDING_ROUNDS_MAX: u64 = 2_048;
 /// The most rounds that a validator sits out, and the rounds without an offence that clear it.
 pub(super) const BARRED_ROUNDS_MAX: u64 = 255;
 
@@ -53,11 +58,25 @@ pub(super) struct Record {
     offences: u8,
     /// The last epoch in which it yields.
     pub(super) yields_through: u64,
+    /// For how many rounds it last had to yield after starving others.
+    yielding_rounds: u64,
     /// The length of its last suspension in rounds, and the last epoch of that suspension.
     pub(super) bar: (u64, u64),
 }
 
 impl Record {
+    /// Makes it yield from `epoch` on, for its calls in the round `starved_at`.
+    fn note_starving(&mut self, starved_at: u64, epoch: u64) {
+        let growth = match starved_at.saturating_sub(self.yields_through) {
+            0 => 1,
+            1..=YIELDING_ROUNDS_MAX => YIELDING_GROWTH,
+            _ => 0,
+        };
+        self.yielding_rounds =
+            (growth * self.yielding_rounds).clamp(YIELDING_ROUNDS, YIELDING_ROUNDS_MAX);
+        self.yields_through = self.yields_through.max(epoch + self.yielding_rounds);
+    }
+
     fn suspend(&mut self, epoch: u64) {
         let (rounds, until) = self.bar;
         if epoch > until {
@@ -115,8 +134,7 @@ impl Queue {
             .map(|(validator, _)| *validator)
             .collect();
         for validator in guilty {
-            self.validators.entry(validator).or_default().record.yields_through =
-                epoch + YIELDING_ROUNDS;
+            self.validators.entry(validator).or_default().record.note_starving(self.epoch, epoch);
         }
     }
 
@@ -167,7 +185,8 @@ impl Queue {
                 if offences >= 3 && clean > 0.5 {
                     record.suspend(epoch);
                 }
-                record.yields_through = epoch.max(record.bar.1) + YIELDING_ROUNDS;
+                let through = epoch.max(record.bar.1) + YIELDING_ROUNDS;
+                record.yields_through = record.yields_through.max(through);
             }
         }
     }

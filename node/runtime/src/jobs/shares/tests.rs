@@ -194,6 +194,19 @@ async fn a_founders_early_slow_input_costs_the_others_one_round() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_founder_that_waits_out_each_penalty_takes_ever_fewer_rounds() {
+    let shares = Shares::default();
+    let mut lost = Vec::new();
+    for epoch in 1..=400 {
+        let through = shares.queue().validators.get(&(0, 0)).map(|it| it.record.yields_through);
+        let mut all = [(100, 30, 20); 4];
+        all[0] = (100, 0, if through < Some(epoch) { 6_000 } else { 20 });
+        lost.extend((round(&shares, epoch, &all, 8, false).await[1] == 0).then_some(epoch));
+    }
+    assert_eq!(lost, [1, 36, 295]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn small_validators_are_protected_together() {
     let shares = Shares::default();
     let mut all = vec![(30, 30, 5); 31];
