@@ -17,6 +17,9 @@ pub(super) fn lines() -> Vec<Line> {
     (extensions.rules, extensions.committee.voting_epochs) = (Rules::V2, 60_480);
     let mut third = second.clone();
     third.hyperparameters.extensions.rules = Rules::V3;
+    let mut sixth = third.clone();
+    let extensions = &mut sixth.hyperparameters.extensions;
+    (extensions.rules, extensions.rewards.least_score) = (Rules::V6, 100_000);
     let approve = Box::new(Operation::Approve { revision: 3 });
     vec![
         line("manifest/seats", &manifest, Some(id)),
@@ -31,5 +34,6 @@ pub(super) fn lines() -> Vec<Line> {
         line("extension/withdraw", &Nested(Operation::Withdraw { revision: 3 }), None),
         line("extension/by_hotkey", &Nested(Operation::ByHotkey(approve)), None),
         line("manifest/rules3", &third, Some(Digest::new(*third.subnet_id().as_bytes()))),
+        line("manifest/rules6", &sixth, Some(Digest::new(*sixth.subnet_id().as_bytes()))),
     ]
 }
