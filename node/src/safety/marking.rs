@@ -1,5 +1,6 @@
 //! Finds the reasons why cross-marking cannot work in a subnet, or works badly.
 
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Marking, Role};
 
 use crate::manifest::Committee;
@@ -75,7 +76,9 @@ pub(crate) fn warnings(manifest: &Manifest, members: &Members) -> Vec<String> {
     }
 
     let mut warnings = Vec::from_iter(stake(members));
-    let is_noisy = marking.tolerance > EXACT_TOLERANCE;
+    // From rules 6, `launch` measures the scorer's noise, and the default tolerance says nothing about it.
+    let is_noisy = marking.tolerance > EXACT_TOLERANCE
+        && manifest.hyperparameters.extensions.rules < Rules::V6;
     if let Some(miners) = members.miners
         && is_noisy
         && miners < MINERS_MIN

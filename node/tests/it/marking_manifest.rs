@@ -64,7 +64,7 @@ fn show_warns_when_marking_cannot_work() {
     type Change = fn(&mut Manifest);
     let whale: Change = |manifest| manifest.participants[1].stake = Rao::new(37 * Rao::PER_UNIT);
     let three_miners: Change = |manifest| manifest.participants.truncate(7);
-    let cases: [(Change, &str, Option<&str>); 13] = [
+    let cases: [(Change, &str, Option<&str>); 14] = [
         (
             |manifest| chat(manifest, "chat-fidelity"),
             "",
@@ -87,6 +87,14 @@ fn show_warns_when_marking_cannot_work() {
         (whale, "", Some("exempts uid 1,")),
         (three_miners, "", Some("has 3. Keep marking.enforce false until more have registered")),
         (three_miners, "tolerance = 0.05", None),
+        (
+            |manifest| {
+                manifest.participants.truncate(7);
+                manifest.hyperparameters.extensions.rules = ganglion_types::extensions::Rules::V6;
+            },
+            "",
+            None,
+        ),
         (|_| {}, "enforce = true\nwarm_up = 15", Some("Raise marking.warm_up to 16")),
         (|_| {}, "enforce = true", Some("39 % of the epochs. Raise unbonding_epochs to 192")),
         (|manifest| manifest.hyperparameters.unbonding_epochs = 192, "enforce = true", None),

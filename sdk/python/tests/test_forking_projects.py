@@ -163,6 +163,7 @@ def test_a_validator_cannot_vote_for_rules_6_with_a_scorer_that_fails_in_a_fork(
 @pytest.mark.slow
 def test_propose_takes_new_times_and_keeps_the_periods_durations(author):
     project = Project(author)
+    project.top["rules"] = 6
     with project.launched() as node:
         author.wait("the first epoch", lambda: node.status().get("epoch"))
         file = project.dir / "testnet.toml"
@@ -174,3 +175,6 @@ def test_propose_takes_new_times_and_keeps_the_periods_durations(author):
         assert changes["epoch_length"] == ("3s", "6s")
         assert changes["revision_delay"] == ("2400", "1200")
         assert "nothing to propose" in author.refusal("propose", project.dir, "--yes")
+
+        file.write_text(file.read_text() + "\n[rewards]\nleast_score = 0.2\n")
+        assert "rewards.least_score=0.2" in author.refusal("propose", project.dir, "--yes")

@@ -90,7 +90,7 @@ pub(super) fn of_pay(plan: &Plan, rows: &[Standing]) -> Vec<String> {
         ));
     }
     if !has_one_model(plan) {
-        warnings.extend(many_hotkeys(rows, best));
+        warnings.extend(many_hotkeys(plan, rows, best));
         warnings.extend(close(plan, rows, best));
     }
     warnings
@@ -130,7 +130,7 @@ fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
         } else if has_one_model(plan) {
             "Check more answers or set stricter thresholds".into()
         } else {
-            let power = power_for(row.score / best.score, USELESS_MAX);
+            let power = power_for(plan, row.score / best.score, USELESS_MAX);
             let or = power.map(|power| format!(", or set score_power = {power}"));
             format!(
                 "In score(), subtract what such an answer scores on the same task{}",
@@ -151,16 +151,24 @@ fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
 }
 
 /// Returns the lowest score power at which a ratio of scores gives at most this ratio of pay.
-fn power_for(scores: f64, pay: f64) -> Option<i32> {
+fn power_for(plan: &Plan, scores: f64, pay: f64) -> Option<i32> {
+    if !can_set_power(plan) {
+        return None;
+    }
     (1..=POWER_MAX).find(|power| scores.powi(*power) <= pay)
 }
 
-fn many_hotkeys(rows: &[Standing], best: &Standing) -> Option<String> {
+/// A launch fixes the score power for good.
+fn can_set_power(plan: &Plan) -> bool {
+    plan.reader != Reader::Validator
+}
+
+fn many_hotkeys(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
     let weakest = rows[1..].iter().rfind(|row| row.share > best.share * USELESS_MAX)?;
     if weakest.share * HOTKEYS <= best.share {
         return None;
     }
-    let cure = match power_for(weakest.score / best.score, 1.0 / HOTKEYS) {
+    let cure = match power_for(plan, weakest.score / best.score, 1.0 / HOTKEYS) {
         Some(power) => format!("Set score_power = {power} under [manifest.task]"),
         None => {
             "Make score() tell them further apart, or use `ganglion create --competition`".into()
@@ -188,7 +196,8 @@ fn close(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
             let is_close = best.score < needed.min(1.0) || best.score <= second.score;
             (is_close, "lower the margin under [payout] in testnet.toml")
         }
-        None => (second.share > best.share * CLOSE, "raise score_power"),
+        None if can_set_power(plan) => (second.share > best.share * CLOSE, "raise score_power"),
+        None => (second.share > best.share * CLOSE, "make score() tell them further apart"),
     };
     is_close.then(|| {
         format!(

@@ -29,7 +29,7 @@ use crate::cli::subnet::voter::{Voter, VoterArgs};
 use crate::cli::subnet::{revise, task_params, tracks};
 use crate::cli::{Global, output};
 use crate::manifest::params::Assignment;
-use crate::units::show_ms;
+use crate::units::{show_millionths, show_ms};
 
 /// Try an upgrade of the subnet's code and params, and propose it.
 #[derive(Debug, Args)]
@@ -107,6 +107,7 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let has_new_code = new != old || lacks_fingerprint;
     let has_new_tracks = args.tracks && !tracks_text.is_empty();
     let rules = node.manifest.hyperparameters.extensions.rules;
+    note_least_score(&project, &launched, &manifest);
     if times.is_none() {
         require_change(has_new_code, has_new_tracks, rules, &tracks_text)?;
     }
@@ -137,6 +138,20 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let params = manifest.task.params.unwrap_or_default();
     let upgrade = Upgrade { params, tracks, has_new_code, has_new_tracks, text: changes };
     propose_upgrade(global, args, (&voter, &node, &project), (upgrade, &merge))
+}
+
+/// Says so if the project has changed its least score, which is a parameter and is not proposed here.
+fn note_least_score(project: &Project, launched: &Manifest, decided: &Manifest) {
+    let least = |manifest: &Manifest| manifest.hyperparameters.extensions.rewards.least_score;
+    if let Some(own) = project.tested.as_ref().map(|tested| least(&tested.manifest))
+        && ![least(launched), least(decided)].contains(&own)
+    {
+        output::note(&format!(
+            "Note: the least_score of testnet.toml is not proposed. Run `ganglion subnet revise \
+             rewards.least_score={}` for that.",
+            show_millionths(own.into())
+        ));
+    }
 }
 
 /// New code, params or tracks that have passed the local run.

@@ -69,6 +69,18 @@ fn the_advised_power_ends_the_warning() {
 }
 
 #[test]
+fn a_running_subnet_is_not_advised_to_change_its_permanent_power() {
+    let mut plan = plan();
+    plan.reader = Reader::Validator;
+    for scores in
+        [[("a", 0.9), ("b", 0.89), ("useless", 0.0)], [("a", 0.9), ("b", 0.7), ("useless", 0.5)]]
+    {
+        let warnings = table(&plan, &scores).warnings.join("\n");
+        assert!(!warnings.is_empty() && !warnings.contains("score_power"), "{warnings}");
+    }
+}
+
+#[test]
 fn only_a_lesser_miner_may_fail_and_short_time_is_named() {
     let mut table = table(&plan(), &[("a", 0.9), ("b", 0.1), ("useless", 0.0)]);
     table.rows[1].problems = vec![Problem { code: Code::WORKER_FAILED, message: "oops".into() }];
