@@ -19,6 +19,9 @@ from projects import (
     write,
 )
 
+# These tests install environments, which takes minutes.
+pytestmark = pytest.mark.slow
+
 MARKER = "marker-of-the-private-set"
 STAND_IN = "an item of the stand-in"
 # Leaves copies where a library might cache its data, and quotes the item in its reasons.

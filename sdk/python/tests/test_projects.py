@@ -21,6 +21,9 @@ from projects import (
     write,
 )
 
+# These tests install environments, which takes minutes.
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def author(binary, tmp_path):

@@ -143,6 +143,7 @@ note("build", found=repr([os.environ, *map(read, paths)]))
 @pytest.mark.skipif(
     bool(shutil.which("uv", path=os.defpath)), reason="the system's uv cannot be taken off PATH"
 )
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS)
 def test_only_an_unconfined_build_finds_the_credentials(binary, tmp_path, server, way):
     with Author(binary, tmp_path, find_uv_bin()) as author:
