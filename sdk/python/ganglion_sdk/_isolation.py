@@ -8,7 +8,9 @@ import os
 import resource
 import stat
 import sys
+import weakref
 from collections.abc import Callable
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 from ._files import read_small
@@ -18,6 +20,8 @@ from ._function import forget_event_loop
 # would start one for each turn.
 _OPENMP = ("libgomp", "libomp", "libiomp")
 _OPENBLAS = ("libopenblas", "libscipy_openblas")
+# The arguments of a `ProcessPoolExecutor`, which keeps each under its name with an underscore.
+_POOL_OPTIONS = ("max_workers", "mp_context", "initializer", "initargs", "max_tasks_per_child")
 # For each version of cgroups, by its name in /proc/self/cgroup: the root, and a limit's file.
 _CGROUPS = {
     "": ("/sys/fs/cgroup", "memory.max"),
@@ -30,6 +34,7 @@ class Isolation:
 
     def __init__(self) -> None:
         self._thread_setters = _thread_setters(len(sys.modules))
+        self._pools = _pools(len(sys.modules))
         self._spare_bytes = _memory_bytes() // 2
 
     def enter(self, results: int) -> None:
@@ -38,6 +43,8 @@ class Isolation:
         _separate_descriptors(results)
         forget_event_loop()
         self._limit_memory()
+        for pool in self._pools:
+            _renew(pool)
 
         os.environ["OMP_NUM_THREADS"] = "1"  # For libraries that the scorer loads only now.
         self.limit_threads()
@@ -91,6 +98,19 @@ def _thread_setters(_modules: int) -> list[Callable[[int], object]]:
                 count = ctypes.c_int.in_dll(ctypes.CDLL(path, os.RTLD_NOLOAD), "blas_cpu_number")
                 setters.append(functools.partial(setattr, count, "value"))
     return setters
+
+
+@functools.lru_cache(maxsize=1)
+def _pools(_modules: int) -> weakref.WeakSet[ProcessPoolExecutor]:
+    """Returns the worker's executors. The argument renews the cache after an import."""
+    return weakref.WeakSet(one for one in gc.get_objects() if type(one) is ProcessPoolExecutor)
+
+
+def _renew(pool: ProcessPoolExecutor) -> None:
+    """Gives an executor new queues and no workers, because a fork has none of the old ones."""
+    old = vars(pool)
+    options = {name: old[f"_{name}"] for name in _POOL_OPTIONS if f"_{name}" in old}
+    old.update(vars(ProcessPoolExecutor(**options)))
 
 
 @functools.cache

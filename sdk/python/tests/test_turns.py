@@ -476,6 +476,19 @@ def test_multiprocessing_works_inside_a_turn(start, method):
     assert scores(worker.turn([-1, -0.5])) == [1, 0.5]
 
 
+def test_each_turn_gets_new_workers_for_an_executor_that_was_in_use(scorer):
+    worker = scorer("""
+    import concurrent.futures
+    POOL = concurrent.futures.ProcessPoolExecutor(1, initializer=touch, initargs=["started"])
+    POOL.submit(abs, 0).result()
+    os.remove("started")
+    """)
+    assert scores(worker.turn(["POOL.submit(time.sleep, 600)"])) == [1]
+    use = "value = POOL.submit(abs, -0.5).result(timeout=60); os.stat('started')"
+    assert scores(worker.turn([use, use])) == [0.5, 0.5]
+    assert worker.finish() == 0  # A kill would leave the process of its own pool behind.
+
+
 @on_linux
 def test_turns_leave_no_descriptor_in_the_worker(scorer):
     worker = scorer()
