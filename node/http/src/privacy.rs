@@ -7,7 +7,6 @@ use ganglion_api::submissions::SubmissionReports;
 use ganglion_api::{Privacy, private_epochs};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::Submission;
-use ganglion_services::rounds::revealed_epochs;
 use ganglion_types::Epoch;
 
 use crate::{ApiError, App, token};
@@ -55,13 +54,17 @@ fn redact_problem(RoundProblem { cause, message }: &mut RoundProblem) {
     *message = format!("{cause} (see `ganglion explain {cause}`); {WITHHELD}");
 }
 
-/// Any program on this machine reaches the API, even a confined miner.
+/// Any program on this machine reaches the API, even a confined miner. Once an epoch is certified, nobody
+/// can commit to weights for it, and the validator gossips its own.
 pub(crate) fn hide_unrevealed_scores(app: &App, headers: &HeaderMap, all: &mut Rounds) {
     if token::allowed(app, headers).is_ok() {
         return;
     }
-    let is_revealed = revealed_epochs(&app.context.view);
-    for round in all.rounds.iter_mut().filter(|round| !is_revealed(Epoch::new(round.epoch))) {
+    hide_scores_after(app.context.view.state().epoch(), all);
+}
+
+fn hide_scores_after(certified: Epoch, all: &mut Rounds) {
+    for round in all.rounds.iter_mut().filter(|round| round.epoch > certified.get()) {
         round.miner_reasons.clear();
         for miner in round.validator.iter_mut().flat_map(|validator| &mut validator.miners) {
             miner.score = None;
@@ -87,9 +90,23 @@ pub(crate) fn redact_rounds(all: &mut Rounds) {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_api::rounds::{MinerOutcome, RoundReport, ValidatorRound};
     use ganglion_services::rounds::Cause;
 
     use super::*;
+
+    #[test]
+    fn only_the_scores_of_the_open_epoch_are_hidden() {
+        let miners = vec![MinerOutcome { score: Some(0.5), ..MinerOutcome::default() }];
+        let validator = Some(ValidatorRound { miners, ..ValidatorRound::default() });
+        let round =
+            |epoch| RoundReport { epoch, validator: validator.clone(), ..RoundReport::default() };
+        let mut all = Rounds { rounds: vec![round(8), round(7)], ..Rounds::default() };
+        hide_scores_after(Epoch::new(7), &mut all);
+
+        let scores = all.rounds.iter().flat_map(|it| &it.validator).map(|it| it.miners[0].score);
+        assert_eq!(Vec::from_iter(scores), [None, Some(0.5)]);
+    }
 
     #[test]
     fn a_redacted_problem_names_its_cause_and_nothing_of_its_message() {
