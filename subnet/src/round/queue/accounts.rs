@@ -77,6 +77,10 @@ pub(super) struct Account {
     slow_until: u64,
     /// Whether it goes first in the next process.
     pub(super) is_suspect: bool,
+    /// Whether it has had a turn without a failure as a suspect, during this probation. No miner has in
+    /// an outage of the scorer.
+    #[serde(skip)]
+    pub(super) was_cleared: bool,
     /// The rounds in a row in which it had a turn and did not finish, up to two.
     pub(super) unfinished_rounds: u8,
     /// Whether its last score was at most half of its recent mean.
@@ -110,7 +114,9 @@ impl Account {
     }
 
     pub(super) fn begin_probation(&mut self, epoch: u64) {
-        self.probation_until = self.probation_until.max(epoch.saturating_add(PROBATION_EPOCHS));
+        self.was_cleared &= self.is_on_probation(epoch);
+        let until = epoch.max(self.own_pause_until).saturating_add(PROBATION_EPOCHS);
+        self.probation_until = self.probation_until.max(until);
     }
 
     /// Takes its score in a round that counted for it, in millionths.

@@ -241,6 +241,10 @@ impl Queue {
         let counted: Vec<_> =
             batch.tasks.iter().copied().filter(|task| !result.unfinished.contains(task)).collect();
         let in_line: BTreeSet<_> = self.in_line(batch).collect();
+        // A scorer with `weigh` may give no scores, and keeps its own averages. If nobody has earned,
+        // the tasks may be too hard, and a miner that then waits must not look as if it had declined.
+        let shows_declines = batch.described.isolation != Isolation::Weighing
+            && batch.entries.values().any(|entry| batch.has_earned(entry));
 
         for (&miner, entry) in &batch.entries {
             let progress = self.progress(miner);
@@ -259,8 +263,7 @@ impl Queue {
                 }
 
                 let has_counted = !counted.is_empty() && (is_scored || progress.has_had_its_chance);
-                // A scorer with `weigh` may give no scores, and keeps its own averages.
-                if has_counted && batch.described.isolation != Isolation::Weighing {
+                if has_counted && shows_declines {
                     account.note_score(scale(total, 1, wide(counted.len())));
                 } else if has_counted || progress.has_had_its_chance {
                     account.waited = 0;

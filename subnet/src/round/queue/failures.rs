@@ -104,7 +104,7 @@ pub(super) struct Health {
     excused_until: Option<u64>,
     last_reply_at: u64,
     /// Whether an answer has earned in this process. Until then it may still be loading its model.
-    is_warm: bool,
+    pub(super) is_warm: bool,
     longest_cold_call_ms: u64,
     /// How long that took last time, unless it is unknown or a process has stalled since.
     warm_up_ms: Option<u64>,
@@ -390,11 +390,11 @@ impl Queue {
             .end_of_pause(failure, RELAPSE_PAUSE_FACTOR)
             .min(epoch.saturating_add(MAX_RELAPSE_PAUSE_EPOCHS));
         self.accounts.update(miner, |account| {
-            if is_suspect && account.is_on_probation(epoch) {
+            if is_suspect && account.was_cleared && account.is_on_probation(epoch) {
                 account.own_pause_until = pause_until;
             }
             account.is_suspect = is_suspect;
-            account.begin_probation(epoch.max(account.own_pause_until));
+            account.begin_probation(epoch);
         });
     }
 

@@ -40,7 +40,7 @@
 //! 9. **Failures.** A scorer that crashes, stalls or is damaged is restarted, as is one whose `make_task`
 //!    fails after an answer. The miners whose turns were running are on probation. In turns, such miners
 //!    and those that have never earned go last and alone. All of these pause for five times the time that
-//!    was lost. A miner that is suspected again on probation pauses for 100 times that time,
+//!    was lost. A miner that was cleared and is suspected again pauses for 100 times that time,
 //!    or 64 epochs if that is less.
 //! 10. **Suspensions.** A miner whose turn saw a crash or a stall goes first in the next process. If that
 //!     fails too, and another miner or the canary then earns, it is suspended and scores 0. The next time, no new

@@ -47,6 +47,8 @@ pub(super) struct Turn {
     /// `None` again once the turn is measured.
     began: Option<u64>,
     read_ms: u64,
+    /// Whether a shared scorer may load its model in this turn, which then says nothing of the miner's cost.
+    is_cold: bool,
     is_stopped: bool,
     pub(super) replies: usize,
     pub(super) has_earned: bool,
@@ -69,6 +71,7 @@ impl Turn {
             last_call_at: deadline,
             began: None,
             read_ms: 0,
+            is_cold: false,
             is_stopped: false,
             replies: 0,
             has_earned: false,
@@ -265,6 +268,7 @@ impl Queue {
             last_call_at: batch.deadline.saturating_sub(call_ms),
             began: (!batch.is_forking()).then_some(self.clock.now),
             read_ms: wide(bytes / READ_BYTES_PER_MS),
+            is_cold: !batch.is_forking() && !self.health.is_warm,
             unsent: unsent.clone(),
             ..Turn::new(who, batch.described.isolation, batch.deadline)
         })
@@ -341,13 +345,15 @@ impl Queue {
             return;
         };
         let had_ms = until.saturating_sub(began);
+        let is_cold = turn.is_cold;
         // Miners that go first can leave less than a high long limit in every round.
         let was_fair = had_ms >= self.clock.phase_ms / LEAST_LONG_PARTS;
         let is_relapse = self.accounts.get(miner).unfinished_rounds >= UNFINISHED_ROUNDS;
         let progress = self.progress_mut(miner);
         progress.time_ms = progress.time_ms.saturating_add(now.saturating_sub(began));
         progress.stops = progress.stops.saturating_add((had_ms >= limit.ms() || was_fair).into());
-        progress.has_had_its_chance |= had_ms >= limit.long_ms || (was_fair && is_relapse);
+        progress.has_had_its_chance |=
+            !is_cold && (had_ms >= limit.long_ms || (was_fair && is_relapse));
     }
 
     /// Ends a turn of a shared scorer whose next call would end after the deadline.
@@ -414,7 +420,8 @@ impl Queue {
         let was_stopped = turn.is_stopped;
         let (Some(miner), Some(began)) = (turn.miner(), turn.began.take()) else { return };
         let took_ms = now.saturating_sub(began);
-        let cost = (turn.replies > 0).then(|| Cost::of(took_ms, turn.replies, turn.slots));
+        let cost = (turn.replies > 0 && !turn.is_cold)
+            .then(|| Cost::of(took_ms, turn.replies, turn.slots));
         let mut batches = turn.batches.iter().map(|id| self.batches.get(id));
         let is_own = batches.any(|batch| batch.is_none_or(|batch| batch.described.is_own));
 
@@ -435,7 +442,10 @@ impl Queue {
         let Some(turn) = self.turns.remove(&id) else { return };
         let mut is_order_stale = turn.miner().is_none();
         if let Some(miner) = turn.miner() {
-            let was_suspect = self.accounts.update(miner, |it| std::mem::take(&mut it.is_suspect));
+            let was_suspect = self.accounts.update(miner, |account| {
+                account.was_cleared |= account.is_suspect;
+                std::mem::take(&mut account.is_suspect)
+            });
             is_order_stale = was_suspect == Some(true);
             // A scorer that ends a call without its replies would otherwise get it again and again.
             self.progress_mut(miner).is_done |= turn.replies == 0 && !turn.is_stopped;

@@ -154,6 +154,22 @@ fn an_outage_gets_nobody_suspended_and_excuses_few_rounds() {
 }
 
 #[test]
+fn an_outage_that_spares_one_miner_gets_nobody_a_pause_of_its_own() {
+    for (failing, rounds) in (1..4).flat_map(|failing| (2..10).map(move |it| (failing, it))) {
+        let mut net = Net { load_ms: 1_500, ..Net::shared(&[FINE; 4]) };
+        net.play(3);
+        (0..failing).for_each(|uid| net.set(uid, Does::Hangs));
+        net.play(rounds);
+        (0..failing).for_each(|uid| net.set(uid, FINE));
+        net.play(12);
+        for uid in 0..4 {
+            let account = net.queue.accounts.get(MinerId { uid, registered_at: 0 });
+            assert_eq!(account.own_pause_until, 0, "{failing} miners for {rounds} rounds");
+        }
+    }
+}
+
+#[test]
 fn fresh_hotkeys_take_at_most_a_quarter_of_a_slowly_loading_scorers_rounds() {
     let mut net = Net { load_ms: 60_000, ..Net::shared(&[FINE; 8]) };
     net.play(5);
@@ -169,6 +185,18 @@ fn a_scorer_that_loads_in_its_first_call_gets_the_time() {
     let mut net = Net { lazy_ms: 12_000, ..Net::shared(&[FINE; 2]) };
     assert_eq!(net.play(6).counted(0, 3), 3);
     assert_eq!(net.restarts, 0);
+}
+
+#[test]
+fn the_miner_that_goes_first_is_not_charged_for_that_loading() {
+    let mut net = Net { lazy_ms: 3_700, ..Net::shared(&[FINE; 4]) };
+    net.play(5).set(3, Does::Crashes);
+    net.play(12);
+    for uid in 0..3 {
+        let account = net.queue.accounts.get(MinerId { uid, registered_at: 0 });
+        assert!(!account.is_on_probation(net.epoch), "uid {uid}");
+    }
+    assert_eq!(net.counted_tasks(), TASKS);
 }
 
 #[test]

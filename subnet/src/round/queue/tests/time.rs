@@ -149,3 +149,12 @@ fn a_miner_that_has_raised_its_long_limit_cannot_hang_for_free() {
         assert!(net.play(12).miners[0].average < before / 2, "{:?}", net.scores(0, 12));
     }
 }
+
+#[test]
+fn a_round_in_which_nobody_earns_shows_no_decline() {
+    let mut net = Net::forking(&[FINE; 3]);
+    net.play(10);
+    (0..3).for_each(|uid| net.set(uid, Does::Scores(0, 200)));
+    assert_eq!(net.play(1).scores(0, 1), [Some(0)]);
+    assert!(!net.queue.accounts.get(MinerId { uid: 0, registered_at: 0 }).is_falling);
+}
