@@ -46,6 +46,9 @@ pub(super) struct History {
     pub(super) restarts: BTreeSet<(usize, u64)>,
     /// The rounds that did not age the scores, because the scorer had failed.
     pub(super) excused: BTreeSet<(usize, u64)>,
+    /// The rounds that slow miners with half of the pay reduced to the hard task. No miner has a score
+    /// to show on that, so nothing is lost if they do not count.
+    pub(super) unsolvable: BTreeSet<(usize, u64)>,
     /// The epochs around an incident, in which any validator may lose its round.
     pub(super) disturbed: BTreeSet<u64>,
     /// The validator, epoch and miner of each suspension.

@@ -1,7 +1,7 @@
 //! Stands in for a validator's runtime: passes its jobs through the production queue to the
 //! modelled scorer, and the replies through the production tally.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::queue::{
@@ -33,6 +33,10 @@ pub(super) enum Event {
     Barred {
         uid: u16,
     },
+    /// A forking scorer had time only for the hard task of the validator's own batch.
+    Unsolvable {
+        epoch: u64,
+    },
 }
 
 /// A request for tasks that waits for the scorer.
@@ -51,6 +55,8 @@ struct Kept {
     /// The epoch, if these are the validator's own tasks.
     own_epoch: Option<u64>,
     hard_task: usize,
+    /// The tasks that the scorer has been asked about.
+    asked: BTreeSet<usize>,
     responses: Vec<Response>,
     tally: Tally,
     /// Whether a round had counted here before this batch.
@@ -196,6 +202,7 @@ impl<'a> Host<'a> {
             job,
             own_epoch: is_own.then_some(self.clock.epoch),
             hard_task: self.hard_tasks[&made],
+            asked: BTreeSet::new(),
             tally: Tally::new(ScoringRules::of(state), &responses, TASKS),
             responses,
             follows_a_round: self.has_had_a_round,
@@ -231,6 +238,9 @@ impl<'a> Host<'a> {
         let answers = call.work.answers().iter().map(|it| self.batches[&it.batch].given(*it));
         let canary = if call.work == Work::Canary { self.canary } else { None };
         let given: Vec<_> = answers.chain(canary).collect();
+        for answer in call.work.answers() {
+            self.batches.entry(answer.batch).and_modify(|kept| _ = kept.asked.insert(answer.task));
+        }
         self.scorer.send(self.clock, &call, &given, random);
         self.calls.insert(call.id, call.work);
     }
@@ -303,6 +313,10 @@ impl<'a> Host<'a> {
             let mut outcomes = result.miners().flat_map(|(_, outcomes)| outcomes);
             self.has_had_a_round |= outcomes.any(|outcome| outcome.score() > Some(0));
             events.push(Event::Scored { epoch, result: result.clone() });
+            let is_forking = self.profile.isolation == Isolation::Forking;
+            if is_forking && kept.asked == [kept.hard_task].into() {
+                events.push(Event::Unsolvable { epoch });
+            }
         }
         events.push(Event::Done(Box::new(result.into_input(kept.job))));
         events

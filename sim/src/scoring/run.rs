@@ -139,6 +139,7 @@ impl<'a> Run<'a> {
             match event {
                 Event::Done(input) => inputs.push(*input),
                 Event::Scored { epoch, result } => self.history.add_round(at, epoch, &result),
+                Event::Unsolvable { epoch } => _ = self.history.unsolvable.insert((at, epoch)),
                 Event::Barred { uid } => {
                     let is_barred = |hotkey| state.uid_of(hotkey) == Some(Uid::new(uid));
                     let miner = self.history.hotkeys.iter().position(is_barred);

@@ -44,7 +44,11 @@ fn check_averages(plan: &Plan, history: &History, validator: usize, is_whole: bo
     let alpha = f64::from(plan.manifest.task.alpha) / 1e6;
     let rules = |epoch: u64| history.epochs[&epoch.max(1)].state.hyperparameters();
     let larger = plan.stakes.iter().filter(|stake| **stake > plan.stakes[validator]);
-    let is_small = larger.sum::<u64>() >= HALF;
+    // A validator whose scorer fails may lapse, and then no longer counts for the median stake.
+    let failing = plan.stakes.iter().zip(&plan.scorers).filter(|(_, it)| it.defect.is_some());
+    let may_lapse: u64 = failing.map(|(stake, _)| stake).sum();
+    let larger: u64 = larger.sum();
+    let is_small = larger > 0 && 2 * larger + may_lapse >= 2 * HALF;
     let mut averages = vec![Average::default(); plan.miners.len()];
     let mut silence: Option<(u64, u64)> = None;
     for epoch in 1..plan.epochs {

@@ -101,7 +101,10 @@ impl Validator<'_> {
     /// waits during the pauses that those cause.
     fn check_lost_rounds(&self, miner: usize) -> Check {
         let epochs: Vec<u64> = self.sound_epochs(miner).collect();
-        let is_lost = |epoch: &&u64| self.history.score(self.at, **epoch, miner).tasks == 0;
+        let is_lost = |epoch: &&u64| {
+            self.history.score(self.at, **epoch, miner).tasks == 0
+                && !self.history.unsolvable.contains(&(self.at, **epoch))
+        };
         let lost: Vec<_> = epochs.iter().filter(is_lost).collect();
 
         let attackers = self.attackers().count() as u64;
