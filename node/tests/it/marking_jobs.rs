@@ -219,10 +219,8 @@ async fn an_answer_that_stalls_the_scorer_is_found_after_its_round() {
     // Scoring ends a hundredth of an epoch before the job's deadline.
     assert_eq!(score(7_000).await, [[None; 2]; 3]);
     let full = [Some(1_000_000); 2];
-    // Its call stalls only at a round's deadline, so the rounds are short until it is suspended.
-    for _ in 0..3 {
-        score(12_000).await;
-    }
+    // A round that starts before the search has a suspect stalls too.
+    score(12_000).await;
     assert_eq!(score(WATCHDOG_MS).await, [full, full, [None; 2]]);
     assert_eq!(validator.causes(), ["scorer_slow"]);
 }
