@@ -102,6 +102,7 @@ impl Simulation {
             return false;
         }
         self.net.heal();
+        self.restore_quorum(at, epoch);
         self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
         self.switch_on(at);
         self.await_resumption(at, incident, epoch, had_voted);
@@ -120,6 +121,20 @@ impl Simulation {
                 running -= stake;
                 self.switch_off(other);
             }
+        }
+    }
+
+    /// Switches the other members on again if `epoch` needs them, because stake has moved since
+    /// [`Self::make_needed`].
+    fn restore_quorum(&mut self, at: usize, epoch: u64) {
+        let Some((_, total)) = self.checkers.dishonest_stake(epoch) else { return };
+        let (running, stopped): (Vec<_>, Vec<_>) = self
+            .honest()
+            .map(|(node, _)| node)
+            .partition(|node| *node == at || self.is_running(*node));
+        let stake = |node| self.checkers.member_stake(epoch, self.hotkey(node).as_bytes());
+        if !is_quorum(running.into_iter().map(stake).sum(), total) {
+            stopped.into_iter().for_each(|node| self.switch_on(node));
         }
     }
 
