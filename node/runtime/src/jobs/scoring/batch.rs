@@ -218,12 +218,15 @@ impl OpenBatch {
                 self.tasks.iter().map(|task| self.task_bytes(*task)).max().unwrap_or(0);
             self.worker.payloads().line().saturating_sub(CALL_OVERHEAD_BYTES + task_bytes)
         };
+        // A validator that is alone has nobody's tasks to mark.
+        let is_alone = state.committee().len() < 2;
+        let marking = if is_alone { None } else { state.hyperparameters().active_marking() };
         Batch {
             is_own: self.is_own,
             isolation,
             deadline,
             tasks: self.tasks.clone(),
-            marks: state.hyperparameters().active_marking().map_or(0, |it| it.marks as usize),
+            marks: marking.map_or(0, |it| it.marks as usize),
             call_bytes,
             miners: miners.collect(),
         }
