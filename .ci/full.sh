@@ -102,7 +102,7 @@ step_prizes() {
     need_fashion
     need_release "$RELEASE" evm
     need_evm_binary
-    limited 3600 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_DOWNLOADS="$scratch/downloads" GANGLION_RELEASE="$released" \
+    limited 4800 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_DOWNLOADS="$scratch/downloads" GANGLION_RELEASE="$released" \
         python3 tests/prizes/run.py "$evm_binary"
 }
 
@@ -138,6 +138,8 @@ step_sim() {
     local duels=(leader --rules 5 --validators 4 --setting "default,cartel" --attempts 100)
     run cargo run "${SIM[@]}" -- "${duels[@]}" --duels --tasks 32
     run cargo run "${SIM[@]}" -- "${duels[@]}" --scenario level --tasks 2
+    run cargo run "${SIM[@]}" -- heats --runs 100
+    run cargo run "${SIM[@]}" -- tricks --seeds 0..500
     run cargo run "${SIM[@]}" -- seats
     run cargo run "${SIM[@]}" -- strangers
     run cargo test "${SIM_TEST[@]}" --test slow
@@ -614,6 +616,8 @@ step_upgrade() {
     need_evm_binary
     limited 1800 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_RELEASE="$released" \
         python3 tests/authoring/release.py "$evm_binary"
+    limited 2500 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_RELEASE="$released" \
+        python3 tests/prizes/run.py "$evm_binary" move
     need_release 0f056c8d evm
     limited 1800 env GANGLION_RELEASE="$released" python3 tests/lifecycle/rolling.py "$evm_binary"
 }

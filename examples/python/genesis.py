@@ -193,6 +193,7 @@ def competition(table):
         size(table.get("memory", "2GiB")), int(table.get("processes", 64)), size(table.get("scratch", "256MiB")),
         int(table.get("cores", 0)), duration(table.get("load_time") or "0s"), int(table.get("keep_loaded", False)),
         int(table.get("max_steps", 0)), duration(table.get("environment_time") or "0s"), int(table.get("private_epochs", 0)),
+        int(table.get("longest_heat", 0)), int(table.get("test_size", 0)),
     )
 
 
@@ -246,7 +247,8 @@ def params(table: dict[str, Any]) -> bytes:
 def tracks(manifest: dict[str, Any]) -> bytes:
     """In the order of the file; empty without tracks."""
     return encode([
-        encode(name.encode(), millionths(one["share"]), millionths(one.get("least_score", 0)), params(one.get("params", {})))
+        encode(name.encode(), millionths(one["share"]), millionths(one.get("least_score", 0)), params(one.get("params", {})),
+               int(one.get("test_size", 0)))
         for name, one in manifest.get("tracks", {}).items()
     ])
 

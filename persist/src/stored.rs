@@ -57,7 +57,7 @@ impl StoredResult {
         reader.result(epoch.get(), HEADER)
     }
 
-    /// The committee's weight vectors in an epoch with cross-marking; `None` for any other epoch, and
+    /// The committee's weight vectors in an epoch with cross-marking or heats; `None` for any other, and
     /// for one that was pruned.
     ///
     /// # Errors

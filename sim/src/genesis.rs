@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use ed25519_dalek::SigningKey;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{
     Coldkey, Digest, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role, SubnetId,
     TaskParams, TaskSpec, seed, sign,
@@ -140,6 +141,9 @@ fn with_optional_rules(mut manifest: Manifest, plan: &Plan) -> Manifest {
     // Raise alpha, so that score averages follow a change of skill within a few epochs.
     manifest.task.alpha = 500_000;
     plan.extras().add_to(&mut manifest);
+    if contest.extensions.competition.is_some() && plan.upgrade.unwrap_or(plan.rules) >= Rules::V6 {
+        manifest.hyperparameters.stake_threshold = manifest.private_stake_threshold();
+    }
     manifest
 }
 

@@ -124,6 +124,21 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Measure who wins a competition's heats, and how soon. Exits with 1 if a target is missed
+    Heats {
+        #[command(flatten)]
+        options: leader::heats::Options,
+        /// Print one JSON value instead of text
+        #[arg(long)]
+        json: bool,
+    },
+    /// Let entries with seeded tricks play in heats. Exits with 1 if an invariant of competitions
+    /// is violated
+    Tricks {
+        /// Run every seed from A up to but excluding B
+        #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..100")]
+        seeds: Range<u64>,
+    },
     /// Let an outsider with 1 % of the stake attack the ledger of a public subnet. Exits with 1 if
     /// an attack succeeds
     Strangers {
@@ -203,6 +218,12 @@ fn main() -> ExitCode {
     } else if let Some(Command::Leader { options, jobs, json }) = &arguments.command {
         let report = leader::measure(options, threads(*jobs), progress);
         conclude(report, *json, |report| report.missed.is_empty())
+    } else if let Some(Command::Heats { options, json }) = &arguments.command {
+        conclude(leader::heats::measure(options, progress), *json, |report| {
+            report.missed.is_empty()
+        })
+    } else if let Some(Command::Tricks { seeds }) = &arguments.command {
+        search(seeds.clone(), leader::strategies::check_rules_6)
     } else if let Some(Command::Seats { options, json }) = &arguments.command {
         conclude(seats::measure(options), *json, |_| true)
     } else if let Some(Command::Strangers { options, json }) = &arguments.command {

@@ -45,7 +45,7 @@ def project(ganglion: str, work: Path, name: str) -> Path:
     if name == "contest":
         shutil.copy(place / "better.py", place / ODD_NAME)
         entry = f"submission = {odd}\nsubmit_at = 3"
-        replace(file, 'submission = "better.py"\nsubmit_at = 6', entry)
+        replace(file, 'submission = "better.py"\nsubmit_at = 3', entry)
     else:
         (place / ODD_NAME).write_text("import numpy\n" + (place / "miner.py").read_text())
         (place / "requirements.txt").write_text("numpy\n")

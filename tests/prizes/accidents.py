@@ -178,6 +178,7 @@ def accidents(root: Path, binary: Path) -> None:
         old, new, late, thief = map(net.chain.account, ("old", "new", "late", "thief"))
         veteran.use(find_release(binary))
         author.create()
+        author.keep_rules_5()
         author.edit("testnet.toml", r"^answer_time = .*\nscoring_time = .*$", 'epoch_length = "5s"')
         net.launch()
         veteran.start("join", net.invitation, "--mine")

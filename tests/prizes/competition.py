@@ -6,13 +6,14 @@ from pathlib import Path
 
 from tests.authoring.people import eventually, figure
 from tests.harness.checks import expect, expect_equal, require
-from tests.prizes.subnet import DEPOSIT, Neighbour, Subnet, await_reports, subnet_in
+from tests.prizes.accidents import refuses
+from tests.prizes.subnet import DEPOSIT, Neighbour, Subnet, await_reports, says, subnet_in
 from tests.projects.fashion import TRIAL_SECONDS, give, prepare, private
 
 SLICE = 20
 
 
-def launch(net: Subnet) -> None:
+def launch(net: Subnet, *, has_back_pay: bool) -> None:
     source, root = os.environ.get("GANGLION_DOWNLOADS", ""), net.world.root
     require(source, "this needs GANGLION_DOWNLOADS")
     downloads = Path(shutil.copytree(source, root / "downloads"))
@@ -22,8 +23,9 @@ def launch(net: Subnet) -> None:
 
     author, *others = net.founders
     prepare(author, downloads, passes=2)
-    author.set("testnet.toml", rules=5, time_limit="2s")
-    author.edit("testnet.toml", r"^least_score = .*$", "")
+    author.set("testnet.toml", time_limit="2s")
+    if has_back_pay:
+        author.keep_rules_5()
     author.edit("testnet.toml", r"\Z", '[testnet]\nanswer_time = "4s"\nscoring_time = "1s"\n')
     author.set("launch.toml", hold=1, submission_work=10_000, fetch_epochs=1)
     for one in others:
@@ -40,20 +42,31 @@ def submit(net: Subnet, one: Neighbour, entry: str) -> tuple[str, str]:
     return row["hotkey"], row["coldkey"]
 
 
-def competition(root: Path, binary: Path) -> None:
-    """The tokens follow the lead between offline authors, and the rest is refunded."""
+def create(net: Subnet, *, has_back_pay: bool) -> None:
+    if has_back_pay:
+        net.create(SLICE)
+    else:
+        creation = (*net.creation(SLICE), "-y")
+        refuses("an hour is too short for two heats", net.sponsor, "longest_heat", *creation)
+        text = net.create(SLICE, "--accept-risks")
+        says("the sponsor sees who is paid", text, rf"^pays +the leader 40 every {SLICE}s")
+        expect("and nothing of unsettled pay", "unsettled" not in text, text)
+    counts = net.prize.shown["from_submission"]
+    expect_equal("only rules 5 count from submission", counts, has_back_pay)
+
+
+def play(root: Path, binary: Path, *, has_back_pay: bool) -> None:
     with subnet_in(root, binary) as net:
         chain, sponsor = net.chain, net.sponsor
         authors = pioneer, stranger = [Neighbour(net.world, it) for it in ("pioneer", "stranger")]
         first, second = (chain.account(one.name) for one in authors)
-        launch(net)
+        launch(net, has_back_pay=has_back_pay)
         for one in authors:
             one.type("keys", "new", "--role", "coldkey", "--name", "default").finish()
             one.start("join", net.invitation)
         net.appoint()
-        net.create(SLICE)
+        create(net, has_back_pay=has_back_pay)
         prize = net.prize
-        expect("it needed no override, and counts from submission", prize.shown["from_submission"])
         prize.deposit(DEPOSIT)
         await_reports(pioneer)
 
@@ -64,7 +77,7 @@ def competition(root: Path, binary: Path) -> None:
         eventually("the linear model leads", lambda: leader() == linear, TRIAL_SECONDS)
         convolutional, late = submit(net, stranger, "convolutional.onnx")
 
-        # The parent must finish a slice that the waiting entry can claim.
+        # The parent must finish a slice in which the entry waits.
         end = prize.slice_end(chain.time()) * 1000
         eventually("a slice ends", lambda: sponsor.get(f"earnings?to_ms={end}"))
         eventually("the leader's offline author is paid", lambda: prize.balance(first))
@@ -78,9 +91,10 @@ def competition(root: Path, binary: Path) -> None:
         net.stop_prize()
         eventually("its offline author is paid", lambda: prize.balance(second))
         dues = net.dues(heir=late)
-        expect("its claim includes epochs of the parent", net.claimed > 0)
+        expect_equal("only back pay claims epochs of the parent", net.claimed > 0, has_back_pay)
         net.settle(dues, {early: [first], late: [second]})
-        expect_equal("the old leader got nothing during that trial", prize.balance(first), before)
+        was_paid = prize.balance(first) > before
+        expect_equal("without it, the old leader was paid in the trial", was_paid, not has_back_pay)
 
         expect_equal("nothing is refunded before the grace ends", prize.balance(net.treasury), 0)
         chain.call("evm_setTime", prize.number("closesAt"))
@@ -88,3 +102,13 @@ def competition(root: Path, binary: Path) -> None:
         amounts = [prize.balance(account) for account in (first, second, net.treasury)]
         figure(f"the authors and the sponsor have {list(map(prize.tokens, amounts))}")
         expect_equal("deposit = payments + refund", sum(amounts), DEPOSIT)
+
+
+def competition(root: Path, binary: Path) -> None:
+    """The tokens follow the lead between offline authors, and the rest is refunded."""
+    play(root, binary, has_back_pay=False)
+
+
+def back_pay(root: Path, binary: Path) -> None:
+    """Under rules 5, the winner is also paid for its wait, across a relaunch."""
+    play(root, binary, has_back_pay=True)

@@ -36,6 +36,8 @@ def mined_subnet(
 
         author, miner = net.founders[0], Neighbour(net.world, "miner")
         author.create()
+        if release:
+            author.keep_rules_5()
         author.edit("testnet.toml", r"^answer_time = .*\nscoring_time = .*$", 'epoch_length = "5s"')
         net.launch()
         account = net.chain.account("miner")

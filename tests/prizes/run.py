@@ -4,9 +4,9 @@
 Usage: run.py PATH-OF-ganglion [SCENARIO...]
 The program needs the feature `evm`. Needs anvil on PATH, root, `ip`, `unshare`, `setpriv`,
 bubblewrap, and /usr/bin/python3 with the module venv.
-`competition` needs the files of tests/projects/fashion.py in the directory $GANGLION_DOWNLOADS.
-`accidents` and `releases` need $GANGLION_RELEASE, the newest release with the feature `evm`.
-Without a name, all of these run except `requests`, which takes a quarter of an hour:
+`competition` and `back_pay` need the files of tests/projects/fashion.py in $GANGLION_DOWNLOADS.
+`accidents`, `releases` and `move` need $GANGLION_RELEASE, 0.7.0 with the feature `evm`.
+Without a name, all of these run except `requests` and `move`, which take 15 to 25 minutes each:
 """
 
 import subprocess
@@ -19,13 +19,15 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from tests.harness.processes import run
 from tests.harness.script import binary_argument, enter_namespaces, time_limit, workspace
 from tests.prizes.accidents import accidents
-from tests.prizes.competition import competition
+from tests.prizes.competition import back_pay, competition
+from tests.prizes.move import move
 from tests.prizes.referees import releases, requests
 from tests.prizes.testnets import testnet, tracks
 
 SCENARIO_SECONDS = 1500
-USUAL = (testnet, tracks, accidents, competition, releases)
-SCENARIOS = {scenario.__name__: scenario for scenario in (*USUAL, requests)}
+MOVE_SECONDS = 2400
+USUAL = (testnet, tracks, accidents, competition, back_pay, releases)
+SCENARIOS = {scenario.__name__: scenario for scenario in (*USUAL, requests, move)}
 
 
 def play(binary: Path, name: str) -> None:
@@ -33,7 +35,8 @@ def play(binary: Path, name: str) -> None:
     run("ip", "link", "set", "lo", "up")
     print(f"== {name}: {SCENARIOS[name].__doc__}", flush=True)
     began = time.monotonic()
-    with workspace() as (root, _), time_limit(SCENARIO_SECONDS):
+    seconds = MOVE_SECONDS if name == "move" else SCENARIO_SECONDS
+    with workspace() as (root, _), time_limit(seconds):
         SCENARIOS[name](root, binary)
     print(f"== {name} passed in {time.monotonic() - began:.0f} s", flush=True)
 

@@ -45,6 +45,11 @@ class Neighbour(Person):
         Path(shutil.copy(release, directory / "ganglion")).chmod(0o755)
         self.variables = [f"PATH={directory}:/usr/bin:/bin"]
 
+    def keep_rules_5(self) -> None:
+        """Gives the current project the rules of 0.7.0, where only tracks have a least score."""
+        self.set("testnet.toml", rules=5)
+        self.edit("testnet.toml", r"^least_score = .*$", "")
+
     def network(self) -> AbstractContextManager[None]:  # type: ignore[override]
         return nullcontext()
 

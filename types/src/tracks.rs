@@ -36,6 +36,8 @@ pub struct Track {
     pub least_score: u32,
     /// The task params that differ from the subnet's.
     pub params: TaskParams,
+    /// The size of its fixed test set; with 0, `competition.test_size` applies.
+    pub test_size: u32,
 }
 
 impl Track {
@@ -108,6 +110,12 @@ impl Tracks {
         table
     }
 
+    /// Whether any track has a `test_size` of its own, which needs `rules = 6`.
+    #[must_use]
+    pub fn has_test_sizes(&self) -> bool {
+        self.0.iter().any(|track| track.test_size > 0)
+    }
+
     /// The first rule that this table breaks. An empty table breaks one too.
     #[must_use]
     pub fn violation(&self) -> Option<&'static str> {
@@ -143,15 +151,16 @@ impl Canonical for Tracks {
             share: track.share,
             least_score: track.least_score,
             params: (!track.params.0.is_empty()).then(|| track.params.to_proto()),
+            test_size: track.test_size,
         });
         proto::Tracks { tracks: tracks.collect() }
     }
 
     fn from_proto(proto: proto::Tracks) -> Result<Self, DecodeError> {
         let mut tracks = Self::default();
-        for proto::Track { name, share, least_score, params } in proto.tracks {
+        for proto::Track { name, share, least_score, params, test_size } in proto.tracks {
             let params = TaskParams::from_proto(params.unwrap_or_default())?;
-            tracks.0.push(Track { name, share, least_score, params });
+            tracks.0.push(Track { name, share, least_score, params, test_size });
         }
         tracks.violation().map_or(Ok(tracks), |rule| Err(DecodeError::field("tracks", rule)))
     }

@@ -112,9 +112,10 @@ fn unless_reverted<T>(answer: Result<T, TransportError>) -> Result<Option<T>, Tr
     }
 }
 
-/// Classifies the error of a request for an old block's state. Providers share no code for state
-/// that they have dropped, so any refusal counts, but neither a rate limit nor a missing answer.
-fn old_state_error(error: TransportError) -> AnchorError {
+/// Classifies the error of a request that not every provider serves, such as one for an old block's
+/// state. Providers share no code for that, so any refusal counts, but neither a rate limit nor a
+/// missing answer.
+fn refusal_or_outage(error: TransportError) -> AnchorError {
     let is_refusal = match &error {
         TransportError::ErrorResp(_) => true,
         TransportError::Transport(kind) => {
@@ -209,7 +210,7 @@ impl EvmEscrows {
         match at {
             At::Latest => Ok(ask(BlockId::latest())?),
             At::Head(height) => self.ask_new(|| ask(height.into())),
-            At::Final(height) => ask(height.into()).map_err(old_state_error),
+            At::Final(height) => ask(height.into()).map_err(refusal_or_outage),
         }
     }
 
@@ -435,6 +436,18 @@ impl Escrows for EvmEscrows {
         Ok(output.is_some_and(|output| output.is_empty() || output.starts_with(&true.abi_encode())))
     }
 
+    fn transfer_gas(&self, token: Account, holder: Account) -> Result<Option<u64>, AnchorError> {
+        // Anybody could give a fixed account some tokens, and so make the transfer look cheap.
+        let to = Address::new(std::array::from_fn(|_| fastrand::u8(..)));
+        let data = source::transferCall { to, amount: U256::ONE }.abi_encode();
+        let request = request(holder, token, data);
+        let estimate = || self.evm.node.estimate_gas(request.into()).block(BlockId::latest());
+        match unless_reverted(self.run(estimate)).map_err(refusal_or_outage) {
+            Err(AnchorError::Refused(_)) => Ok(None),
+            answer => answer,
+        }
+    }
+
     fn estimate(&self, call: &Call) -> Result<Option<u64>, AnchorError> {
         let (to, data) = self.encode(call);
         let request = request(self.account(), to, data).value(coins_of(call));
@@ -552,7 +565,7 @@ mod tests {
             TransportError::ErrorResp(serde_json::from_str(&error).unwrap())
         };
         let http = |status| TransportErrorKind::http_error(status, String::new());
-        let is_refusal = |error| matches!(old_state_error(error), AnchorError::Refused(_));
+        let is_refusal = |error| matches!(refusal_or_outage(error), AnchorError::Refused(_));
 
         assert!([answer(-32_000), answer(-32_602), http(403)].into_iter().all(is_refusal));
         let timeout = TransportErrorKind::custom_str("timed out");

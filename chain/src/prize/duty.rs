@@ -14,8 +14,8 @@ use super::pace::{Pace, USUAL_SLICE, Wait};
 use super::sending::Job;
 use super::watch::Watch;
 use super::{
-    Account, Alert, Book, Call, Escrows, Head, Host, Owner, Payee, Row, Standing, Summary, Vote,
-    Wanted, report_gas,
+    Account, Alert, Book, Call, Escrows, Head, Host, Owner, Payee, ReportGas, Row, Standing,
+    Summary, Vote, Wanted,
 };
 
 const ROWS_MAX: usize = 64;
@@ -59,6 +59,7 @@ pub(super) struct Prize {
     halvings: u32,
     /// The size of the last report that had rows.
     last_rows: u64,
+    gas: ReportGas,
     refunds: u8,
     /// The chain's time at its last transaction.
     pub(super) served_at: u64,
@@ -349,7 +350,7 @@ impl Prize {
         let reports = slices.clamp(is_busy.into(), RESERVE_REPORTS);
 
         // Half of the limit, at half of the highest fee, is about what a report costs.
-        let gas = report_gas(self.last_rows.max(1)) * reports.div_ceil(4);
+        let gas = self.gas.limit(self.last_rows.max(1)) * reports.div_ceil(4);
         let reserve = world.chain.fee()?.saturating_mul(gas.into());
         self.alerts.extend((world.head.coins < reserve).then_some(Alert::GasLow));
         self.alerts.extend((budget < reserve).then_some(Alert::BudgetLow));
@@ -386,9 +387,18 @@ impl Prize {
     /// Returns the call with its gas limit. One refused transfer would revert a whole report, so
     /// such rows wait for the next slice.
     fn simulate(&mut self, world: &World<'_>, call: Call) -> Result<Option<(Call, u64)>, Setback> {
+        let token = self.summary.terms.token;
+        if let Call::Report(prize, _, rows) = &call
+            && !rows.is_empty()
+            && let Some(transfer) = world.chain.transfer_gas(token, *prize)?
+        {
+            self.gas = ReportGas { transfer };
+        }
+
+        let allowed = self.gas;
         let gas = |call: &Call| {
             let rows = if let Call::Report(_, _, rows) = call { rows.len() } else { 0 };
-            let least = report_gas(rows as u64);
+            let least = allowed.limit(rows as u64);
             // A rollup's estimate includes its data, but a recipient's hook may not take more.
             let used = world.chain.estimate(call)?.filter(|gas| *gas <= GAS_MAX.min(4 * least));
             Ok::<_, Setback>(used.map(|used| least.max(used + used / 4)))
@@ -405,7 +415,6 @@ impl Prize {
 
         // A report's own simulation tries no transfer unless its vote completes a quorum, and a
         // liar can time its vote so that it does only afterwards.
-        let token = self.summary.terms.token;
         let is_acceptance = rows.is_empty();
         for (coldkey, vote) in &rows {
             if !world.chain.can_transfer(token, (prize, vote.to), 1)? {
@@ -413,6 +422,7 @@ impl Prize {
             }
         }
         rows.retain(|(coldkey, _)| !self.refused.contains(coldkey));
+        rows.truncate(allowed.rows_max());
 
         while is_acceptance || !rows.is_empty() {
             let call = Call::Report(prize, seat, rows.clone());

@@ -172,6 +172,10 @@ pub trait Escrows: Send {
         amount: u128,
     ) -> Result<bool, AnchorError>;
 
+    /// Returns the gas of a transfer from `holder` to an account that has never had the token, or
+    /// `None` if the token or the provider refuses to simulate that.
+    fn transfer_gas(&self, token: Account, holder: Account) -> Result<Option<u64>, AnchorError>;
+
     /// Simulates a call, and returns its gas, or `None` if it would fail.
     fn estimate(&self, call: &Call) -> Result<Option<u64>, AnchorError>;
 

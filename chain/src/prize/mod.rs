@@ -24,7 +24,7 @@ pub use crate::evm::prize::EvmEscrows;
 pub use account::{Account, AccountError};
 pub use book::{Book, Cursor, Owner, Part, Queue, Reading, Win};
 pub use escrows::{Call, Escrows, Head, Holdings, Row, Sponsoring, Standing, Vote};
-pub use gas::{expected_gas, fee_cap_text, report_gas};
+pub use gas::{ReportGas, expected_gas, fee_cap_text};
 pub use note::{Note, NoteError};
 pub use outcome::{Alert, Outcome, Payee, Summary};
 pub use referee::{Host, Referee, Wanted};

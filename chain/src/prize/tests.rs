@@ -227,6 +227,18 @@ fn a_lying_quorum_raises_an_alert_within_a_slice() {
 }
 
 #[test]
+fn a_vote_that_becomes_a_first_payment_has_enough_gas_at_any_price_of_storage() {
+    // The second price is about that of Ethereum's Amsterdam fork.
+    for slot_gas in [22_100, 110_000, 1_000_000] {
+        let mut run = Run::new(1_000, 10);
+        run.world().slot_gas = slot_gas;
+        // All three estimate a mere vote against one block, and the last of them pays.
+        assert_eq!(run.until(2 * SLICE - BLOCK), [], "{slot_gas}");
+        assert_eq!(run.paid(), [(miner(1), 100)].into(), "{slot_gas}");
+    }
+}
+
+#[test]
 fn late_pay_and_low_gas_raise_alerts_within_a_slice() {
     let mut run = Run::new(1_000, 10);
     run.world().lag[2] = None;
@@ -253,7 +265,7 @@ fn a_referee_stays_within_its_budget_and_a_miner_that_changes_its_note_cannot_sp
     };
 
     let (usual, _) = fees(u128::MAX, false);
-    assert!(fees(u128::MAX, true).0 <= usual + u128::from(report_gas(1)));
+    assert!(fees(u128::MAX, true).0 <= usual + u128::from(ReportGas::default().limit(1)));
     let (spent, is_raised) = fees(usual / 2, false);
     assert!(spent > 0 && spent <= usual / 2 && is_raised, "{spent} of {usual}");
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use alloy::primitives::{hex, keccak256};
 use ganglion_chain::evm::{Evm, EvmFinality, EvmKey, EvmSettings, is_open};
+use ganglion_chain::prize::{Account, Escrows as _, EvmEscrows};
 use ganglion_chain::{Anchor as _, AnchorError, AnchorPayload, CutHead, Found, Prepared, limits};
 use ganglion_types::{CutId, Digest, Epoch, SubnetId};
 use ganglion_watchdog::WATCHDOG;
@@ -83,6 +84,17 @@ async fn classifies_rpc_errors_and_invalid_responses() {
         assert_eq!(error.kind(), kind, "{shown}: {error}");
         assert!(error.to_string().len() < 2 * limits::REASON_BYTES, "{error}");
     }
+}
+
+#[test]
+fn a_refused_estimate_of_a_transfer_is_no_outage() {
+    let ask = |evm| EvmEscrows::new(evm).unwrap().transfer_gas(Account([1; 20]), Account([2; 20]));
+    assert_eq!(ask(with_results(&[json!("0x222e0")])).unwrap(), Some(140_000));
+
+    let refusing = |code, message| ask(with_bodies(vec![refusal(code, message)]));
+    assert_eq!(refusing(3, "execution reverted").unwrap(), None);
+    assert_eq!(refusing(-32_000, "sender not an eoa").unwrap(), None);
+    assert_eq!(refusing(-32_005, "slow down").unwrap_err().kind(), "rate_limited");
 }
 
 #[tokio::test]

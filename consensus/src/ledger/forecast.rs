@@ -94,10 +94,10 @@ fn effects_of(
     let has_trials = state.hyperparameters().extensions.competition.is_some();
     let restarts = |track: &TrackState<'_>| {
         let params = params_of(table.get(track.id), task_params.or(state.task_params()));
+        let own_test_size = table.get(track.id).map_or(0, |track| track.test_size);
+        let revised = TrialConditions { rules, params, own_test_size };
         // A track that is retired loses its queue instead.
-        has_trials
-            && !is_retired(track)
-            && TrialConditions { rules, params }.restart_trials_of(&TrialConditions::of(*track))
+        has_trials && !is_retired(track) && revised.restart_trials_of(&TrialConditions::of(*track))
     };
     let ends = |track: &TrackState<'_>| {
         track.leader_uid().is_some_and(|leader| {

@@ -70,10 +70,10 @@ pub use commits::{Commit, CommitKey};
 pub use committee::{Member, committee_root};
 pub use contest::outage::Outage;
 pub use contest::{
-    Contender, EXPIRED_WEIGHTS, Entrant, FORMER_LEADERS_MAX, Judge, PrizeError, Recipient, Reign,
-    ResultExtensions, RoundScores, Settlement, Standings, Streak, Submission, SubmissionStatus,
-    Tally, TrialScores, fetch_epochs, longest_sequential_trial, score_to_exceed, steady_pay,
-    waiting,
+    Contender, EXPIRED_WEIGHTS, Entrant, ExitReason, FORMER_LEADERS_MAX, HeatExit, HeatTerms,
+    Judge, PARALLEL_FETCHES, PrizeError, Recipient, Reign, ResultExtensions, RoundScores,
+    Settlement, Standings, Streak, Submission, SubmissionStatus, Tally, TrialScores, fetch_epochs,
+    longest_sequential_trial, score_to_exceed, steady_pay, waiting,
 };
 pub use epoch::{Basis, OWNER_CUT, Payout, Share};
 pub use eras::{ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, epoch_row};

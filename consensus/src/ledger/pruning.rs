@@ -63,8 +63,9 @@ impl State {
     /// With tracks, a paid miner's rank on its track replaces payment.
     ///
     /// These are never pruned: committee members, unseated validators whose stake would earn a
-    /// permit, the owner's uid, the burn uid, the leader, submissions on trial, uids registered in
-    /// the last four epochs, and participants just carried over by a relaunch.
+    /// permit, the owner's uid, the burn uid, the leader, submissions that are on trial or wait for
+    /// a heat, uids registered in the last four epochs, and participants just carried over by a
+    /// relaunch.
     #[must_use]
     pub fn prunable(&self) -> Option<Uid> {
         let candidates = self.pruning_candidates();
@@ -122,6 +123,8 @@ impl State {
             protected.extend(track.leader_uid());
         }
 
+        let has_heats = self.has_heats();
+        inject!(Bug::WaitingEntryPruned, has_heats = false);
         let ranks = self.ranks_in_tracks();
         let mut found = Candidates::default();
         for (uid, participant) in self.participants().filter(|(_, other)| !other.is_member()) {
@@ -139,6 +142,7 @@ impl State {
             let key = (merit, participant.registered_at, uid);
             match self.submissions.get(&uid) {
                 Some(entry) if entry.status == SubmissionStatus::OnTrial => {}
+                Some(entry) if entry.status == SubmissionStatus::Queued && has_heats => {}
                 _ if is_immune && self.rules() >= Rules::V3 => found.immune.push(key),
                 Some(entry) if entry.status == SubmissionStatus::Queued => {
                     found.queued.push((entry.submitted_at, uid));

@@ -251,6 +251,12 @@ pub enum Refusal {
         /// Whether the current submission leads; otherwise it is on trial.
         is_leading: bool,
     },
+    /// The miner's last submission has only just left its heat.
+    #[error("the miner's last submission did not win its heat: submit again from epoch {until} on")]
+    Paused {
+        /// The first epoch in which the miner may submit again.
+        until: Epoch,
+    },
     /// `links.enabled` is false.
     #[error("the subnet has no links: the committee can enable them by revising links.enabled")]
     NoLinks,
@@ -355,6 +361,7 @@ impl Refusal {
             Self::SubmissionSize { .. } => "submission_size",
             Self::NotMiner => "not_miner",
             Self::Frozen { .. } => "frozen",
+            Self::Paused { .. } => "paused",
             Self::NoLinks => "no_links",
             Self::AlreadyLinked => "already_linked",
             Self::NotLinked => "not_linked",

@@ -20,6 +20,7 @@ fn table(shares: &[u32]) -> Tracks {
         share: *share,
         least_score: share / 2,
         params: model(&share.to_string()),
+        test_size: 0,
     });
     Tracks(tracks.collect())
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::estimate::{Estimate, WinTime};
+use super::heat::{EntryVerdict, Heat};
 pub use super::payout_text::{show_lead, show_percent};
 use super::ranking::Ranking;
 use super::scoreboard::{BestScore, CompetitionTask, EntryScores, ScoreToBeat};
@@ -36,10 +37,11 @@ pub struct Leaderboard {
     pub burned_pay_rao: Amount,
     /// The leader, if there is one.
     pub leader: Option<LeaderRow>,
-    /// Submissions on trial, in the order in which they will be decided. In `live` mode: the miners
+    /// Submissions on trial: those of a heat best first, and before `rules = 6` in the order in which
+    /// they will be decided. In `live` mode: the miners
     /// that are ahead of the leader, longest streak first, or else the best other miner.
     pub challengers: Vec<ChallengerRow>,
-    /// Submissions that wait for their trial, in order.
+    /// Submissions that wait for their trial, oldest first. Under `rules = 6`, all join the next heat.
     pub queue: Vec<QueueRow>,
     /// Each miner's latest submission if it has been decided, newest first.
     pub decided: Vec<VerdictRow>,
@@ -66,6 +68,9 @@ pub struct Leaderboard {
     /// How long a win takes; omitted outside a competition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub win_time: Option<WinTime>,
+    /// The running heat; omitted if none runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub heat: Option<Heat>,
     /// The track that this leaderboard is for; omitted without tracks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track: Option<TrackRule>,
@@ -116,9 +121,9 @@ impl From<PayoutRules> for PayoutRule {
 pub struct CompetitionRule {
     /// Maximum size of a packed submission.
     pub max_bytes: u64,
-    /// Maximum number of submissions on trial at once.
+    /// The submissions that run beside the leader in one epoch. Before `rules = 6`, the most on trial.
     pub trials: u16,
-    /// Epochs in which validators fetch a submission that nears the head of the queue.
+    /// Epochs in which validators fetch a submission of the largest size.
     pub fetch_epochs: u16,
     /// Proof-of-work difficulty of a submission when the queue is empty, in expected hashes.
     pub work: u64,
@@ -147,9 +152,13 @@ pub struct CompetitionRule {
     /// Number of CPU cores available to a submission; 0 means no limit.
     #[serde(default)]
     pub cores: u16,
-    /// Epochs that a submission must lead before it is public; with 0, all are public.
+    /// Epochs that a submission must lead before it is public; with 0, all are public before
+    /// `rules = 6`. From then on, only winners ever are.
     #[serde(default)]
     pub private_epochs: u32,
+    /// The distinct tasks of a fixed test set, unless a track has its own figure; 0 for fresh tasks.
+    #[serde(default)]
+    pub test_size: u32,
 }
 
 impl CompetitionRule {
@@ -172,6 +181,7 @@ impl CompetitionRule {
             scratch_bytes: table.scratch_bytes,
             cores: table.cores,
             private_epochs: table.private_epochs,
+            test_size: table.test_size,
         }
     }
 }
@@ -179,8 +189,11 @@ impl CompetitionRule {
 /// One period as leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaderRow {
-    /// The miner's uid; null once it is no longer a miner of the subnet.
+    /// The miner's uid; null once it is no longer a miner of the subnet, or gave up this lead.
     pub uid: Option<u16>,
+    /// The uid that the miner has now, also if it gave up this lead by submitting again.
+    #[serde(default)]
+    pub current_uid: Option<u16>,
     /// The miner's current hotkey, SS58; if it no longer has a uid, the hotkey with which it won.
     pub hotkey: String,
     /// The first 40 characters of the miner's `name` record, if that is text. Anyone can choose any
@@ -260,7 +273,8 @@ pub struct ValidatorLead {
 /// A submission that waits for its trial.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct QueueRow {
-    /// Position in the queue, from 1. Submissions on trial occupy the first positions.
+    /// Position in the queue, from 1. Submissions on trial occupy the first positions. Under
+    /// `rules = 6` it is only the order of arrival.
     pub place: usize,
     /// The author's uid.
     pub uid: u16,
@@ -314,6 +328,9 @@ pub struct VerdictRow {
     pub second_trial: bool,
     /// Scores and metrics of the trial; null if none are known.
     pub scores: Option<EntryScores>,
+    /// Why it won or lost, and when its miner may submit again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<EntryVerdict>,
 }
 
 /// The fields that `[payout]` adds to an epoch's result. Subnets without that table omit both.
@@ -339,7 +356,8 @@ pub struct Standings {
     pub hold: u16,
     /// The leader.
     pub leader: Option<Contender>,
-    /// The live miner with the longest streak, or the first submission on trial.
+    /// The live miner with the longest streak, or the best entry of a heat, or else the first
+    /// submission on trial.
     pub challenger: Option<Contender>,
 }
 
@@ -359,6 +377,7 @@ pub struct Contender {
 pub struct DisplayName {
     /// The participant's uid.
     pub uid: u16,
-    /// The first 40 characters of the participant's `name` record, with control characters escaped.
+    /// The first 40 characters of the participant's `name` record, with control characters escaped,
+    /// and `…` if it has more.
     pub name: String,
 }

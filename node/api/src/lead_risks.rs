@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// One track's leader, and the entries that could take its unsettled prize.
+/// One track's leader, and the entries that could take its place.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeadAtRisk {
     /// The track's name; `null` in a subnet without tracks.
@@ -12,9 +12,10 @@ pub struct LeadAtRisk {
     pub leader_uid: Option<u16>,
     /// The miners whose entries are queued or on trial, in the order of the queue.
     pub waiting_uids: Vec<u16>,
-    /// The epoch in which the first of those entries was submitted; `null` if none waits.
+    /// The epoch in which the first of those entries was submitted; `null` if none waits. Entries
+    /// that were submitted under rules 6 do not count, because they claim no earlier epochs.
     pub unsettled_since: Option<u64>,
-    /// Whether a prize can count from submission under the rules in force.
+    /// Whether a prize can count from submission: under rules 5, and until their entries are decided.
     pub from_submission: bool,
 }
 

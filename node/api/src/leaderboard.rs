@@ -9,7 +9,7 @@ use ganglion_consensus::ledger::{
 };
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_types::extensions::Rules;
-use ganglion_types::{Competition, Epoch, PayoutRules, Uid};
+use ganglion_types::{Epoch, PayoutRules, Uid};
 
 use crate::competition::{
     ChallengerRow, CompetitionRule, Contender, DisplayName, LeaderRow, Leaderboard, PayoutOutcome,
@@ -17,8 +17,9 @@ use crate::competition::{
 };
 use crate::entry_scores::{Reported, best_scores, entry_scores, reign_scores, score_to_beat, task};
 use crate::estimate::Estimate;
-use crate::estimate::queue::{estimates, of_streak};
+use crate::estimate::entries::{estimates, longest_wait, of_streak};
 use crate::estimate::rules::TrialRules;
+use crate::heat::{EntryVerdict, Heat};
 use crate::payout_text::describe_pay;
 use crate::privacy::Privacy;
 use crate::ranks::ranking;
@@ -35,7 +36,8 @@ impl DisplayName {
     pub fn of(state: &State, uid: Uid) -> Option<Self> {
         let (_, record) = state.records(uid).find(|(name, _)| *name == "name")?;
         let name = std::str::from_utf8(&record.value).ok()?.trim();
-        let short: String = name.chars().take(NAME_CHARS).collect();
+        let mut short: String = name.chars().take(NAME_CHARS).collect();
+        short.extend((short.len() < name.len()).then_some('…'));
         (!short.is_empty()).then(|| Self { uid: uid.get(), name: text::line(&short).into() })
     }
 }
@@ -103,6 +105,8 @@ impl Leaderboard {
         let trial_rules = TrialRules::in_force(state);
         let pay = describe_pay(&extensions, trial_rules.score_power, trial_rules.epoch_ms);
         let pending = state.queue().len();
+        let win_time =
+            if leader.is_some() { trial_rules.win_time() } else { trial_rules.first_win_time() };
         Self {
             epoch: state.epoch().get(),
             cut: state.head().to_hex(),
@@ -115,7 +119,7 @@ impl Leaderboard {
             burned_pay_rao: Amount(outcome.burned_pay.get()),
             leader,
             challengers,
-            queue: extensions.competition.map_or_default(|table| builder.queue(&table)),
+            queue: builder.queue(),
             decided: builder.decided(),
             former_leaders,
             task: extensions.competition.map(|_| task(state, track)),
@@ -124,7 +128,8 @@ impl Leaderboard {
             rules: extensions.rules.number(),
             hosts_leader: false,
             ranking: Some(ranking(state, track, result, reported)),
-            win_time: trial_rules.win_time(),
+            win_time,
+            heat: Heat::of(track),
             track: track.track().map(Into::into),
             tracks: TrackState::active(state)
                 .filter_map(TrackState::name)
@@ -132,24 +137,6 @@ impl Leaderboard {
                 .collect(),
         }
     }
-}
-
-/// The most epochs until the trial of the submission that has `ahead` others before it.
-pub(crate) fn longest_wait(
-    state: &State,
-    track: TrackState<'_>,
-    table: &Competition,
-    ahead: usize,
-) -> u64 {
-    if ahead >= usize::from(table.trials) {
-        return table.longest_wait(state.longest_trial(), ahead as u64, 0);
-    }
-    // A trial slot is free, but trials start in order.
-    let wait = |uid: &Uid| match state.submissions().get(uid).and_then(|row| row.starts) {
-        Some(starts) => starts.get().saturating_sub(state.epoch().get()),
-        None => table.longest_wait(0, 0, 0),
-    };
-    track.queue().iter().take(ahead + 1).map(wait).max().unwrap_or(0)
 }
 
 struct RowBuilder<'a> {
@@ -195,14 +182,13 @@ impl RowBuilder<'_> {
         let winner = reign.winning_submission().map(|(_, row)| row);
         let submission = winner.as_ref().or(submission);
         let privacy = submission.map(|row| Privacy::of(self.state, row));
+        // A miner that gave up its lead is still registered.
+        let current_uid = reign.uid.or_else(|| self.state.uid_of(&reign.hotkey));
         LeaderRow {
             uid: reign.uid.map(Uid::get),
+            current_uid: current_uid.map(Uid::get),
             hotkey: reign.uid.map_or_else(|| reign.hotkey.to_string(), |uid| self.hotkey(uid)),
-            // A miner that gave up its lead is still registered.
-            name: reign
-                .uid
-                .or_else(|| self.state.uid_of(&reign.hotkey))
-                .and_then(|uid| self.name(uid)),
+            name: current_uid.and_then(|uid| self.name(uid)),
             since: reign.since.get(),
             until: reign.until.map(Epoch::get),
             epochs: end.get().saturating_sub(reign.since.get()).max(1),
@@ -288,13 +274,15 @@ impl RowBuilder<'_> {
                 ..self.challenger(uid, submission.epochs, submission.lead)
             }
         };
-        self.pending(SubmissionStatus::OnTrial).map(row).collect()
+        let mut rows: Vec<_> = self.pending(SubmissionStatus::OnTrial).map(row).collect();
+        rows.sort_by_key(|row| row.estimate.as_ref().and_then(|it| it.heat).map(|it| it.place));
+        rows
     }
 
-    fn queue(&self, table: &Competition) -> Vec<QueueRow> {
+    fn queue(&self) -> Vec<QueueRow> {
+        let longest_wait = longest_wait(self.track);
         let row = |(ahead, uid, submission): (usize, Uid, &Submission)| {
             let starts = submission.starts.map(Epoch::get);
-            let longest_wait = longest_wait(self.state, self.track, table, ahead);
             QueueRow {
                 place: ahead + 1,
                 uid: uid.get(),
@@ -304,7 +292,7 @@ impl RowBuilder<'_> {
                 size: submission.size,
                 submitted_at: submission.submitted_at.get(),
                 starts,
-                longest_wait,
+                longest_wait: longest_wait(ahead),
                 estimate: self.estimates.get(&uid).cloned(),
             }
         };
@@ -326,11 +314,15 @@ impl RowBuilder<'_> {
                 epochs: submission.epochs,
                 second_trial: submission.is_second_trial,
                 scores: entry_scores(*uid, submission, self.reported),
+                verdict: EntryVerdict::of(self.track, Some(*uid), submission),
             })
         };
         let own = self.state.submissions().iter().filter(|(uid, _)| self.is_own(**uid));
         let mut rows: Vec<_> = own.filter_map(row).collect();
-        rows.sort_by_key(|row| Reverse(row.decided_at));
+        rows.sort_by_key(|row| {
+            let heat = row.verdict.as_ref().and_then(|verdict| verdict.heat);
+            (Reverse(row.decided_at), heat.map(|heat| heat.place))
+        });
         rows
     }
 }

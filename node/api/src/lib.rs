@@ -17,6 +17,7 @@ mod entry_scores;
 pub mod estimate;
 mod explanation;
 pub mod gateways;
+pub mod heat;
 pub mod history;
 pub mod invitation;
 mod lead_risks;
@@ -46,6 +47,7 @@ mod ranking_text;
 mod ranks;
 mod registry;
 mod revisions;
+pub mod room;
 pub mod rounds;
 #[cfg(feature = "consensus")]
 mod row_report;
@@ -61,6 +63,8 @@ mod token;
 mod track_text;
 mod tracks;
 pub mod types;
+#[cfg(feature = "consensus")]
+mod verdict;
 
 pub use client::{ApiError, Client, reachable};
 pub use downloads::{Download, Downloads, LeaderDownload, PackageDownload};
@@ -82,7 +86,10 @@ pub use parameter_descriptions::ParameterDescription;
 pub use payout_text::describe_challenger;
 pub use payout_text::{describe_pay, show_progress};
 #[cfg(feature = "consensus")]
-pub use privacy::{Privacy, former_winners, leading_submission, private_epochs, reads_all, reigns};
+pub use privacy::{
+    Privacy, former_winners, has_private_entries, leading_submission, private_epochs, reads_all,
+    reigns,
+};
 pub use prizes::{
     PayLine, PayeesReport, PrizeFit, PrizePay, PrizePayReport, PrizeRow, PrizesReport, RefereeRow,
 };

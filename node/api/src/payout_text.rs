@@ -51,27 +51,21 @@ pub fn describe_pay(extensions: &Extensions, score_power: u32, epoch_ms: u64) ->
 
     let mut sentences = Vec::new();
     if let Some(table) = extensions.competition {
+        let run = if extensions.has_heats() {
+            "All waiting entries form one heat, and later ones wait for the next. Validators run the \
+             leader and the whole heat on the same tasks"
+                .into()
+        } else {
+            format!("Validators run the leader and up to {} on trial", table.trials)
+        };
         sentences.push(format!(
-            "Miners submit a file of at most {}. Validators run the leader and up to {} on trial, \
-             each within {} and {} of memory.{}",
+            "Miners submit a file of at most {}. {run}, each within {} and {} of memory.{}",
             show_bytes(table.max_bytes),
-            table.trials,
             show_ms(table.time_limit_ms),
             show_bytes(table.memory_bytes),
             describe_run_limits(&table)
         ));
-        if table.private_epochs > 0 {
-            sentences.push(format!(
-                "Submissions are private: only the author and the committee get one, until it has \
-                 led for {} or {}. This trusts the validators.",
-                period(table.private_epochs),
-                if extensions.rules >= Rules::V3 {
-                    "its lead ends"
-                } else {
-                    "is replaced as leader"
-                }
-            ));
-        }
+        sentences.extend(describe_privacy(extensions.rules, table.private_epochs, period));
     }
 
     if let Some(uid) = rules.burn_uid {
@@ -90,6 +84,23 @@ pub fn describe_pay(extensions: &Extensions, score_power: u32, epoch_ms: u64) ->
         );
     }
     sentences
+}
+
+fn describe_privacy(rules: Rules, epochs: u32, period: impl Fn(u32) -> String) -> Option<String> {
+    let release = match epochs {
+        0 if rules < Rules::V6 => return None,
+        0 => "wins".into(),
+        _ if rules < Rules::V3 => {
+            format!("has led for {} or is replaced as leader", period(epochs))
+        }
+        _ => format!("has led for {} or its lead ends", period(epochs)),
+    };
+    let sealed =
+        if rules < Rules::V6 { "" } else { " The committee gets it only once its heat forms." };
+    Some(format!(
+        "Submissions are private: only the author and the committee get one, until it \
+         {release}.{sealed} This trusts the validators."
+    ))
 }
 
 fn describe_run_limits(table: &Competition) -> String {
@@ -146,7 +157,13 @@ fn describe_challenge(
         "A challenger takes the lead if its weight exceeds the leader's by more than {margin} {how}."
     );
 
-    if extensions.competition.is_some() && extensions.rules >= Rules::V4 {
+    if extensions.has_heats() {
+        text = format!(
+            "The best entry of a heat takes the lead once validators are sure that an entry's mean \
+             score exceeds the leader's by more than {margin}. Near a perfect score, less is enough. \
+             The lowest entries of a crowded heat are cut, and a loser pauses before it submits again."
+        );
+    } else if extensions.competition.is_some() && extensions.rules >= Rules::V4 {
         text = format!(
             "A challenger takes the lead once validators are sure that its mean score on the same \
              tasks exceeds the leader's by more than {margin}. Near a perfect score, less is enough."
@@ -241,6 +258,16 @@ mod tests {
         let text = describe_pay(&extensions, 2, 22_000).concat();
         assert!(text.contains("by more than 1 %.") && text.contains("falls to 0.5 %"), "{text}");
         assert!(text.contains("led for about 1 day (3928 epochs) or its lead ends"), "{text}");
+    }
+
+    #[test]
+    fn with_heats_only_winners_are_released() {
+        let mut extensions =
+            Extensions { payout: Some(PayoutRules::LEADER), ..Extensions::default() };
+        extensions.competition.insert(Competition::DEFAULT).private_epochs = 0;
+        extensions.rules = Rules::V6;
+        let text = describe_pay(&extensions, 2, 22_000).concat();
+        assert!(text.contains("form one heat") && text.contains("until it wins."), "{text}");
     }
 
     #[cfg(feature = "consensus")]

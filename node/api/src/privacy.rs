@@ -9,6 +9,12 @@ pub fn private_epochs(state: &State) -> u32 {
     state.hyperparameters().extensions.competition.map_or(0, |rules| rules.private_epochs)
 }
 
+/// Returns whether only winners become public, as with heats or with `private_epochs`.
+#[must_use]
+pub fn has_private_entries(state: &State) -> bool {
+    state.has_heats() || private_epochs(state) > 0
+}
+
 /// Returns the former leaders' submissions that outlive their rows, each track's newest first. Each
 /// comes with the uid that its miner had.
 pub fn former_winners(state: &State) -> impl Iterator<Item = (Uid, Submission)> {
@@ -40,6 +46,9 @@ pub struct Privacy<'a> {
     author: Option<Uid>,
     /// Whether only the author and the committee may read the submission.
     pub is_private: bool,
+    /// Whether it waits for its heat, so that not even the committee may read it. A copy can
+    /// therefore only enter a later heat.
+    pub is_sealed: bool,
     /// For the leader of a private competition, the first epoch in which the submission is public.
     pub released_at: Option<u64>,
 }
@@ -48,18 +57,25 @@ impl<'a> Privacy<'a> {
     /// Determines the access rule for the submission in `row`.
     #[must_use]
     pub fn of(state: &'a State, row: &Submission) -> Self {
-        let epochs = u64::from(private_epochs(state));
-        if epochs == 0 {
-            return Self { state, author: None, is_private: false, released_at: None };
+        if !has_private_entries(state) {
+            return Self {
+                state,
+                author: None,
+                is_private: false,
+                is_sealed: false,
+                released_at: None,
+            };
         }
+        let epochs = u64::from(private_epochs(state));
         // A hotkey that was rotated out can register again and submit the same commitment, so the
         // earliest row determines the author. After a relaunch both rows have the same epoch, and
         // the row that the signing hotkey does not own now is the original.
         let rows = state.submissions().iter();
         let signer = state.uid_of(&row.author);
-        let first = rows
-            .filter(|(_, entry)| entry.commitment == row.commitment && entry.author == row.author)
-            .min_by_key(|(uid, entry)| (entry.submitted_at, Some(**uid) == signer));
+        let mut rows = rows
+            .filter(|(_, entry)| entry.commitment == row.commitment && entry.author == row.author);
+        let first =
+            rows.clone().min_by_key(|(uid, entry)| (entry.submitted_at, Some(**uid) == signer));
         let author = first.map(|(uid, _)| *uid);
         // Under rules 3, bytes that have led are released whichever row they led with.
         let has_won = |reign: &Reign| {
@@ -73,7 +89,11 @@ impl<'a> Privacy<'a> {
             .is_some_and(|(_, entry)| entry.status == SubmissionStatus::Replaced)
             || TrackState::all(state).flat_map(TrackState::former_leaders).any(has_won)
             || released_at.is_some_and(|epoch| epoch <= state.next_epoch().get());
-        Self { state, author, is_private: !is_released, released_at }
+        // A repeated record may be in another track's heat, which could not go on without the bytes.
+        let is_queued =
+            first.is_some() && rows.all(|(_, entry)| entry.status == SubmissionStatus::Queued);
+        let is_sealed = state.has_heats() && is_queued && !is_released;
+        Self { state, author, is_private: !is_released, is_sealed, released_at }
     }
 
     /// Returns whether the owner of `hotkey` may read the submission.
@@ -81,7 +101,7 @@ impl<'a> Privacy<'a> {
     pub fn admits(&self, hotkey: &Hotkey) -> bool {
         !self.is_private
             || self.state.uid_of(hotkey).is_some_and(|uid| Some(uid) == self.author)
-            || reads_all(self.state, hotkey)
+            || (!self.is_sealed && reads_all(self.state, hotkey))
     }
 
     /// Returns a phrase for messages about a private submission, such as `private until epoch 9`.
@@ -94,7 +114,8 @@ impl<'a> Privacy<'a> {
     }
 }
 
-/// Returns whether `hotkey` is a committee member that may read every private submission.
+/// Returns whether `hotkey` is a committee member that may read every private submission that is not
+/// sealed.
 ///
 /// Membership alone does not imply stake: the owner's permit and permits from a `[registry]` ignore
 /// `stake_threshold`, and a revision can lower that threshold freely. A reader therefore needs the

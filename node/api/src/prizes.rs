@@ -112,6 +112,7 @@ pub struct PrizePay {
     /// What is settled and not paid yet; null like `paid`.
     pub owed: Option<String>,
     /// Whether the miner holds unsettled epochs, which are its own only if the waiting entries lose.
+    /// Only entries that were submitted under rules 5 leave epochs unsettled.
     pub waits_for_trials: bool,
     /// An estimate of their prize; null if there are none, or if this node cannot tell.
     pub unsettled: Option<String>,
@@ -164,7 +165,7 @@ pub struct PrizeFit {
     pub has_records: bool,
     /// The length of an epoch, rounded up.
     pub epoch: u64,
-    /// A week, and the wait in a full queue.
+    /// A week and, under rules 1 to 5, the wait in a full queue.
     pub least_grace: u64,
     /// The number of coldkeys that a slice is likely to pay.
     pub payees: u64,
@@ -177,6 +178,30 @@ pub struct PrizeFit {
     /// The time from a win until a private entry is released; 0 if entries are public at once.
     #[serde(default)]
     pub release_after: u64,
+    /// Whether this is a competition under rules 1 to 5, whose entries wait in a queue.
+    #[serde(default)]
+    pub has_queue: bool,
+    /// Whether this is a competition under rules 6 with `payout.shares = [1]`.
+    #[serde(default)]
+    pub pays_heat_winner: bool,
+    /// The length of two heats of a full subnet, for which a beaten leader can stay paid; 0 without
+    /// heats.
+    #[serde(default)]
+    pub longest_wait: u64,
+}
+
+impl PrizeFit {
+    /// Whether this is a competition under rules 6.
+    #[must_use]
+    pub const fn has_heats(&self) -> bool {
+        self.longest_wait > 0
+    }
+
+    /// Whether a prize goes to a competition's best entry alone.
+    #[must_use]
+    pub const fn pays_best_entry(&self) -> bool {
+        self.from_submission || self.pays_heat_winner
+    }
 }
 
 /// A page of the newest payout notes that this node has seen.

@@ -116,7 +116,7 @@ impl RankingTable {
 
 /// Explains why a row has no metrics.
 pub const METRICS_WITHHELD: &str =
-    "A miner that failed tasks has no metrics, because they would leave those out.";
+    "A miner that often fails tasks has no metrics, because they would leave those out.";
 
 /// Says which figures are certified, and how much stake reported the others.
 #[must_use]

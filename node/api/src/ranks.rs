@@ -3,12 +3,14 @@
 use std::cmp::Reverse;
 
 use ganglion_consensus::ledger::{EpochResult, State, TrackState};
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Hotkey, Uid};
 
 use crate::competition::DisplayName;
 use crate::entry_scores::{
     EntryId, Reported, TrackReports, entry_scores, reign_scores, score_to_beat, with_margin,
 };
+use crate::privacy::reigns;
 use crate::ranking::{ProgressPoint, RankedMiner, Ranking};
 use crate::types::Amount;
 
@@ -106,19 +108,6 @@ fn present(
     })
 }
 
-/// Like [`present`], but returns `None` while the score rests on too few rounds for a record.
-fn settled_present(
-    state: &State,
-    track: TrackState<'_>,
-    rows: &[RankedMiner],
-    reported: &Reported,
-) -> Option<ProgressPoint> {
-    if rows.first()?.rounds < ROUNDS_TO_RECORD {
-        return None;
-    }
-    present(state, track, rows, reported)
-}
-
 /// Returns the track's first-ranked miner as a point to store in its history, once its score rests
 /// on enough rounds.
 #[must_use]
@@ -127,7 +116,9 @@ pub fn present_best(
     track: TrackState<'_>,
     reported: &Reported,
 ) -> Option<ProgressPoint> {
-    settled_present(state, track, &ranked(state, track, reported), reported)
+    let rows = ranked(state, track, reported);
+    rows.first().filter(|first| first.rounds >= ROUNDS_TO_RECORD)?;
+    present(state, track, &rows, reported)
 }
 
 /// Returns the scores with which the leaders that the ledger remembers have won.
@@ -168,16 +159,17 @@ fn history(state: &State, mut points: Vec<ProgressPoint>) -> Vec<ProgressPoint> 
     points
 }
 
-/// Returns the highest of the scores that rest on enough rounds. `now` is the settled present.
+/// Returns the highest of the scores that rest on enough rounds. The present does not count, because
+/// it is not kept, and the record would fall with it.
 fn record(
     state: &State,
-    now: Option<ProgressPoint>,
+    track: TrackState<'_>,
     wins: &[ProgressPoint],
     stored: &[ProgressPoint],
 ) -> Option<ProgressPoint> {
     // Release 0.6.0 stored a subnet's first point after a single round.
     let stored = stored.iter().filter(|point| point.epoch > ROUNDS_TO_RECORD.into());
-    let mut points = history(state, now.into_iter().chain(stored.cloned()).collect());
+    let mut points = history(state, stored.cloned().collect());
 
     if is_competition(state) {
         // A revision restarts the leader's recent score from one round, and the ledger does not say
@@ -189,11 +181,16 @@ fn record(
         });
     }
 
-    // A trial can be won after `hold` rounds.
-    let rule = state.hyperparameters().extensions.leader_rule();
-    if rule.is_some_and(|rule| u32::from(rule.hold) >= ROUNDS_TO_RECORD) {
-        points.extend_from_slice(wins);
-    }
+    // A trial can be won after `hold` rounds, but from rules 4 on only if there was no leader.
+    let extensions = state.hyperparameters().extensions;
+    let is_long = extensions.leader_rule().is_some_and(|it| u32::from(it.hold) >= ROUNDS_TO_RECORD);
+    let was_opposed = |win: &ProgressPoint| {
+        extensions.rules >= Rules::V4
+            && reigns(track).any(|reign| reign.since.get() == win.epoch && reign.lead != 0)
+    };
+    // Of points with one epoch, the first is kept.
+    let wins = wins.iter().filter(|win| is_long || was_opposed(win));
+    let points = wins.cloned().chain(points).collect();
     history(state, points).into_iter().max_by_key(|point| point.score_ppm)
 }
 
@@ -267,8 +264,7 @@ pub fn ranking(
     let score_to_beat_ppm = to_beat(state, track, &miners, reported);
 
     let wins = wins(track, &reports, reported);
-    let settled = settled_present(state, track, &miners, reported);
-    let best = record(state, settled, &wins, &reports.history);
+    let best = record(state, track, &wins, &reports.history);
 
     // Of points with one epoch, the first is kept.
     let now = present(state, track, &miners, reported);

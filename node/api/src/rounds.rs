@@ -36,8 +36,8 @@ pub struct RoundReport {
 pub struct RoundProblem {
     /// `late`, `too_large`, `exception`, `loading`, `worker_down`, `wrong_task`, `no_worker`,
     /// `not_registered`, `unreachable`, `not_asked`, `input_unavailable`, `storage`, `no_incentive`,
-    /// `no_tasks`, `no_answers`, `scorer_failed`, `scorer_slow` or `not_marked`; also `scored_zero`. Later
-    /// versions may add causes.
+    /// `no_tasks`, `no_answers`, `scorer_failed`, `scorer_slow` or `not_marked`; also `scored_zero`,
+    /// and `continued`, which is no fault. Later versions may add causes.
     pub cause: String,
     /// Human-readable cause and hint.
     pub message: String,

@@ -58,6 +58,14 @@ pub struct StatementTotals {
     /// Number of payments to a uid that earned as both miner and validator. Their division between
     /// the roles is an estimate.
     pub estimated_payments: u64,
+    /// With `from_submission`, the epochs that follow the ledger's pay instead, as under rules 6.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub epochs_without_back_pay: u64,
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
 }
 
 /// The pay of all uids of one coldkey.

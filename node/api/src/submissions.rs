@@ -14,6 +14,9 @@ use utoipa::ToSchema;
 use super::entry_scores::{Reported, entry_scores};
 use super::estimate::Estimate;
 #[cfg(feature = "consensus")]
+use super::estimate::entries::longest_wait;
+use super::heat::{EntryVerdict, Heat};
+#[cfg(feature = "consensus")]
 use super::privacy::{Privacy, private_epochs, reigns};
 use super::rounds::ScoreReason;
 use super::scoreboard::{EntryScores, MetricValue};
@@ -30,7 +33,8 @@ pub struct SubmissionTerms {
     pub difficulty: u64,
     /// Submissions that are queued or on trial.
     pub queued: u64,
-    /// Epochs that a submission must lead before it is public; with 0, all are public.
+    /// Epochs that a submission must lead before it is public; with 0, all are public before
+    /// `rules = 6`. From then on, only winners ever are.
     #[serde(default)]
     pub private_epochs: u32,
 }
@@ -55,7 +59,7 @@ pub struct SubmissionDetail {
     /// `queued`, `on_trial`, `leading`, `replaced` or `lost`.
     pub status: String,
     /// Position in the queue, from 1, counting submissions on trial; null once the submission is
-    /// decided.
+    /// decided. Under `rules = 6` it is only the order of arrival, and `estimate.heat` has the rank.
     pub place: Option<u64>,
     /// The first epoch of the trial. For a queued submission, the earliest possible one, or null if
     /// not yet scheduled.
@@ -97,6 +101,15 @@ pub struct SubmissionDetail {
     /// When the verdict is expected; omitted once there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub estimate: Option<Estimate>,
+    /// Why it won or lost, and when its miner may submit again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<EntryVerdict>,
+    /// Whether the submission waits for its heat, so that not even validators may fetch it yet.
+    #[serde(default)]
+    pub sealed: bool,
+    /// The track's running heat; omitted if none runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub heat: Option<Heat>,
 }
 
 /// How much of a submission the queried node stores.
@@ -281,12 +294,8 @@ impl SubmissionDetail {
         let ahead =
             track.queue().iter().position(|other| Some(*other) == holder).map(|at| at as u64);
         let miner = holder.and_then(|uid| state.participant(uid));
-        let wait = match (rules.competition, ahead) {
-            (Some(table), Some(ahead)) if row.status == SubmissionStatus::Queued => {
-                Some(crate::leaderboard::longest_wait(state, track, &table, ahead as usize))
-            }
-            _ => None,
-        };
+        let wait = ahead.filter(|_| row.status == SubmissionStatus::Queued);
+        let wait = wait.map(|ahead| longest_wait(track)(ahead as usize));
         let privacy = Privacy::of(state, row);
         Self {
             epoch: state.epoch().get(),
@@ -313,6 +322,9 @@ impl SubmissionDetail {
             released_at: privacy.released_at,
             track: track.name().map(String::from),
             estimate: None,
+            verdict: EntryVerdict::of(track, holder, row),
+            sealed: privacy.is_sealed,
+            heat: Heat::of(track),
         }
     }
 }

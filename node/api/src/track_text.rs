@@ -39,6 +39,10 @@ pub fn track_changes(old: &Tracks, new: &Tracks) -> Vec<String> {
         if from != to {
             changes.push(format!("least_score of track {name} from {from} to {to}"));
         }
+        if before.test_size != track.test_size {
+            let [from, to] = [before.test_size, track.test_size];
+            changes.push(format!("test_size of track {name} from {from} to {to}"));
+        }
         if before.params != track.params {
             changes.push(format!("new params for track {name}"));
         }

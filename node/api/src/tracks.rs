@@ -31,6 +31,9 @@ pub struct TrackRule {
     pub least_score_ppm: u32,
     /// The task params that replace the subnet's.
     pub params: serde_json::Value,
+    /// The number of tasks in its fixed test set; omitted if `competition.test_size` applies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub test_size: Option<u32>,
 }
 
 impl From<&Track> for TrackRule {
@@ -40,6 +43,7 @@ impl From<&Track> for TrackRule {
             share_ppm: track.share,
             least_score_ppm: track.least_score,
             params: params_json(&track.params),
+            test_size: (track.test_size > 0).then_some(track.test_size),
         }
     }
 }

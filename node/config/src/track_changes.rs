@@ -15,6 +15,9 @@ pub struct TrackChanges {
     /// Set the score below which a track's miners earn nothing; may be repeated
     #[arg(long, value_name = "NAME=SCORE")]
     pub track_least_score: Vec<String>,
+    /// Set the number of tasks in a track's fixed test set; may be repeated
+    #[arg(long, value_name = "NAME=TASKS")]
+    pub track_test_size: Vec<String>,
     /// Set one task param of a track; may be repeated
     #[arg(long, value_name = "NAME:KEY=VALUE")]
     pub track_param: Vec<String>,
@@ -64,6 +67,10 @@ impl TrackChanges {
             let (name, score) = fraction(text)?;
             find(tracks, name)?.least_score = score;
         }
+        for text in &self.track_test_size {
+            let (name, size) = count(text)?;
+            find(tracks, name)?.test_size = size;
+        }
 
         for text in &self.unset_track_param {
             let (name, key) = param(text)?;
@@ -93,6 +100,12 @@ fn fraction(text: &str) -> Result<(&str, u32), TrackError> {
     text.split_once('=')
         .and_then(|(name, value)| Some((name.trim(), parse_millionths(value).ok()?)))
         .ok_or_else(|| TrackError::Form(text.into(), "NAME=DECIMAL from 0 to 1, as in small=0.3"))
+}
+
+fn count(text: &str) -> Result<(&str, u32), TrackError> {
+    text.split_once('=')
+        .and_then(|(name, value)| Some((name.trim(), value.trim().parse().ok()?)))
+        .ok_or_else(|| TrackError::Form(text.into(), "NAME=NUMBER, as in small=5000"))
 }
 
 fn param(text: &str) -> Result<(&str, &str), TrackError> {

@@ -4,7 +4,7 @@
 use axum::http::HeaderMap;
 use ganglion_api::rounds::{RoundProblem, Rounds};
 use ganglion_api::submissions::SubmissionReports;
-use ganglion_api::{Privacy, private_epochs};
+use ganglion_api::{Privacy, has_private_entries};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::Submission;
 use ganglion_types::Epoch;
@@ -36,7 +36,7 @@ pub(crate) fn has_private_texts(app: &App) -> bool {
     let state = app.context.view.state();
     let is_competition = state.hyperparameters().extensions.competition.is_some();
     let worker = app.context.view.worker();
-    worker.is_some_and(|it| private_epochs(&state) > 0 || it.has_private_errors(is_competition))
+    worker.is_some_and(|it| has_private_entries(&state) || it.has_private_errors(is_competition))
 }
 
 pub(crate) fn redact_reports(reports: &mut SubmissionReports) {

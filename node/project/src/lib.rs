@@ -56,6 +56,8 @@ pub use play::rounds::play;
 pub use play::standings::Standings;
 pub use play::starting::{command_of, failed, first_start, start_hint, started, with_package_hint};
 pub use play::submission::{Contestant, require_entry};
+pub use play::target::Target;
+pub use play::test_set::TestSet;
 pub use play::weighing::check_weigh;
 pub use programs::{Installed, command_line};
 pub use progress::Progress;

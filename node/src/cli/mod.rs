@@ -26,7 +26,7 @@ mod service;
 mod signals;
 mod submission;
 mod submit;
-mod subnet;
+pub(crate) mod subnet;
 mod testnet;
 mod variables;
 mod wallet;

@@ -12,6 +12,7 @@ mod files;
 mod machine;
 mod network;
 pub(crate) mod package;
+pub(crate) mod room;
 mod running;
 pub(crate) mod sandbox;
 mod service;

@@ -10,6 +10,8 @@ use ganglion_types::package::PackageId;
 use ganglion_types::{Competition, Manifest, Role};
 
 use super::{Report, Target, worker};
+use crate::api::{Client, reachable};
+use crate::cli::subnet::current::Current;
 use crate::config::Config;
 
 fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
@@ -37,6 +39,15 @@ pub(crate) async fn test(
     Ok(())
 }
 
+/// Returns the manifest with the revisions that a running node knows.
+fn in_force(Target { config, manifest, lock_holder, .. }: &Target) -> Manifest {
+    let ask = |_| {
+        let address = reachable(crate::http::announced(&config.data_dir).unwrap_or(config.api));
+        Current::in_force(&Client::new(&address.to_string()).ok()?, manifest).ok()?
+    };
+    lock_holder.and_then(ask).map_or_else(|| manifest.clone(), |now| now.manifest)
+}
+
 pub(super) async fn check(target: &Target, report: &mut Report) {
     let Target { config, manifest, .. } = target;
     let Some(competition) = &manifest.hyperparameters.extensions.competition else { return };
@@ -46,6 +57,9 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         intended_role::read(&config.data_dir),
         config.package_worker(),
     ];
+    if roles.contains(&Some(Role::Validator)) {
+        super::room::check(config, &in_force(target), report);
+    }
     if settings.runner_command.is_empty()
         && !roles.contains(&Some(Role::Validator))
         && !settings.host_leader

@@ -2,22 +2,23 @@
 //! (`docs/spec/manifest.md`, "What cheating pays").
 
 use ganglion_api::competition::show_percent;
-use ganglion_types::extensions::MILLION;
+use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{Extensions, Manifest, PayoutRules};
 
 use super::marking::{self, Members};
 
-/// The warning for a subnet that pays only its best live miner.
+/// The warning for a subnet that pays only its best live miner, under rules 1 to 5.
 pub(crate) const LIVE_LEADER: &str = "under the leader rule, a single dishonest validator with some \
     miner hotkeys can choose which live miner leads, and so who gets the miners' pay. Do not use \
-    this rule in a public subnet, unless it is a competition.";
+    this rule in a public subnet, unless it is a competition or has rules 6.";
 
 const USE_A_COMPETITION: &str = "No setting of a live subnet safely stops that. Only a competition \
     does, in which validators run the models: see `ganglion create --competition`.";
 
 /// Returns [`LIVE_LEADER`] if it applies.
 pub(crate) fn live_leader(tables: &Extensions) -> Option<&'static str> {
-    (tables.leader_rule().is_some() && tables.competition.is_none()).then_some(LIVE_LEADER)
+    let is_live = tables.leader_rule().is_some() && tables.competition.is_none();
+    (is_live && tables.rules < Rules::V6).then_some(LIVE_LEADER)
 }
 
 /// Returns one statement about registering one model several times, and one about copied weights.
@@ -78,7 +79,7 @@ fn extra_hotkeys(manifest: &Manifest) -> String {
     if manifest.extensions.tracks.tracks.active().count() > 1 {
         text += " Each track pays separately, so one model can earn on several.";
     }
-    if tables.competition.is_none() {
+    if live_leader(tables).is_some() {
         text += " Several registrations also help a dishonest validator to choose the leader.";
     }
     text
@@ -182,6 +183,17 @@ mod tests {
         for (changes, part) in cases {
             let [text, _] = said(4, changes);
             assert!(text.contains(part) && text.ends_with(USE_A_COMPETITION), "{text}");
+        }
+    }
+
+    #[test]
+    fn one_validator_can_choose_a_live_leader_only_before_rules_6() {
+        for (rules, can_choose) in [(Rules::V5, true), (Rules::V6, false)] {
+            let mut manifest = founded(4, 1000, 0);
+            leader(&mut manifest);
+            manifest.hyperparameters.extensions.rules = rules;
+            assert_eq!(live_leader(&manifest.hyperparameters.extensions).is_some(), can_choose);
+            assert_eq!(among_miners(&manifest).contains("choose the leader"), can_choose);
         }
     }
 

@@ -152,7 +152,10 @@ impl History {
             let sample = self.sample_mut(node, report.epoch);
             let Some(own) = &report.validator else { continue };
             let has_scores = own.miners.iter().any(|miner| miner.score.is_some());
-            if own.miners.is_empty() || !(report.finished || has_scores) {
+            // A crowded heat's round counts once, in the epoch in which it ends.
+            let goes_on =
+                report.problems.iter().any(|problem| problem.cause == problems::CONTINUED);
+            if own.miners.is_empty() || !(has_scores || (report.finished && !goes_on)) {
                 continue;
             }
 

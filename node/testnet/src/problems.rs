@@ -21,6 +21,8 @@ const MESSAGE_CHARS_MAX: usize = 600;
 const REPORTED_BY_VALIDATOR: &str = "reported_by_validator";
 /// Cause code for answers that arrived but were all scored zero.
 const SCORED_ZERO: &str = "scored_zero";
+/// Cause code for an epoch in which a crowded heat's round goes on. It is no fault.
+pub(crate) const CONTINUED: &str = "continued";
 
 /// Cause code for a node whose neuron has exited. Such a problem has no epochs, so only the status
 /// table shows it.
@@ -81,7 +83,9 @@ pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
     for round in rounds.rounds.iter().rev() {
         // Skip zero scores here: the validators' reports show them sooner, and identify the
         // validator.
-        for problem in round.problems.iter().filter(|problem| problem.cause != SCORED_ZERO) {
+        for problem in
+            round.problems.iter().filter(|it| ![SCORED_ZERO, CONTINUED].contains(&&*it.cause))
+        {
             if let Some(node) = seen.node_mut(name) {
                 add(node, round.epoch, &problem.cause, &problem.message);
             }

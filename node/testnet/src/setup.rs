@@ -265,7 +265,8 @@ pub fn noted_manifest(spec: &Spec) -> Result<(Manifest, Option<String>), SetupEr
     Ok((manifest, note))
 }
 
-fn unfitted_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
+/// Returns the manifest before the file's overrides.
+fn default_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
     let placeholder = KeyPair::from_seed(&[1; 32]);
@@ -291,12 +292,22 @@ fn unfitted_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     };
+    // A competition's stake threshold depends on the genesis stake.
+    let stake = spec.participants().map(|node| node.stake.get()).fold(0, u64::saturating_add);
+    if spec.overrides.iter().any(|entry| entry.table == "competition") && stake > 0 {
+        base.participants[0].stake = Rao::new(stake);
+    }
     // Add placeholder miners, because the burn uid must belong to a participant.
     if spec.overrides.iter().any(|entry| entry.key == "burn_uid") {
         let count =
             spec.participants().count().max(spec.external_burn_uid().map_or(0, |uid| uid + 1));
         base.participants.extend((1..count).map(placeholder_miner));
     }
+    Ok(base)
+}
+
+fn unfitted_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
+    let base = default_manifest(spec)?;
     let mut document: toml_edit::DocumentMut =
         manifest::render(&base).parse().expect("a rendered manifest is TOML");
     // A stored manifest without this key has rules 1, but a new subnet gets the newest.
@@ -315,6 +326,10 @@ fn unfitted_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         };
         table[entry.key] = toml_edit::Item::Value(entry.value.clone());
     }
+    if document.contains_key("competition") {
+        restrict_seats(&mut document, base.private_stake_threshold());
+    }
+
     let file = spec.file.clone().unwrap_or_else(|| "testnet".into());
     manifest::parse(&file, &document.to_string()).map_err(|problems| {
         // The default scorer is named after the task, so a bad task name would be reported twice.
@@ -327,6 +342,15 @@ fn unfitted_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         let list = list.map(|problem| locate_in_file(spec, problem, &unmarked)).collect();
         SetupError::Manifest(Problems { file, list })
     })
+}
+
+/// Raises the stake threshold to `least` if the manifest has heats, and would let anybody read their
+/// entries. Unlike approval, a threshold lets validators join a testnet without a further step.
+fn restrict_seats(document: &mut toml_edit::DocumentMut, least: Rao) {
+    let Err(problems) = manifest::parse("", &document.to_string()) else { return };
+    if problems.list.iter().any(|problem| problem.field == "hyperparameters.stake_threshold") {
+        document["hyperparameters"]["stake_threshold"] = toml_edit::value(least.to_string());
+    }
 }
 
 fn placeholder_miner(uid: usize) -> GenesisParticipant {

@@ -257,7 +257,7 @@ fn neither_a_short_trial_nor_the_first_point_after_a_revision_is_the_record() {
     let entries = [(id, Medians { rounds: 20, ..Medians::default() })].into();
     let stored = [(5, 500_000, "old"), (6, 990_000, "new")];
     let found = ranked(&state, Reported { entries, ..Reported::default() }, &stored);
-    assert_eq!(found.best.unwrap().score_ppm, 800_000);
+    assert_eq!(found.best.unwrap().score_ppm, 500_000);
 }
 
 #[test]

@@ -198,7 +198,10 @@ fn omits_leader_gauges_without_leader_and_escapes_names() {
     weigh(&world, 1, &FIRST);
     let name = board(&world).challengers[0].name.clone().unwrap();
     assert!(
-        name.starts_with("Ada") && name.len() < 60 && !name.contains(char::is_control),
+        name.starts_with("Ada")
+            && name.ends_with('…')
+            && name.len() < 60
+            && !name.contains(char::is_control),
         "{name:?}"
     );
     assert_shows(&screen(&world, &["leaderboard"]), &["There is no leader yet", "Ada", "- 1 of 3"]);

@@ -33,6 +33,7 @@ mod model_server;
 mod openapi;
 mod payout_manifest;
 mod periods;
+mod prize_move;
 mod prize_pay;
 mod proof;
 mod ranking;

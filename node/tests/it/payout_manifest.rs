@@ -108,6 +108,50 @@ fn new_writes_valid_tables_and_an_epoch_in_which_the_trials_fit() {
 }
 
 #[test]
+fn new_gives_heats_a_restriction_of_seats_and_keeps_their_sizes() {
+    let ganglion = Ganglion::new();
+    let genesis = manifest::Genesis { participants: plain().participants, accounts: Vec::new() };
+    let entries = ganglion.file("entries.toml", &manifest::render_genesis(&genesis), 0o644);
+    let flags = "subnet new --name a --out - --competition --no-preset --longest-heat 96 \
+        --test-size 5000 --track a=1 --track-test-size a=7000 --participants";
+    let text = ganglion.ok(&[Vec::from_iter(flags.split(' ')), vec![&entries]].concat());
+
+    let written = manifest::parse("a.toml", &text).unwrap();
+    let rules = written.hyperparameters;
+    assert_eq!(rules.stake_threshold, written.private_stake_threshold());
+    let table = rules.extensions.competition.unwrap();
+    assert_eq!((table.longest_heat, table.test_size), (96, 5_000));
+    let shown = ganglion.json(&["subnet", "show", &ganglion.file("a.toml", &text, 0o644)]);
+    assert_eq!(shown["tracks"][0]["test_size"], 7_000);
+}
+
+#[test]
+fn raising_a_competition_to_heats_adds_a_stake_threshold_and_says_what_changes() {
+    let world = World::changed(&[70, 30], 1, |manifest| {
+        manifest.epoch_ms = 120_000;
+        let rules = &mut manifest.hyperparameters;
+        rules.revision_delay = 2;
+        rules.extensions.rules = ganglion_types::extensions::Rules::V5;
+        rules.extensions.payout = Some(PayoutRules::LEADER);
+        rules.extensions.competition = Some(ganglion_types::Competition::DEFAULT);
+    })
+    .eager();
+    let ganglion = home(&[0]);
+    let revise = |more: &[&str]| {
+        let args = [&["subnet", "revise", "--coldkey", "c0", "rules=6"], more].concat();
+        let output = run_against(&ganglion, &world, &args);
+        assert_eq!(output.code, 0, "{output:?}");
+        output.err
+    };
+    assert!(!revise(&["committee.approval=true", "--dry-run"]).contains("also sets"));
+    assert_shows(&revise(&[]), &["also sets stake_threshold=", "first heat", "become private"]);
+
+    world.close();
+    world.close();
+    assert_eq!(json(&ganglion, &world, &["leaderboard"])["rules"], 6);
+}
+
+#[test]
 fn new_launches_what_a_testnet_file_tested() {
     let ganglion = Ganglion::new();
     ganglion.ok(&["new", "--competition", "--rules", "3", "demo"]);

@@ -73,5 +73,7 @@ fn a_lucky_first_round_is_neither_stored_nor_the_record() {
     // Release 0.6.0 stored the lucky round as the subnet's first point.
     let settled = reported(&state, &[700_000], 4);
     assert!(present_best(&state, track, &settled).is_some());
-    assert_eq!(ranked(&state, settled, &[(4, 990_000, "")]).best.unwrap().score_ppm, 700_000);
+    // The present is not kept, so it would make a record that can fall.
+    let stored = [(4, 990_000, ""), (5, 600_000, "")];
+    assert_eq!(ranked(&state, settled, &stored).best.unwrap().score_ppm, 600_000);
 }

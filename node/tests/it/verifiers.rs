@@ -219,9 +219,14 @@ fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
         "[serving]\nleast_stake = 0.02\n[marking]\nmarks = 0\nexcuse_unanswered = true",
         "[rewards]\nleast_score = 0.1",
         "[competition]",
+        "[committee]\napproval = true\n[competition]\nlongest_heat = 96\ntest_size = 5000",
         "[competition]\nmax_bytes = 5000\nmemory = \"1.5 GiB\"\nscratch = \"2gb\"\ntime_limit = \"1.5s\"",
     ] {
-        let rules = if tables.contains("least_score") { "rules = 6\n" } else { "" };
+        let rules = if tables.contains("least_score") || tables.contains("test_size") {
+            "rules = 6\n"
+        } else {
+            ""
+        };
         let text = format!("{rules}{}\n{tables}\n", ganglion::manifest::render(&plain));
         let file = ganglion.file("m.toml", &text, 0o644);
         let manifest = ganglion::manifest::parse("m.toml", &text).unwrap();

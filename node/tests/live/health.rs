@@ -106,6 +106,7 @@ fn a_weigh_without_a_vector_has_stopped_only_while_it_fails() {
 fn a_long_outage_of_the_sandbox_is_excused_and_one_in_every_turn_is_not() {
     let home = home();
     let manifest = fs::read_to_string(home.path("s.toml")).unwrap();
+    let manifest = manifest.replace("stake_threshold = 0", "stake_threshold = 1");
     home.file("s.toml", &(manifest + COMPETITION), 0o600);
     let sandbox = program(&home, "runner");
     let flags = ["--runner-command", "true", "--sandbox-command", &sandbox];

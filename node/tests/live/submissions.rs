@@ -11,7 +11,7 @@ use crate::support::process::{Node, peer_of, subnet_of_two};
 use crate::support::run::Ganglion;
 use crate::support::world::hotkey;
 
-/// The trial never begins, so that the submission can be replaced.
+/// The rounds never begin, so the submission needs no runner.
 const RULES: &str = r#"
 [payout]
 leader = true
@@ -30,6 +30,7 @@ fn competition(home: &Ganglion) -> (Node, Node) {
     let manifest = std::fs::read_to_string(home.path("s.toml")).unwrap();
     let cheap = |line: &str| match line.split_once(" = ") {
         Some(("min_difficulty", _)) => "min_difficulty = 100\n".into(),
+        Some(("stake_threshold", _)) => "stake_threshold = 1\n".into(),
         Some(("per_uid", _)) => "per_uid = 1\n".into(),
         _ => format!("{line}\n"),
     };

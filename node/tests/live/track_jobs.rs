@@ -35,8 +35,13 @@ const HALF: Option<i64> = Some(500_000);
 /// Track `a` overrides the worker's mode, and `b` inherits the subnet's.
 fn manifest(mode_of_a: &str) -> Manifest {
     let mode = |mode: &str| TaskParams([("mode".into(), ParamValue::Text(mode.into()))].into());
-    let track =
-        |name: &str, params| Track { name: name.into(), share: 500_000, least_score: 0, params };
+    let track = |name: &str, params| Track {
+        name: name.into(),
+        share: 500_000,
+        least_score: 0,
+        params,
+        test_size: 0,
+    };
 
     let mut manifest = world::manifest(&[10], 4, Hyperparameters::default());
     manifest.hyperparameters.extensions.rules = ganglion_types::extensions::Rules::V4;

@@ -297,6 +297,8 @@ fn voters_are_warned_of_a_revision_that_turns_the_leader_rule_on() {
 
     run("subnet revise records.per_uid=4 --coldkey c0");
     assert!(!run("review").out.contains(WARNING));
+    let raised = run("subnet revise payout.leader=true rules=6 --coldkey c1 --dry-run").err;
+    assert!(raised.contains("pay is burned until") && !raised.contains(WARNING), "{raised}");
     assert!(run("subnet revise payout.leader=true --coldkey c1").err.contains(WARNING));
 
     for line in ["review", "subnet revisions"] {

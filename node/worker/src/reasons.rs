@@ -47,7 +47,7 @@ pub(crate) fn of_reply(result: &RawValue, count: usize) -> Vec<Option<String>> {
 }
 
 /// How often each reason was given for one miner's answers.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub struct Reasons {
     important: Vec<(String, u32)>,
     ordinary: Vec<(String, u32)>,

@@ -143,6 +143,7 @@ fn optional(rows: &Rows, without: &Hotkeys) -> BTreeMap<Vec<u8>, Vec<u8>> {
                 lead.recent.clear();
                 (lead.streaks, lead.incentives, lead.evaluated) = Default::default();
                 (lead.score, lead.outages) = Default::default();
+                (lead.pauses, lead.back_pay_through) = Default::default();
                 lead.encode_to_vec()
             }
             [4, ..] => decode::<proto::SubmissionRow>(row).commitment,

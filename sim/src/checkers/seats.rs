@@ -181,6 +181,7 @@ impl Seats {
             };
             let presence = self.presence[id];
             let name = wire::short(&was.hotkey);
+            let has_stake = was.stake.min(now.stake) >= before.rules.stake_threshold;
             let is_overdue = presence
                 .last_heartbeat
                 .is_none_or(|last_heartbeat| last_heartbeat + period <= self.epoch);
@@ -201,7 +202,7 @@ impl Seats {
                 }
                 (false, true, false) => self.events.count("validators seated", 1),
                 // Compare nonces, since switching to miner and back in one cut also ends a permit.
-                (_, false, false) if has_capacity && was.nonce == now.nonce => {
+                (_, false, false) if has_capacity && has_stake && was.nonce == now.nonce => {
                     facts.push(format!("{name} is not absent, but is outside the committee"))
                 }
                 _ => {}

@@ -118,6 +118,9 @@ fn simulate(bug: Bug, seed: u64) -> Option<Violation> {
     } else if rules::OF_PRIZES.contains(&bug) {
         let facts = crate::leader::strategies::check_rules_5(seed).err();
         facts.map(|facts| Violation { checker: "strategies", facts })
+    } else if rules::OF_HEATS.contains(&bug) {
+        let facts = crate::leader::heats::promises::check(seed).err();
+        facts.map(|facts| Violation { checker: "heats", facts })
     } else if rules::OF_SCORING.contains(&bug) {
         crate::scoring::check(seed).err().map(|facts| Violation { checker: "scoring", facts })
     } else if rules::OF_LAG.contains(&bug) {

@@ -31,7 +31,7 @@ const ENTRIES: &[(Bug, &str, Needs)] = &[
     (Bug::TrialsNotRestarted, "consensus/src/ledger/contest/leaders.rs", competition),
     (Bug::FrozenReplaced, "consensus/src/ledger/contest/queue.rs", competition),
     (Bug::QueueByUid, "consensus/src/ledger/contest/queue.rs", competition),
-    (Bug::FetchTimeSkipped, "consensus/src/ledger/contest/queue.rs", competition),
+    (Bug::FetchTimeSkipped, "consensus/src/ledger/contest/older/queue.rs", competition),
     (Bug::AbsentKept, "consensus/src/ledger/seats.rs", Plan::has_seat_rules),
     (Bug::UnseatedReturns, "consensus/src/ledger/seats.rs", Plan::has_seat_rules),
     (Bug::HeartbeatsUnlisted, "consensus/src/ledger/select.rs", Plan::has_seat_rules),
@@ -148,8 +148,8 @@ const ENTRIES: &[(Bug, &str, Needs)] = &[
     (Bug::RareRoundsIgnored, "consensus/src/ledger/contest/older/rules_4.rs", any),
     (Bug::ThirdVetoesTrial, "consensus/src/ledger/contest/older/rules_4.rs", any),
     (Bug::MarginUnreachable, "consensus/src/ledger/contest/terms.rs", any),
-    (Bug::CopyOvertakes, "consensus/src/ledger/contest/sequential.rs", any),
-    (Bug::UnprovenLeadForgotten, "consensus/src/ledger/contest/sequential.rs", any),
+    (Bug::CopyOvertakes, "consensus/src/ledger/contest/older/rules_4_and_5.rs", any),
+    (Bug::UnprovenLeadForgotten, "consensus/src/ledger/contest/older/rules_4_and_5.rs", any),
     (Bug::LowScoreWins, "consensus/src/ledger/contest/sequential.rs", any),
     (Bug::MarginClearedByLuck, "consensus/src/ledger/contest/older/rules_4.rs", any),
     (Bug::TrialNeverEnds, "consensus/src/ledger/contest/sequential.rs", any),
@@ -158,10 +158,32 @@ const ENTRIES: &[(Bug, &str, Needs)] = &[
     (Bug::LargeGainIgnored, "consensus/src/ledger/contest/monotone.rs", any),
     (Bug::ReserveDropped, "consensus/src/ledger/contest/monotone.rs", any),
     (Bug::CopyOutlastsPace, "consensus/src/ledger/contest/monotone.rs", any),
-    (Bug::PrizeFromVerdict, "consensus/src/ledger/contest/prize.rs", any),
-    (Bug::PrizeSettledEarly, "consensus/src/ledger/contest/prize.rs", any),
-    (Bug::BurnedPrizeNotClaimed, "consensus/src/ledger/contest/prize.rs", any),
+    (Bug::PrizeFromVerdict, "consensus/src/ledger/contest/older/back_pay.rs", any),
+    (Bug::PrizeSettledEarly, "consensus/src/ledger/contest/older/back_pay.rs", any),
+    (Bug::BurnedPrizeNotClaimed, "consensus/src/ledger/contest/older/back_pay.rs", any),
     (Bug::IdleValidatorPaid, "consensus/src/ledger/contest/mod.rs", any),
+    (Bug::HeatAdmitsLatecomer, "consensus/src/ledger/contest/heats.rs", any),
+    (Bug::HeatFetchedAtOnce, "consensus/src/ledger/contest/heat_terms.rs", any),
+    (Bug::PartialRoundCounts, "consensus/src/ledger/contest/heats.rs", any),
+    (Bug::HeatRankedByAge, "consensus/src/ledger/contest/heats.rs", any),
+    (Bug::BestPlaceRanks, "consensus/src/ledger/contest/ranking.rs", any),
+    (Bug::OnlyPasserWins, "consensus/src/ledger/contest/heats.rs", any),
+    (Bug::CrowdDecidedEarly, "consensus/src/ledger/contest/heats.rs", any),
+    (Bug::CutEarly, "consensus/src/ledger/contest/heat_terms.rs", any),
+    (Bug::NobodyCut, "consensus/src/ledger/contest/heat_terms.rs", any),
+    (Bug::LongestHeatIgnored, "consensus/src/ledger/contest/terms.rs", any),
+    (Bug::WaitingEntryPruned, "consensus/src/ledger/pruning.rs", any),
+    (Bug::LoserResubmitsAtOnce, "consensus/src/ledger/contest/queue.rs", any),
+    (Bug::LeavingEndsPause, "consensus/src/ledger/contest/mod.rs", any),
+    (Bug::LoserKeepsMerit, "consensus/src/ledger/contest/mod.rs", any),
+    (Bug::BackPayEndsAtMove, "consensus/src/ledger/contest/older/back_pay.rs", any),
+    (Bug::BackPayOutlastsMove, "consensus/src/ledger/contest/older/back_pay.rs", any),
+    (Bug::OldTrialsFormHeat, "consensus/src/ledger/contest/older/queue.rs", any),
+    (Bug::TestSizeIgnored, "consensus/src/ledger/contest/sequential.rs", any),
+    (Bug::TestSizeKeepsTallies, "consensus/src/ledger/contest/trials.rs", any),
+    (Bug::StreakByMedians, "consensus/src/ledger/contest/streaks.rs", any),
+    (Bug::UnlistedTrackUnweighed, "consensus/src/ledger/tracks/pay.rs", any),
+    (Bug::CrowdDelaysOtherTracks, "subnet/src/round/turns/mod.rs", any),
 ];
 
 /// The bugs that `leader::strategies` must find, in place of a simulated network.
@@ -194,6 +216,32 @@ pub(super) const OF_RULES_5: [Bug; 6] = [
 /// Likewise for the strategies under rules 5.
 pub(super) const OF_PRIZES: [Bug; 3] =
     [Bug::PrizeFromVerdict, Bug::PrizeSettledEarly, Bug::BurnedPrizeNotClaimed];
+
+/// Likewise for `leader::heats::promises`.
+pub(super) const OF_HEATS: [Bug; 22] = [
+    Bug::HeatAdmitsLatecomer,
+    Bug::HeatFetchedAtOnce,
+    Bug::PartialRoundCounts,
+    Bug::HeatRankedByAge,
+    Bug::BestPlaceRanks,
+    Bug::OnlyPasserWins,
+    Bug::CrowdDecidedEarly,
+    Bug::CutEarly,
+    Bug::NobodyCut,
+    Bug::LongestHeatIgnored,
+    Bug::WaitingEntryPruned,
+    Bug::LoserResubmitsAtOnce,
+    Bug::LeavingEndsPause,
+    Bug::LoserKeepsMerit,
+    Bug::BackPayEndsAtMove,
+    Bug::BackPayOutlastsMove,
+    Bug::OldTrialsFormHeat,
+    Bug::TestSizeIgnored,
+    Bug::TestSizeKeepsTallies,
+    Bug::StreakByMedians,
+    Bug::UnlistedTrackUnweighed,
+    Bug::CrowdDelaysOtherTracks,
+];
 
 /// Likewise for `scoring`.
 pub(super) const OF_SCORING: [Bug; 6] = [

@@ -4,6 +4,7 @@
 //! signature, and scores are drawn at random (`docs/TESTING.md`, "Leader rule").
 
 mod duels;
+pub mod heats;
 mod live;
 pub mod promises;
 mod queue;

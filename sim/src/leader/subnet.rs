@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use ganglion_consensus::ledger::{
-    EXPIRED_WEIGHTS, EpochResult, Outcome, RoundScores, State, execute,
+    EXPIRED_WEIGHTS, EpochResult, Outcome, RoundScores, State, admissible, execute,
 };
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
-    Body, CutId, Digest, Extensions, GenesisParticipant, Hyperparameters, Item, Manifest,
-    Operation, Phases, Rao, RegistryOp, Role, Sheet, TaskSpec, Track, TrackId, Tracks, Uid,
-    WeightCommit, WeightReveal, seed,
+    Body, Change, Coldkey, CutId, Digest, Epoch, Extensions, GenesisParticipant, Hotkey,
+    Hyperparameters, Item, Manifest, Operation, Parameter, Phases, Rao, RegistryOp, Role, Sheet,
+    TaskSpec, Track, TrackId, Tracks, Uid, WeightCommit, WeightReveal, seed,
 };
 
 use super::scores::{Means, TASKS};
@@ -44,6 +44,8 @@ pub(crate) struct Subnet {
     pub(crate) refused: u64,
     /// A validator that flags its weights as expired.
     pub(super) idle: Option<Uid>,
+    /// The size of new submissions.
+    pub(super) size: u64,
     /// The items of the next cut: reveals and operations.
     pending: Vec<Item>,
 }
@@ -70,6 +72,21 @@ impl Subnet {
         extensions: Extensions,
         tracks: Vec<Track>,
     ) -> Result<Self, String> {
+        Self::of(Self::manifest(stakes, miners, extensions, tracks))
+    }
+
+    pub(super) fn of(manifest: Manifest) -> Result<Self, String> {
+        let state = State::genesis(Arc::new(manifest)).map_err(|rules| format!("{rules:?}"))?;
+        Ok(Self { state, cut: Vec::new(), refused: 0, idle: None, size: 1, pending: Vec::new() })
+    }
+
+    /// The manifest of [`Self::with_tracks`].
+    pub(super) fn manifest(
+        stakes: &[u64],
+        miners: usize,
+        extensions: Extensions,
+        tracks: Vec<Track>,
+    ) -> Manifest {
         let validators = stakes.iter().enumerate().map(|(at, stake)| GenesisParticipant {
             role: Role::Validator,
             stake: Rao::new(stake * Rao::PER_UNIT),
@@ -83,7 +100,7 @@ impl Subnet {
         added.tracks.miners = assigned.map(|(miner, id)| (miner.hotkey, TrackId(id))).collect();
         added.tracks.tracks = Tracks(tracks);
 
-        let manifest = Manifest {
+        let mut manifest = Manifest {
             name: "leader".into(),
             salt: [0; 16],
             genesis_time: GENESIS,
@@ -98,24 +115,67 @@ impl Subnet {
             extensions: added,
             registry: None,
         };
-        let state = State::genesis(Arc::new(manifest)).map_err(|rules| format!("{rules:?}"))?;
-        Ok(Self { state, cut: Vec::new(), refused: 0, idle: None, pending: Vec::new() })
+        manifest.hyperparameters.stake_threshold = manifest.private_stake_threshold();
+        manifest
+    }
+
+    /// Has all validators approve `changes` in the next cuts, which have no weights. Returns the
+    /// epoch from which they apply.
+    pub(super) fn revise(&mut self, changes: &[(&str, u64)]) -> Result<Epoch, String> {
+        let change = |&(name, value): &(&str, u64)| {
+            Some(Change { parameter: Parameter::named(name)?.number, value })
+        };
+        let changes =
+            changes.iter().map(change).collect::<Option<_>>().ok_or("unknown parameter")?;
+        let delay = self.state.hyperparameters().revision_delay;
+        let effective = Epoch::new(self.state.next_epoch().get() + delay + 2);
+        let members = self.state.participants().filter(|(_, participant)| participant.is_member());
+        let voters: Vec<Coldkey> = members.map(|(_, member)| member.coldkey).collect();
+
+        self.sign(voters[0], Operation::Revise { effective, changes });
+        self.close(Vec::new())?;
+        let revision = *self.state.revisions().keys().last().ok_or("the revision is refused")?;
+        voters[1..].iter().for_each(|voter| self.sign(*voter, Operation::Approve { revision }));
+        self.close(Vec::new())?;
+        Ok(effective)
+    }
+
+    fn sign(&mut self, coldkey: Coldkey, operation: Operation) {
+        self.add(*coldkey.as_bytes(), self.state.account(&coldkey).nonce, operation);
+    }
+
+    /// Puts the registration of a miner in the next cut, unless the subnet is full. Returns its hotkey.
+    pub(super) fn register(&mut self, number: usize) -> Hotkey {
+        let GenesisParticipant { hotkey, coldkey, role, .. } = participant(number, Rao::ZERO);
+        let prev = self.state.head();
+        let work = PowChallenge::new(self.state.subnet(), &prev, &hotkey, &coldkey, role, None);
+        let difficulty = self.state.chain().difficulty;
+        let pow_nonce = (0..).find(|nonce| work.is_solved_by(*nonce, difficulty)).unwrap_or(0);
+        self.add(
+            *hotkey.as_bytes(),
+            0,
+            Operation::Register { coldkey, role, seed_tail: None, prev, pow_nonce },
+        );
+        self.pending.pop_if(|item| admissible(&self.state, item).is_err());
+        hotkey
+    }
+
+    fn add(&mut self, signer: [u8; 32], nonce: u64, operation: Operation) {
+        let op = RegistryOp { signer, nonce, valid_until: self.state.next_epoch(), operation };
+        self.pending.push(Item::unsigned(*self.state.subnet(), Body::RegistryOp(op)));
     }
 
     /// Adds an operation by a uid's hotkey to the next cut.
     pub(crate) fn operate(&mut self, uid: Uid, operation: Operation) {
         let Some(participant) = self.state.participant(uid) else { return };
-        let signer = *participant.hotkey.as_bytes();
-        let valid_until = self.state.next_epoch();
-        let op = RegistryOp { signer, nonce: participant.nonce, valid_until, operation };
-        self.pending.push(Item::unsigned(*self.state.subnet(), Body::RegistryOp(op)));
+        self.add(*participant.hotkey.as_bytes(), participant.nonce, operation);
     }
 
     /// Puts a submission in the next cut. The first byte of its commitment is `content`.
     pub(crate) fn submit(&mut self, uid: Uid, content: u8) {
         let Some(participant) = self.state.participant(uid) else { return };
         let commitment = Digest::new([content; 32]);
-        let size = 1;
+        let size = self.size;
         let subnet = self.state.subnet();
         let work = PowChallenge::for_submission(
             subnet,
@@ -146,15 +206,19 @@ impl Subnet {
     }
 
     /// Executes the next cut with the scores of the validators that have any. From rules 2, reveals
-    /// carry them beside the weights.
+    /// carry them beside the weights, and with heats alone.
     pub(super) fn reveal(
         &mut self,
         sheets: Vec<Option<BTreeMap<Uid, u32>>>,
     ) -> Result<EpochResult, String> {
         let has_scores = RoundScores::are_revealed(&self.state);
+        let has_heats = self.state.has_heats();
         let vacant = self.state.hyperparameters().max_allowed_uids - 1;
         let row = |means| {
             let scores = RoundScores { leaves: Digest::new([1; 32]), means };
+            if has_heats {
+                return (Vec::new(), scores.to_bytes());
+            }
             let mut weights = scores.weights(TaskSpec::default().score_power);
             if weights.is_empty() {
                 weights.push((vacant, u16::MAX));
@@ -173,7 +237,11 @@ impl Subnet {
         let epoch = self.state.next_epoch();
         let task_preimage = *SEEDS.get(epoch.get() as usize).ok_or("the run does not end")?;
         self.cut = std::mem::take(&mut self.pending);
-        let rows = self.state.participants().zip(rows).filter(|(_, (row, _))| !row.is_empty());
+        let rows = self
+            .state
+            .participants()
+            .zip(rows)
+            .filter(|(_, (row, sheet))| !row.is_empty() || !sheet.is_empty());
         for ((uid, validator), (entries, sheet)) in rows {
             let signer = validator.hotkey;
             let flag = if self.idle == Some(uid) { EXPIRED_WEIGHTS } else { 0 };

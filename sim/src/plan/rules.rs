@@ -67,6 +67,7 @@ impl Plan {
         let upgrade = match self.seed % 500 {
             310..330 if may_upgrade && choice == RulesChoice::Mixed => Some(Rules::V4),
             330..350 if may_upgrade && choice == RulesChoice::Mixed => Some(Rules::V5),
+            280..310 if may_upgrade && choice == RulesChoice::Mixed => Some(Rules::V6),
             250..350 if may_upgrade => Some(Rules::V2),
             350..380 if may_upgrade => Some(Rules::V3),
             _ => None,
@@ -75,12 +76,14 @@ impl Plan {
         let rules = match choice {
             _ if upgrade == Some(Rules::V4) => Rules::V3,
             _ if upgrade == Some(Rules::V5) => Rules::V4,
+            _ if upgrade == Some(Rules::V6) => Rules::V5,
             _ if upgrade.is_some() => Rules::V1,
             // No other choice of a run depends on this modulus.
             RulesChoice::Mixed => match self.seed % 13 {
                 8 | 9 if (self.seed / 13) % 3 == 2 => Rules::V3,
                 8 if (self.seed / 13) % 3 == 1 => Rules::V4,
                 8 => Rules::V1,
+                9 if (self.seed / 13) % 3 == 1 => Rules::V5,
                 9 => Rules::V2,
                 _ => Rules::LATEST,
             },

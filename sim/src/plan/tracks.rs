@@ -104,7 +104,7 @@ pub(crate) fn draw_track(id: usize, random: &mut Random) -> Track {
         params.0.insert("version".into(), ParamValue::Integer(random.below(100).cast_signed()));
     }
     let least_score = if random.permille(500) { random.between(50_000, 600_000) as u32 } else { 0 };
-    Track { name: format!("track-{id}"), share: MILLION, least_score, params }
+    Track { name: format!("track-{id}"), share: MILLION, least_score, params, test_size: 0 }
 }
 
 /// Draws new shares for the active tracks. Rounding often leaves their sum just below 1.

@@ -203,6 +203,7 @@ impl Plan {
         });
         let least_score = scores.min().unwrap_or(0) / 3;
         let track = |name: &str| Track {
+            test_size: 0,
             name: name.into(),
             share: 500_000,
             least_score,

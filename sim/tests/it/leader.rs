@@ -108,3 +108,17 @@ fn no_strategy_takes_a_prize_that_counts_from_submission() {
         assert_eq!(ganglion_sim::leader::strategies::check_rules_5(seed), Ok(()), "seed {seed}");
     }
 }
+
+#[test]
+fn heats_keep_the_promises_of_rules_6() {
+    use ganglion_sim::leader::heats::promises;
+    let broken = (0..promises::COUNT).filter_map(|seed| Some((seed, promises::check(seed).err()?)));
+    assert_eq!(broken.collect::<Vec<_>>(), []);
+}
+
+#[test]
+fn no_strategy_breaks_an_invariant_of_heats() {
+    for seed in 0..4 {
+        assert_eq!(ganglion_sim::leader::strategies::check_rules_6(seed), Ok(()), "seed {seed}");
+    }
+}

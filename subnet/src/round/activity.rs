@@ -58,7 +58,9 @@ impl Freshness {
         let (signer, epoch, seq, has_scores) = match item.body() {
             Body::Weights(body) => (body.signer, body.epoch, body.seq, Some(true)),
             Body::WeightCommit(body) => (body.signer, body.epoch, body.seq, None),
-            Body::WeightReveal(body) => (body.signer, body.epoch, body.seq, Some(has_scores(body))),
+            Body::WeightReveal(body) => {
+                (body.signer, body.epoch, body.seq, Some(has_scores(body, state)))
+            }
             _ => return None,
         };
         let all = [Self::Scored, Self::Repeated, Self::Expired];
@@ -68,8 +70,11 @@ impl Freshness {
     }
 }
 
-fn has_scores(reveal: &WeightReveal) -> bool {
-    if reveal.entries.is_empty() {
+fn has_scores(reveal: &WeightReveal, state: &State) -> bool {
+    if reveal.entries.is_empty() && state.has_heats() {
+        // The ledger derives the weights from the round's scores, which only a withdrawal lacks.
+        !reveal.sheet.is_empty()
+    } else if reveal.entries.is_empty() {
         Sheet::decode(&reveal.sheet).is_ok_and(|sheet| sheet.own.is_some())
     } else {
         reveal.score_root != score_root(Vec::new())

@@ -58,6 +58,11 @@ impl Validator {
                 let row = self.supplied_row(env, uid);
                 (!row.is_empty()).then(|| (Content::Row(row), self.freshness(env.ctx)))
             }
+            // The ledger derives the weights, and a full heat may leave no uid for a placeholder.
+            WeightSource::Evaluation if state.has_heats() && !copies(env.ctx) => {
+                let has_scores = self.current.evaluated.is_some();
+                has_scores.then_some((Content::Row(Vec::new()), Freshness::Scored))
+            }
             WeightSource::Evaluation => {
                 let rules = rules_with_unused_uids(state, uid);
                 let row = self.admissible_row(env.ctx, &rules);
@@ -121,8 +126,10 @@ impl Validator {
         let (has_scores, sheet, entries) = match content {
             Content::Sheet(sheet) => (sheet.own.is_some(), Some(sheet.to_bytes()), Vec::new()),
             Content::Row(row) => {
-                let has_scores = !env.round.scored.is_empty() && !row.is_empty();
-                (has_scores, self.score_sheet(env.ctx, &row), row)
+                let sheet = self.score_sheet(env.ctx, &row);
+                let has_scores =
+                    !env.round.scored.is_empty() && (!row.is_empty() || sheet.is_some());
+                (has_scores, sheet, row)
             }
         };
 

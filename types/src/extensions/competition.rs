@@ -1,4 +1,4 @@
-//! The table `[competition]`: the queue of submissions, and the limits within which they run.
+//! The table `[competition]`: how submissions are tried, and the limits within which they run.
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::parameters::declared_default;
@@ -9,7 +9,8 @@ use crate::proto;
 pub struct Competition {
     /// Maximum size of a packed submission in bytes.
     pub max_bytes: u64,
-    /// Maximum number of submissions on trial at the same time.
+    /// Number of challengers whose turns fit into one epoch beside the leader's. Before
+    /// `rules = 6`, no more are on trial at the same time.
     pub trials: u16,
     /// Number of epochs that validators have to fetch a submission before its trial.
     pub fetch_epochs: u16,
@@ -34,8 +35,13 @@ pub struct Competition {
     pub max_steps: u32,
     /// Time limit of the environment for one submission's episodes in a round, in milliseconds.
     pub environment_time_ms: u64,
-    /// Epochs for which a submission must lead before it is public; with 0, all are public.
+    /// Epochs for which a submission must lead before it is public. Before `rules = 6`, 0 makes
+    /// all submissions public.
     pub private_epochs: u32,
+    /// Most rounds of a heat; with 0, it follows from `payout.hold`.
+    pub longest_heat: u16,
+    /// Number of distinct tasks in a fixed test set; 0 if tasks are always fresh.
+    pub test_size: u32,
 }
 
 impl Competition {
@@ -55,6 +61,8 @@ impl Competition {
         max_steps: declared_default!("competition.max_steps"),
         environment_time_ms: declared_default!("competition.environment_time"),
         private_epochs: declared_default!("competition.private_epochs"),
+        longest_heat: declared_default!("competition.longest_heat"),
+        test_size: declared_default!("competition.test_size"),
     };
 
     /// The upper bound of [`Self::max_bytes`].
@@ -82,8 +90,9 @@ impl Competition {
         turn.saturating_mul(turns).saturating_add(loading)
     }
 
-    /// The maximum number of epochs from recording a submission to its trial, if `ahead` others
-    /// precede it, the leader changes `changes` times meanwhile, and every epoch is a counted one.
+    /// Before `rules = 6`, the maximum number of epochs from recording a submission to its trial,
+    /// if `ahead` others precede it, the leader changes `changes` times meanwhile, and every epoch
+    /// is a counted one.
     #[must_use]
     pub fn longest_wait(&self, hold: u16, ahead: u64, changes: u64) -> u64 {
         let turns = ahead.checked_div(self.trials.into()).unwrap_or(0).saturating_add(changes);
@@ -111,6 +120,8 @@ impl Canonical for Competition {
             max_steps: self.max_steps,
             environment_time_ms: self.environment_time_ms,
             private_epochs: self.private_epochs,
+            longest_heat: self.longest_heat.into(),
+            test_size: self.test_size,
         }
     }
 
@@ -130,6 +141,8 @@ impl Canonical for Competition {
             max_steps: proto.max_steps,
             environment_time_ms: proto.environment_time_ms,
             private_epochs: proto.private_epochs,
+            longest_heat: codec::u16_field("longest_heat", proto.longest_heat)?,
+            test_size: proto.test_size,
         })
     }
 }

@@ -73,6 +73,12 @@ impl Extensions {
         self.payout.filter(|rules| rules.leader)
     }
 
+    /// Whether entries play in heats, as in a competition under `rules = 6`.
+    #[must_use]
+    pub fn has_heats(&self) -> bool {
+        self.competition.is_some() && self.rules >= Rules::V6
+    }
+
     pub(crate) fn to_proto(self) -> Option<proto::Extensions> {
         (self != Self::default()).then(|| proto::Extensions {
             payout: self.payout.as_ref().map(PayoutRules::to_proto),

@@ -438,4 +438,48 @@ bugs! {
     BurnedPrizeNotClaimed = "burned-prize-not-claimed",
     /// A validator that has stopped evaluating is paid while entries wait.
     IdleValidatorPaid = "idle-validator-paid",
+    /// An entry joins a heat that is already running.
+    HeatAdmitsLatecomer = "heat-admits-latecomer",
+    /// A crowded heat gets no more time for fetching than its largest entry.
+    HeatFetchedAtOnce = "heat-fetched-at-once",
+    /// An evaluation counts although it omits an entry of the heat.
+    PartialRoundCounts = "partial-round-counts",
+    /// The oldest entry of a heat ranks first.
+    HeatRankedByAge = "heat-ranked-by-age",
+    /// One validator's favourite ranks first.
+    BestPlaceRanks = "best-place-ranks",
+    /// Only an entry that passes can win its heat.
+    OnlyPasserWins = "only-passer-wins",
+    /// A heat with several entries ends before `hold` rounds.
+    CrowdDecidedEarly = "crowd-decided-early",
+    /// Entries are cut before they can pass.
+    CutEarly = "cut-early",
+    /// A heat keeps all of its undecided entries to the end.
+    NobodyCut = "nobody-cut",
+    /// A heat outlasts `competition.longest_heat`.
+    LongestHeatIgnored = "longest-heat-ignored",
+    /// An entry that waits for a heat is pruned.
+    WaitingEntryPruned = "waiting-entry-pruned",
+    /// A loser submits again without a pause.
+    LoserResubmitsAtOnce = "loser-resubmits-at-once",
+    /// A miner avoids its pause by leaving the heat.
+    LeavingEndsPause = "leaving-ends-pause",
+    /// A loser's last weights protect it from pruning.
+    LoserKeepsMerit = "loser-keeps-merit",
+    /// Entries that wait lose their back pay when the rules rise to 6.
+    BackPayEndsAtMove = "back-pay-ends-at-move",
+    /// Standings carry the terms of back pay for ever.
+    BackPayOutlastsMove = "back-pay-outlasts-move",
+    /// The first heat leaves out the entries that were queued under older rules.
+    OldTrialsFormHeat = "old-trials-form-heat",
+    /// Luck on a fixed test set counts as a gain.
+    TestSizeIgnored = "test-size-ignored",
+    /// A revision of `test_size` keeps the tallies.
+    TestSizeKeepsTallies = "test-size-keeps-tallies",
+    /// A streak compares consensus weights under rules 6.
+    StreakByMedians = "streak-by-medians",
+    /// A sheet of one track removes its validator's weights for the others.
+    UnlistedTrackUnweighed = "unlisted-track-unweighed",
+    /// A track's round waits for that of a crowded one.
+    CrowdDelaysOtherTracks = "crowd-delays-other-tracks",
 }

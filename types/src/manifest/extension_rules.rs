@@ -2,8 +2,8 @@
 
 use super::rules::reject;
 use super::{Manifest, Violation};
-use crate::extensions::MILLION;
-use crate::{Competition, PayoutRules, Uid};
+use crate::extensions::{MILLION, Rules};
+use crate::{Competition, PayoutRules, Rao, Uid};
 
 impl Manifest {
     pub(super) fn check_extensions(&self, found: &mut Vec<Violation>) {
@@ -26,6 +26,10 @@ impl Manifest {
         }
         if extensions.excuse_unanswered && self.hyperparameters.marking.is_none() {
             reject(found, "marking.excuse_unanswered", "needs cross-marking", "set marking.marks");
+        }
+        if self.extensions.tracks.tracks.has_test_sizes() && !extensions.has_heats() {
+            let rule = "may have a test_size only in a competition with rules = 6";
+            reject(found, "tracks", rule, "remove it");
         }
         self.check_lifecycle(found);
         self.check_serving(found);
@@ -163,18 +167,41 @@ impl Manifest {
             reject(found, "competition.environment_time", rule, hint);
         }
 
-        let rules = &self.hyperparameters;
+        let hold = self.hyperparameters.extensions.payout.map_or(0, |payout| payout.hold);
+        if (1..hold).contains(&table.longest_heat) {
+            let rule = "must be 0, or at least payout.hold";
+            reject(found, "competition.longest_heat", rule, "raise it, or lower payout.hold");
+        }
+
+        if self.restricts_seats() {
+            return;
+        }
+        let hint = "set committee.approval, or a stake_threshold of 1 % of the genesis stake";
+        if table.private_epochs > 0 {
+            let rule = "must be 0 while anybody can cheaply take a seat and read all submissions";
+            reject(found, "competition.private_epochs", rule, hint);
+        } else if self.hyperparameters.extensions.rules >= Rules::V6 {
+            let rule = "is so low that anybody can take a seat and read all submissions";
+            reject(found, "hyperparameters.stake_threshold", rule, hint);
+        }
+    }
+
+    /// The least `stake_threshold` of a competition with private entries, unless its committee
+    /// approves new members.
+    #[must_use]
+    pub fn private_stake_threshold(&self) -> Rao {
         // Stake grows, which must not prevent a relaunch.
         let founders = if self.succession().is_none() { self.participants.as_slice() } else { &[] };
         let stakes = founders.iter().map(|founder| founder.stake.get());
-        let minimum = (stakes.fold(0, u64::saturating_add) / 100).max(1);
-        let is_restricted =
-            rules.extensions.committee.approval || rules.stake_threshold.get() >= minimum;
-        if table.private_epochs > 0 && !is_restricted {
-            let rule = "must be 0 while anybody can cheaply take a seat and read all submissions";
-            let hint = "set committee.approval, or a stake_threshold of 1 % of the genesis stake";
-            reject(found, "competition.private_epochs", rule, hint);
-        }
+        Rao::new((stakes.fold(0, u64::saturating_add) / 100).max(1))
+    }
+
+    /// Whether a seat is hard enough to get for validators to be trusted with private entries.
+    #[must_use]
+    pub fn restricts_seats(&self) -> bool {
+        let rules = &self.hyperparameters;
+        rules.extensions.committee.approval
+            || rules.stake_threshold >= self.private_stake_threshold()
     }
 }
 
@@ -245,6 +272,14 @@ mod tests {
         assert_eq!(broken(&[private]), private.0);
         assert_eq!(broken(&[private, ("committee.approval", 1)]), "");
         assert_eq!(broken(&[private, ("stake_threshold", 1)]), "");
+
+        let heats = ("rules", 6);
+        let approval = ("committee.approval", 1);
+        let longest = ("competition.longest_heat", 96);
+        assert_eq!(broken(&[heats]), "hyperparameters.stake_threshold");
+        assert_eq!(broken(&[heats, approval, longest]), "");
+        assert_eq!(broken(&[heats, approval, longest, ("payout.hold", 97)]), longest.0);
+        assert_eq!(broken(&[longest]), longest.0);
     }
 
     #[test]

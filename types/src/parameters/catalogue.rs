@@ -462,7 +462,20 @@ declare! {
     }
     193 "competition.private_epochs" Committee Competition => competition!(private_epochs) {
         unit: Epochs, bounds: bounds!("0" to "1000000"), default: "0",
-        about: "Time that a submission must lead before it is public; with 0, all are public.",
+        about: "Time that a submission must lead before it is public. Others are never released, \
+            except that 0 makes all public before rules = 6.",
         since: Rules::V2,
+    }
+    194 "competition.longest_heat" Committee Competition => competition!(longest_heat) {
+        unit: Number("rounds"), bounds: bounds!(0 or "48" to "65535"), default: "0",
+        about: "Most rounds of a heat; with 0, it is 16 times the greater of payout.hold and 48. \
+            Fewer shorten the longest wait, but prove only larger gains. Needs rules = 6.",
+        since: Rules::V6,
+    }
+    195 "competition.test_size" Committee Competition => competition!(test_size) {
+        unit: Number("tasks"), bounds: bounds!("0" to "4294967295"), default: "0",
+        about: "Distinct tasks in a fixed test set, or 0 if tasks are always fresh. A winner's \
+            gain must be too large to be luck on that set. Needs rules = 6.",
+        since: Rules::V6,
     }
 }

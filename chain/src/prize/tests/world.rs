@@ -55,6 +55,8 @@ pub(super) struct World {
     pub(super) terms: Terms,
     pub(super) blocks: Vec<Block>,
     pub(super) base_fee: u128,
+    /// The gas of a new storage slot.
+    pub(super) slot_gas: u64,
     pub(super) coins: u128,
     pub(super) blocked: BTreeSet<Account>,
     /// An account that refuses transfers in blocks, but not in simulations.
@@ -156,6 +158,13 @@ impl World {
         (!is_closed).then_some(next)
     }
 
+    /// Returns the gas of a call that changes `before` to `after`. A first payment creates three
+    /// slots, of which one is the token's.
+    fn gas_between(&self, before: &Block, after: &Block) -> u64 {
+        let slots = |it: &Block| 2 * it.votes.len() + it.paid.len() + 2 * it.received.len();
+        50_000 + self.slot_gas * (slots(after) - slots(before)) as u64
+    }
+
     /// Adds a block with the pooled transactions that pay enough, and then with `others`.
     pub(super) fn mine(&mut self, time: u64, others: &[Call]) {
         let mut block = Block { time, ..self.now().clone() };
@@ -170,8 +179,9 @@ impl World {
                         .map(|(_, got)| got)
                         .sum()
                 };
-                block =
-                    self.execute(&block, call).filter(|next| of_sly(next) == 0).unwrap_or(block);
+                let works =
+                    |next: &Block| of_sly(next) == 0 && self.gas_between(&block, next) <= *gas;
+                block = self.execute(&block, call).filter(works).unwrap_or(block);
                 let cost = u128::from(*gas / 2) * self.base_fee;
                 block.nonces[usize::from(seat)] += 1;
                 block.fees[usize::from(seat)] += cost;
@@ -277,9 +287,13 @@ impl Escrows for Seat {
         Ok(!self.ask(1).blocked.contains(&to))
     }
 
+    fn transfer_gas(&self, _: Account, _: Account) -> Result<Option<u64>, AnchorError> {
+        Ok(Some(30_000 + self.ask(1).slot_gas))
+    }
+
     fn estimate(&self, call: &Call) -> Result<Option<u64>, AnchorError> {
         let world = self.ask(1);
-        Ok(world.execute(world.now(), call).map(|_| 50_000))
+        Ok(world.execute(world.now(), call).map(|next| world.gas_between(world.now(), &next)))
     }
 
     fn fee(&self) -> Result<u128, AnchorError> {

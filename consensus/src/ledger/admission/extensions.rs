@@ -3,7 +3,7 @@
 use ganglion_types::extensions::Rules;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{Digest, Epoch, Hotkey, RegistryOp};
+use ganglion_types::{Digest, Epoch, Hotkey, RegistryOp, Tracks};
 
 use super::super::receipt::Refusal;
 use super::super::seats::HEARTBEAT_EPOCHS;
@@ -42,17 +42,27 @@ pub(super) const fn require(is_met: bool, refusal: Refusal) -> Result<(), Inadmi
     if is_met { Ok(()) } else { Err(Inadmissible::Extension(refusal)) }
 }
 
-pub(super) fn admit_tracks(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
+pub(super) fn admit_tracks(
+    state: &State,
+    effective: Epoch,
+    tracks: &Tracks,
+) -> Result<(), Inadmissible> {
     require(state.rules() >= Rules::V4, Refusal::TracksNeedRules)?;
+    // The releases before rules 6 cannot decode that field, and would stop at a cut with it.
+    require(state.rules() >= Rules::V6 || !tracks.has_test_sizes(), Refusal::OldRules)?;
     super::operations::admit_effective(state, effective)
 }
 
-pub(super) fn admit_task(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
+pub(super) fn admit_task(
+    state: &State,
+    effective: Epoch,
+    tracks: &Tracks,
+) -> Result<(), Inadmissible> {
     require(state.rules() >= Rules::V5, Refusal::OldRules)?;
     if state.task_params().is_none() {
         return Err(Inadmissible::NoTaskParams);
     }
-    admit_tracks(state, effective)
+    admit_tracks(state, effective, tracks)
 }
 
 pub(super) fn admit_revoke(state: &State) -> Result<(), Inadmissible> {

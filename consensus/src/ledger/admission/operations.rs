@@ -175,8 +175,8 @@ fn admit_operation_rules(state: &State, op: &RegistryOp) -> Result<(), Inadmissi
         }
         Operation::Revise { effective, changes } => admit_changes(state, *effective, changes),
         Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
-        Operation::ReviseTracks { effective, .. } => admit_tracks(state, *effective),
-        Operation::ReviseTask { effective, .. } => admit_task(state, *effective),
+        Operation::ReviseTracks { effective, tracks } => admit_tracks(state, *effective, tracks),
+        Operation::ReviseTask { effective, tracks, .. } => admit_task(state, *effective, tracks),
         Operation::Withdraw { .. } => require(state.rules() >= Rules::V2, Refusal::OldRules),
 
         Operation::Approve { .. } | Operation::Admit { .. } | Operation::Revoke { .. }
@@ -222,8 +222,8 @@ fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<
         }
         Operation::Revise { effective, changes } => admit_changes(state, *effective, changes),
         Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
-        Operation::ReviseTracks { effective, .. } => admit_tracks(state, *effective),
-        Operation::ReviseTask { effective, .. } => admit_task(state, *effective),
+        Operation::ReviseTracks { effective, tracks } => admit_tracks(state, *effective, tracks),
+        Operation::ReviseTask { effective, tracks, .. } => admit_task(state, *effective, tracks),
         Operation::Revoke { .. } => admit_revoke(state),
         Operation::Approve { .. } => Ok(()),
         _ => Err(Inadmissible::Extension(Refusal::ColdkeyOnly)),

@@ -36,7 +36,9 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
             RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
         }
     } else if RoundScores::are_revealed(state) {
-        RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
+        if !(state.has_heats() && reveal.entries.is_empty()) {
+            RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
+        }
         admit_scores(state, reveal).map_err(|reason| Inadmissible::Sheet { reason })?;
     } else {
         let reason = DecodeError::field("sheet", "must be empty in an epoch without marking");
@@ -60,7 +62,7 @@ fn committed_sheet(reveal: &WeightReveal) -> Result<&[u8], DecodeError> {
 
 fn admit_scores(state: &State, reveal: &WeightReveal) -> Result<(), DecodeError> {
     let scores = RoundScores::decode(committed_sheet(reveal)?)?;
-    if !state.has_tracks() && scores.means.len() > RoundScores::PER_TRACK {
+    if scores.means.len() > RoundScores::rows_max(state) {
         return Err(DecodeError::field("sheet", "must list the contestants' scores by uid"));
     }
     if !scores.fits_in(&reveal.entries, state) {

@@ -10,18 +10,18 @@ use super::super::external::stake_of;
 use super::super::state::State;
 use super::stakes::Stakes;
 use super::trials::{mean_scores, median};
-use super::{Evaluations, Submission, Tally, TrialScores};
+use super::{Evaluation, Submission, Tally, TrialScores};
 
 /// The squared sum of the excesses must be this many times the sum of their squares for a validator
 /// to be sure. That takes at least as many comparisons.
 pub(super) const SURE: u16 = 12;
 
 /// Calls `add` for each evaluation that has scores for both the challenger and the leader.
-pub(super) fn compare(
+pub(super) fn compare<'a>(
     state: &State,
     uid: Uid,
     trial: &mut Submission,
-    evaluations: &Evaluations,
+    evaluations: impl IntoIterator<Item = (&'a Uid, &'a Evaluation)>,
     add: impl Fn(&mut Tally, u32, u32),
 ) {
     for (validator, evaluation) in evaluations {

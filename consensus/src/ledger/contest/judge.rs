@@ -11,7 +11,7 @@ use super::comparisons::{lead, summarise};
 use super::leaders::margin_in_score;
 use super::sequential::{Trial, TrialRule};
 use super::stakes::Stakes;
-use super::terms::Terms;
+use super::terms::{Terms, longest_in};
 use super::{Submission, Tally};
 
 /// The rule and the committee of one trial, from `rules = 4` on.
@@ -48,7 +48,9 @@ impl Judge {
     ) -> Option<Self> {
         let payout = extensions.leader_rule()?;
         let margin = leader_score.map_or(0, |_| margin_in_score(payout.margin, score_power));
-        let terms = Terms { hold: payout.hold, margin, unproven_score: 0, least_score: 0 };
+        let test_size = extensions.competition.map_or(0, |table| table.test_size);
+        let longest = longest_in(extensions);
+        let terms = Terms { hold: payout.hold, longest, margin, test_size, ..Terms::default() };
         (extensions.rules >= Rules::V4).then(|| Self {
             rule: TrialRule { version: extensions.rules, leader_score, terms },
             stakes: [(Self::VALIDATOR, 1)].into(),

@@ -1,21 +1,25 @@
-//! The leader rule, the burn and the queue of submissions (`docs/spec/competitions.md`).
+//! The leader rule, the burn and the trials of submissions (`docs/spec/competitions.md`).
 //!
 //! ```text
-//! Yuma ──► streaks (live miners) or trials (submissions) ──► leader ──► claims on the emission
-//! end of the epoch: the queue advances
+//! Yuma ──► streaks (live miners) or heats (submissions) ──► leader ──► claims on the emission
+//! end of the epoch: if no heat runs, the waiting entries form one
 //! ```
 //!
-//! Today's trial is `sequential` with `monotone`. Those of rules 1 to 4 are in `older`.
+//! `heats` decides who wins, from the `ranking` and from each entry's trial against the leader
+//! (`sequential`, `monotone`). The queue and the back pay of rules 1 to 5 are in `older`.
 
 mod claims;
 mod comparisons;
+mod heat_terms;
+mod heats;
 mod judge;
 mod leaders;
 mod monotone;
 mod older;
 pub(crate) mod outage;
-mod prize;
+mod pauses;
 mod queue;
+mod ranking;
 mod recent;
 mod round_scores;
 mod sequential;
@@ -33,9 +37,11 @@ use ganglion_types::{Digest, Epoch, Hotkey, Role, TrackFlags, TrackId, Uid, inje
 
 pub use claims::steady_pay;
 pub(super) use claims::{TOTAL_INCENTIVE, redistribute};
+pub use heat_terms::{HeatTerms, PARALLEL_FETCHES};
+pub use heats::{ExitReason, HeatExit};
 pub use judge::Judge;
 pub use monotone::score_to_exceed;
-pub use prize::{Entrant, PrizeError, Recipient, Settlement, waiting};
+pub use older::back_pay::{Entrant, PrizeError, Recipient, Settlement, waiting};
 pub use queue::{Submission, SubmissionStatus, Tally, fetch_epochs};
 pub(super) use recent::RecentScore;
 pub use round_scores::RoundScores;
@@ -120,6 +126,12 @@ pub(super) struct Lead {
     /// The validators that have set a new vector since the last counted epoch, where those
     /// accumulate.
     pub(super) evaluated: BTreeSet<Uid>,
+    /// The first epoch in which each loser of a recent heat may submit again. The first track has
+    /// those of all.
+    pub(super) pauses: BTreeMap<Uid, Epoch>,
+    /// The last epoch before `rules = 6`, for as long as an entry from then is undecided. Only the
+    /// first track has it.
+    pub(super) back_pay_through: Option<Epoch>,
 }
 
 impl State {
@@ -138,7 +150,12 @@ impl State {
 
     /// A uid's payment in the last epoch or, with `[payout]`, its incentive.
     pub(super) fn merit(&self, uid: Uid) -> u64 {
-        if self.hyperparameters().extensions.active_payout().is_some() {
+        // A loser keeps its incentive until validators finish their next round.
+        let is_paused = self.paused_until(uid).is_some();
+        inject!(Bug::LoserKeepsMerit, is_paused = false);
+        if is_paused {
+            0
+        } else if self.hyperparameters().extensions.active_payout().is_some() {
             self.lead.incentives.get(&uid).copied().unwrap_or(0).into()
         } else {
             self.participant(uid).map_or(0, |participant| participant.emission.get())
@@ -158,12 +175,17 @@ impl State {
         }
         lead.streaks.remove(&uid);
         self.lead.incentives.remove(&uid);
-        self.submissions.remove(&uid);
+        let left = self.submissions.remove(&uid);
+        inject!(Bug::LeavingEndsPause, return);
+        if self.has_heats() && left.is_some_and(|row| row.status == SubmissionStatus::OnTrial) {
+            self.pause(uid);
+        }
     }
 
     /// Removes all contest data of a uid that changes hands, including its tallies as a validator.
     pub(super) fn clear_contest(&mut self, uid: Uid) {
         self.withdraw_miner(uid);
+        self.lead.pauses.remove(&uid);
         for lead in self.leads_mut() {
             lead.evaluated.remove(&uid);
             lead.outages.remove(&uid);
@@ -216,6 +238,24 @@ impl State {
     }
 }
 
+/// Runs at the end of an epoch, and starts the trials of the next one. `before` is the state before
+/// the epoch, so that a revision shows.
+pub(super) fn schedule(state: &mut State, before: &State) {
+    older::back_pay::follow(state, before);
+    state.end_pauses();
+    for track in state.active_track_ids() {
+        state.restart_revised_trials(track, before);
+        if !state.has_heats() {
+            older::queue::advance(state, track);
+            continue;
+        }
+        if !before.has_heats() {
+            older::queue::end_trials(state, track);
+        }
+        heats::open(state, track);
+    }
+}
+
 /// Keeps Yuma's incentives where `[payout]` makes pay a poor measure of merit.
 pub(super) fn store_incentives(state: &mut State, incentives: &[u16]) {
     let extensions = state.hyperparameters().extensions;
@@ -244,8 +284,11 @@ pub(super) fn advance(
     }
 
     let counted = state.count_epoch(track, evaluations);
-    let challenger = if state.has_sequential_trials() {
-        sequential::advance(state, track, rules.hold, evaluations);
+    let challenger = if state.has_heats() {
+        heats::advance(state, track, evaluations);
+        trials::top_challenger(state.track(track))
+    } else if state.has_sequential_trials() {
+        older::rules_4_and_5::advance(state, track, rules.hold, evaluations);
         trials::top_challenger(state.track(track))
     } else if state.compares_mean_scores() {
         older::rules_3::advance(state, rules.hold, evaluations);
@@ -259,7 +302,7 @@ pub(super) fn advance(
         }
         streaks::top_challenger(state.track(track), consensus)
     };
-    let prize = prize::PrizeTerms::of(state.track(track), &rules);
+    let prize = older::back_pay::PrizeTerms::of(state.track(track), &rules);
     Some(Standings { prize, ..standings(state.track(track), counted, challenger) })
 }
 

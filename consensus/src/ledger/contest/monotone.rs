@@ -1,4 +1,4 @@
-//! What one validator's comparisons show under `rules = 5` (`docs/spec/competitions.md`, "Trials").
+//! What one validator's comparisons show from `rules = 5` on (`docs/spec/competitions.md`, "Trials").
 //!
 //! Every test here is monotone: a lower score of the leader, or a higher one of the challenger,
 //! never keeps the challenger from passing, and never defeats it. So only rounds that the
@@ -67,7 +67,7 @@ pub fn score_to_exceed(extensions: &Extensions, score_power: u32, age: u64, scor
     let margin = margin_in_score(rules.margin_at(age), score_power);
     let score = i128::from(score);
     let needed = if extensions.rules >= Rules::V4 {
-        to_exceed(score, 1, Terms { hold: rules.hold, margin, unproven_score: 0, least_score: 0 })
+        to_exceed(score, 1, Terms { margin, ..Terms::default() })
     } else {
         score + score * i128::from(margin) / ONE
     };
@@ -85,6 +85,7 @@ pub(super) struct Sums {
     won: i128,
     lost: i128,
     hold: u16,
+    test_size: i128,
 }
 
 impl Sums {
@@ -101,6 +102,7 @@ impl Sums {
             won: tally.rounds_won.into(),
             lost: tally.rounds_lost.into(),
             hold: terms.hold,
+            test_size: terms.test_size.into(),
         }
     }
 
@@ -113,7 +115,8 @@ impl Sums {
     pub(super) fn is_ahead(&self, standard: Standard) -> bool {
         let is_enough = self.exceeds_margin()
             && self.excess.pow(2) >= OVER_SHORTFALLS * self.shortfalls
-            && self.has_reserve();
+            && self.has_reserve()
+            && self.exceeds_luck_of_set();
 
         // A longer `hold` lets the leader fail for longer.
         let needed = i128::from(standard.win.max(self.hold / 4));
@@ -125,6 +128,14 @@ impl Sums {
         inject!(Bug::LargeGainIgnored, is_far = false);
 
         self.rounds >= self.hold.into() && is_enough && (is_often || is_far)
+    }
+
+    /// Whether the gain is three standard errors of a fixed test set. More rounds only repeat its
+    /// tasks, so they cannot show that a smaller one is more than luck.
+    fn exceeds_luck_of_set(&self) -> bool {
+        let both = self.own + self.leader;
+        let spread = both * (2 * self.rounds * ONE - both);
+        self.test_size == 0 || 2 * self.test_size * (self.own - self.leader).pow(2) >= 9 * spread
     }
 
     /// Whether the gain would outlast extreme rounds of a kind that the trial has not yet seen.
@@ -189,6 +200,8 @@ mod tests {
                 margin: pick([0, 5_000, 10_000, 250_000]),
                 unproven_score: pick([0, 0, 0, level + level / 100]),
                 least_score: pick([0, 0, 0, level]),
+                test_size: pick([0, 0, 1_000, 100_000]),
+                ..Terms::default()
             };
             let every = pick([2, 10, 50, 200]);
             let percent = pick([0, 50, 90, 99]);

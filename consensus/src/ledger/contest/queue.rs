@@ -1,14 +1,14 @@
-//! The queue of submissions (`docs/spec/competitions.md`, section 5).
+//! Submissions, and the order in which they wait (`docs/spec/competitions.md`, section 5).
 
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::Rules;
-use ganglion_types::{Competition, Digest, Epoch, Hotkey, TrackId, Uid, inject};
+use ganglion_types::{Competition, Digest, Epoch, Hotkey, Uid, inject};
 
 use super::super::receipt::Refusal;
 use super::super::state::State;
 use super::super::tracks::TrackState;
-use super::TrialScores;
+use super::{HeatExit, TrialScores};
 
 /// The wait of the smallest submissions, unless `fetch_epochs` is lower.
 const FETCH_EPOCHS_MIN: u64 = 2;
@@ -26,8 +26,8 @@ pub struct Submission {
     pub submitted_at: Epoch,
     /// The stage that the submission has reached.
     pub status: SubmissionStatus,
-    /// The first epoch of the trial. While the submission is queued, this is the earliest possible
-    /// start, or `None` if none is scheduled yet.
+    /// The first epoch whose rounds count for its trial; `None` until that is scheduled. Before
+    /// `rules = 6`, a queued submission can have one, which is the earliest possible start.
     pub starts: Option<Epoch>,
     /// The number of counted epochs in the trial.
     pub epochs: u16,
@@ -44,13 +44,15 @@ pub struct Submission {
     pub leader_failures: u8,
     /// Under `rules = 3`, whether the figures are those of the second trial, which confirms a win.
     pub is_second_trial: bool,
-    /// Under `rules = 4`, the score of an earlier entry that lost only for lack of evidence, in
+    /// Under rules 4 and 5, the score of an earlier entry that lost only for lack of evidence, in
     /// millionths. This one must beat that entry by the margin.
     pub unproven_score: u32,
-    /// Under `rules = 4`, the score with which the miner's previous submission lost; 0 if none did.
+    /// Under rules 4 and 5, the score with which the miner's previous submission lost; 0 if none did.
     pub(in crate::ledger) previous_score: u32,
     /// Whether a win keeps the submission available after this row is gone.
     pub(in crate::ledger) is_kept_as_winner: bool,
+    /// Under `rules = 6`, how it left its heat.
+    pub exit: Option<HeatExit>,
 }
 
 /// The stage that a submission has reached.
@@ -58,7 +60,7 @@ pub struct Submission {
 pub enum SubmissionStatus {
     /// The submission is waiting for its trial.
     Queued,
-    /// Validators are comparing the submission with the leader.
+    /// Validators compare the submission with the leader, or fetch it for its heat.
     OnTrial,
     /// The submission won its trial and is the current leader.
     Leading,
@@ -162,6 +164,7 @@ impl Submission {
             unproven_score: 0,
             previous_score: 0,
             is_kept_as_winner: false,
+            exit: None,
         }
     }
 
@@ -188,10 +191,16 @@ impl TrackState<'_> {
     #[must_use]
     pub fn contestants(self) -> Vec<Uid> {
         let leader = self.leader_uid().filter(|uid| self.state.submissions.contains_key(uid));
-        leader.into_iter().chain(self.on_trial()).collect()
+        let has_begun = |uid: &Uid| {
+            self.state.submissions.get(uid).and_then(|row| row.starts)
+                <= Some(self.state.next_epoch())
+        };
+        leader.into_iter().chain(self.on_trial().into_iter().filter(has_begun)).collect()
     }
 
-    pub(super) fn on_trial(self) -> Vec<Uid> {
+    /// The entries on trial, in the order of the queue. Under `rules = 6` they are the heat.
+    #[must_use]
+    pub fn on_trial(self) -> Vec<Uid> {
         let mut queue = self.queue();
         queue.retain(|uid| self.state.submission_status(*uid) == Some(SubmissionStatus::OnTrial));
         queue
@@ -220,7 +229,7 @@ impl State {
     }
 
     /// The uids whose submissions validators run in the next epoch: for each track, the leader and
-    /// then the trials in order.
+    /// then the trials that have begun, in order.
     #[must_use]
     pub fn contestants(&self) -> Vec<Uid> {
         TrackState::active(self).flat_map(TrackState::contestants).collect()
@@ -254,6 +263,11 @@ impl State {
         if !self.track(track).is_active() {
             return Err(Refusal::NoTrack);
         }
+        let pause = self.paused_until(uid);
+        inject!(Bug::LoserResubmitsAtOnce, pause = None);
+        if let Some(until) = pause {
+            return Err(Refusal::Paused { until });
+        }
 
         if self.is_leader(uid) && self.rules() >= Rules::V2 {
             self.end_lead(track);
@@ -275,47 +289,12 @@ impl State {
 
         let mut submission = Submission::queued(author, commitment, size, self.next_epoch());
         submission.is_kept_as_winner = self.rules() >= Rules::V3;
-        if self.rules() >= Rules::V4 && status == Some(SubmissionStatus::Lost) {
+        if (Rules::V4..Rules::V6).contains(&self.rules()) && status == Some(SubmissionStatus::Lost)
+        {
             let scores = self.submissions.get(&uid).and_then(|previous| previous.scores);
             submission.previous_score = scores.map_or(0, |scores| scores.own);
         }
         self.submissions.insert(uid, submission);
         Ok(())
-    }
-
-    /// Runs at the end of an epoch: schedules the submissions near the head of the queue, and
-    /// starts the trials that are due.
-    pub(in crate::ledger) fn advance_queue(&mut self, track: TrackId) {
-        let Some(rules) = self.hyperparameters().extensions.competition else { return };
-        let next = self.next_epoch().next();
-        let trials = usize::from(rules.trials);
-        let version = self.rules();
-
-        let mut may_run = true;
-        for (position, uid) in self.track(track).queue().into_iter().enumerate() {
-            let Some(submission) = self.submissions.get_mut(&uid) else { continue };
-            // Schedule ahead, so that validators fetch the next submissions during these trials.
-            if position < trials.saturating_mul(2) {
-                let wait = fetch_epochs(version, &rules, submission.size);
-                inject!(Bug::FetchTimeSkipped, wait = 0);
-                submission.starts.get_or_insert(Epoch::new(next.get().saturating_add(wait)));
-            }
-
-            let is_due = submission.starts.is_some_and(|starts| starts <= next);
-            // Trials start in queue order: a submission that is not due holds back all later ones.
-            may_run &= position < trials && is_due;
-            match (submission.status, may_run) {
-                (SubmissionStatus::Queued, true) => {
-                    submission.status = SubmissionStatus::OnTrial;
-                    submission.starts = Some(next);
-                }
-                // A revision has lowered `trials`.
-                (SubmissionStatus::OnTrial, false) => {
-                    submission.status = SubmissionStatus::Queued;
-                    submission.restart();
-                }
-                _ => {}
-            }
-        }
     }
 }

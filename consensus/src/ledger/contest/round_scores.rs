@@ -8,11 +8,12 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::{MILLION, Rules};
-use ganglion_types::{DecodeError, Digest, Epoch, TRACKS_MAX, Uid, average};
+use ganglion_types::{Competition, DecodeError, Digest, TRACKS_MAX, Uid, average, limits};
 
+use super::super::commits::CommitKey;
 use super::super::marking::relative::relative_weights;
 use super::super::state::State;
-use super::super::tracks::track_weights;
+use super::super::tracks::{renewed_track_weights, track_weights};
 
 const ROW_BYTES: usize = 6;
 
@@ -26,8 +27,14 @@ pub struct RoundScores {
 }
 
 impl RoundScores {
-    /// The most contestants of one track: its leader and `Competition::TRIALS_MAX` trials.
-    pub const PER_TRACK: usize = 9;
+    /// The most contestants that a sheet may list under the rules of `state`.
+    pub(in crate::ledger) fn rows_max(state: &State) -> usize {
+        if state.has_heats() {
+            return limits::UIDS;
+        }
+        let tracks = if state.has_tracks() { TRACKS_MAX } else { 1 };
+        usize::from(Competition::TRIALS_MAX).saturating_add(1).saturating_mul(tracks)
+    }
 
     /// Whether the subnet's reveals carry scores.
     #[must_use]
@@ -49,13 +56,13 @@ impl RoundScores {
     /// Decodes a reveal's `sheet`.
     ///
     /// # Errors
-    /// If the bytes are not canonical, name more uids than can compete at once, or have a score
+    /// If the bytes are not canonical, name more uids than a subnet can have, or have a score
     /// above 1.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let invalid = || DecodeError::field("sheet", "must list the contestants' scores by uid");
         let (leaves, rows) = bytes.split_first_chunk().ok_or_else(invalid)?;
         let rows = rows.as_chunks::<ROW_BYTES>().0.iter();
-        let rows = rows.take(Self::PER_TRACK.saturating_mul(TRACKS_MAX));
+        let rows = rows.take(limits::UIDS);
         let means = rows.map(|&[high, low, ref score @ ..]| {
             (Uid::new(u16::from_be_bytes([high, low])), u32::from_be_bytes(*score).min(MILLION))
         });
@@ -88,19 +95,21 @@ impl RoundScores {
         relative_weights(means, power, u16::MAX)
     }
 
-    /// The vector that the ledger stores in place of the entries of a reveal of `epoch`, if any.
+    /// The vector that the ledger stores in place of the entries of the reveal of `key`, if any.
     ///
     /// Validators cannot scale the tracks themselves: a contestant could then invalidate their
     /// reveals by switching after the commit. A revision of the least score could do the same.
     pub(in crate::ledger) fn derived_weights(
         &self,
         state: &State,
-        epoch: Epoch,
+        key: CommitKey,
     ) -> Option<Vec<(u16, u16)>> {
+        let means = self.means.iter().filter(|(uid, _)| state.scored_since(**uid) < key.epoch);
+        let means = means.map(|(uid, score)| (uid.get(), u64::from(*score).saturating_mul(1_000)));
+        if state.has_heats() {
+            return Some(renewed_track_weights(state, key.uid, means));
+        }
         if state.filters_scores() {
-            let means = self.means.iter().filter(|(uid, _)| state.scored_since(**uid) < epoch);
-            let means =
-                means.map(|(uid, score)| (uid.get(), u64::from(*score).saturating_mul(1_000)));
             return Some(track_weights(state, means));
         }
         // Any entries fit scores that the older rules round to 0.
@@ -109,10 +118,11 @@ impl RoundScores {
     }
 
     /// Like [`Self::fits`], under the rules of `state`. The weights of older rules still fit,
-    /// because a commit can precede the revision.
+    /// because a commit can precede the revision. With heats, a reveal needs no entries.
     #[must_use]
     pub fn fits_in(&self, entries: &[(u16, u16)], state: &State) -> bool {
-        self.fits(entries, state.manifest().task.score_power)
+        (entries.is_empty() && state.has_heats())
+            || self.fits(entries, state.manifest().task.score_power)
             || entries.iter().filter(|entry| entry.1 > 0).eq(&self.weights_in(state))
     }
 }

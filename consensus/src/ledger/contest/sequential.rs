@@ -1,19 +1,18 @@
-//! Trials from `rules = 4` on (`docs/spec/competitions.md`, "Trials").
+//! One entry's trial against the leader, from `rules = 4` on (`docs/spec/competitions.md`, "Trials").
 //!
-//! A trial goes on until enough validators' tallies decide it. Rules 5 read them as [`Sums`].
+//! A trial goes on until enough validators' tallies decide it. They are read as [`Sums`], and
 //! `older::rules_4` has the earlier test.
 
 use ganglion_types::extensions::Rules;
-use ganglion_types::{TrackId, Uid, inject};
+use ganglion_types::inject;
 
 use super::super::state::State;
 use super::super::tracks::TrackState;
-use super::comparisons::{compare, has_quorum};
+use super::comparisons::has_quorum;
 use super::monotone::{OF_HALF, OF_TWO_THIRDS, Sums};
 use super::stakes::Stakes;
-use super::terms::{self, EARLY_WIN, Terms};
-use super::trials::decide;
-use super::{Evaluations, Submission, Tally, recent};
+use super::terms::{EARLY_WIN, Terms};
+use super::{Submission, Tally};
 
 impl State {
     pub(super) fn has_sequential_trials(&self) -> bool {
@@ -27,60 +26,9 @@ impl TrackState<'_> {
     pub fn deciding_epochs(self) -> u16 {
         let hold = self.state.hyperparameters().extensions.payout.map_or(0, |rules| rules.hold);
         if self.state.has_sequential_trials() && self.leader().is_some() {
-            return terms::longest(hold);
+            return self.state.longest_trial();
         }
         hold
-    }
-}
-
-/// Adds the new evaluations to a track's trials, and decides those that are due.
-pub(super) fn advance(state: &mut State, track: TrackId, hold: u16, evaluations: &Evaluations) {
-    recent::update(state, track, evaluations);
-
-    let mut is_first = true;
-    for uid in state.track(track).on_trial() {
-        let Some(mut row) = state.submissions.get(&uid).cloned() else { continue };
-        let rule = TrialRule::of(state.track(track), &row, hold);
-        compare(state, uid, &mut row, evaluations, |tally, own, leader| {
-            rule.count(tally, own, leader);
-        });
-
-        let trial = Trial::new(&*state, &row, rule);
-        match trial.verdict() {
-            Some(false) => {
-                let score = trial.unproven_score();
-                inject!(Bug::UnprovenLeadForgotten, score = 0);
-                bind_later_entries(state, uid, score);
-                decide(state, uid, row, false);
-            }
-            // A copy is later in the queue, and must not overtake its original.
-            Some(true) if is_first => {
-                let averages = recent::of_winner(&row);
-                decide(state, uid, row, true);
-                state.lead_mut(track).recent = averages;
-                // The other trials have restarted against the new leader.
-                return;
-            }
-            Some(true) | None => {
-                state.submissions.insert(uid, row);
-                inject!(Bug::CopyOvertakes, continue);
-                is_first = false;
-            }
-        }
-    }
-}
-
-/// Makes the entries behind `loser` beat its `score` as if it had won, because they may be its
-/// luckier copies. A lead would not do: the leader could inflate one by scoring badly for a while.
-fn bind_later_entries(state: &mut State, loser: Uid, score: u32) {
-    let track = TrackState::of_miner(state, loser);
-    let margin = u64::from(score).saturating_mul(track.full_margin().into()) / 1_000_000;
-    for later in track.queue().into_iter().skip_while(|uid| *uid != loser).skip(1) {
-        let Some(later) = state.submissions.get_mut(&later) else { continue };
-        // A copy must not in turn block the next attempt of a miner that had its score first.
-        if u64::from(score.saturating_sub(later.previous_score)) > margin {
-            later.unproven_score = later.unproven_score.max(score);
-        }
     }
 }
 
@@ -98,12 +46,16 @@ impl TrialRule {
         let least_score = track.least_score();
         inject!(Bug::LowScoreWins, least_score = 0);
         let unproven_score = if track.leader().is_some() { row.unproven_score } else { 0 };
-        let terms = Terms { hold, margin: track.full_margin(), unproven_score, least_score };
+        let test_size = track.test_size();
+        inject!(Bug::TestSizeIgnored, test_size = 0);
+        let longest = track.state.longest_trial();
+        let margin = track.full_margin();
+        let terms = Terms { hold, longest, margin, unproven_score, least_score, test_size };
         let leader_score = track.leader().map(|reign| reign.scores.map_or(0, |scores| scores.own));
         Self { version: track.state.rules(), leader_score, terms }
     }
 
-    fn is_monotone(self) -> bool {
+    pub(super) fn is_monotone(self) -> bool {
         self.version >= Rules::V5
     }
 
@@ -149,7 +101,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
         // An unproven score comes from other tasks, and the leader can cause one by failing. So it
         // can delay a win, but only the deadline makes it a defeat.
         let judged = self.unbound();
-        let is_old = self.row.epochs >= terms::longest(self.rule.terms.hold) / 4;
+        let is_old = self.row.epochs >= (self.rule.terms.longest / 4).max(self.rule.terms.hold);
         let is_behind =
             |sums: &Sums| sums.is_behind(OF_TWO_THIRDS) || (is_old && !sums.exceeds_margin());
         let is_lost = self.is_out_of_time()
@@ -175,17 +127,6 @@ impl<'a, S: Stakes> Trial<'a, S> {
         has_quorum(self.stakes, self.row, is_broken).then_some(false)
     }
 
-    /// The score of an entry that lost only for lack of evidence or to an earlier entry, or else 0.
-    fn unproven_score(&self) -> u32 {
-        let has_margin = if self.rule.is_monotone() {
-            self.unbound().majority_finds(Sums::exceeds_margin)
-        } else {
-            self.unbound().has_margin_under_rules_4()
-        };
-        let is_unproven = has_margin || (self.is_out_of_time() && self.row.lead > 0);
-        if is_unproven { self.score() } else { 0 }
-    }
-
     /// This trial against the leader alone.
     pub(super) const fn unbound(&self) -> Self {
         let terms = Terms { unproven_score: 0, ..self.rule.terms };
@@ -194,7 +135,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
 
     pub(super) fn is_out_of_time(&self) -> bool {
         inject!(Bug::TrialNeverEnds, return false);
-        self.row.epochs >= terms::longest(self.rule.terms.hold)
+        self.row.epochs >= self.rule.terms.longest
     }
 
     pub(super) fn score(&self) -> u32 {
@@ -205,7 +146,7 @@ impl<'a, S: Stakes> Trial<'a, S> {
         has_quorum(self.stakes, self.row, |tally| holds(&Sums::new(tally, self.rule.terms)))
     }
 
-    fn majority_finds(&self, holds: impl Fn(&Sums) -> bool) -> bool {
+    pub(super) fn majority_finds(&self, holds: impl Fn(&Sums) -> bool) -> bool {
         self.is_majority(|tally| holds(&Sums::new(tally, self.rule.terms)))
     }
 

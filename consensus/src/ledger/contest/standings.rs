@@ -5,7 +5,7 @@ use ganglion_types::{Rao, Uid, proto};
 
 use super::super::eras::HistoryRoots;
 use super::super::tracks::{TrackResult, TrackResults};
-use super::prize::PrizeTerms;
+use super::older::back_pay::PrizeTerms;
 
 /// The part of a result's header that comes from optional rules. The default adds no bytes to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -48,7 +48,7 @@ pub struct Standings {
     pub hold: u16,
     /// The leader.
     pub leader: Option<Contender>,
-    /// The live miner with the longest streak, or the first submission on trial.
+    /// The live miner with the longest streak, or the foremost submission on trial.
     pub challenger: Option<Contender>,
     pub(in crate::ledger) prize: Option<PrizeTerms>,
 }

@@ -25,12 +25,13 @@ pub struct TrialScores {
 }
 
 impl State {
-    /// The most counted epochs that a trial can take once it is first in the queue.
+    /// The most counted epochs that a heat can take or, before `rules = 6`, a trial once it is first
+    /// in the queue.
     #[must_use]
     pub fn longest_trial(&self) -> u16 {
         let hold = self.hyperparameters().extensions.leader_rule().map_or(0, |rules| rules.hold);
         if self.rules() >= Rules::V4 {
-            terms::longest(hold)
+            terms::longest_in(&self.hyperparameters().extensions)
         } else if self.rules() >= Rules::V3 {
             hold.saturating_mul(2)
         } else if self.rules() >= Rules::V2 {
@@ -86,9 +87,10 @@ pub(super) fn median<T: Ord>(
     })
 }
 
-/// The trial that is decided next.
+/// The best entry of a heat or, under older rules, the trial that is decided next.
 pub(super) fn top_challenger(track: TrackState<'_>) -> Option<Contender> {
-    let uid = track.on_trial().into_iter().next()?;
+    let trials = if track.state.has_heats() { track.ranking() } else { track.on_trial() };
+    let uid = trials.into_iter().next()?;
     let trial = track.state.submissions.get(&uid)?;
     Some(Contender { uid, epochs: trial.epochs.into(), lead: trial.lead })
 }
@@ -96,7 +98,7 @@ pub(super) fn top_challenger(track: TrackState<'_>) -> Option<Contender> {
 impl State {
     /// Under `rules = 2`, discards all comparisons if a revision since `before` has changed what is
     /// measured. Evaluations of this epoch, which are revealed in the next, do not count either.
-    pub(in crate::ledger) fn restart_revised_trials(&mut self, track: TrackId, before: &Self) {
+    pub(super) fn restart_revised_trials(&mut self, track: TrackId, before: &Self) {
         let restarts = TrialConditions::of(self.track(track))
             .restart_trials_of(&TrialConditions::of(before.track(track)));
         inject!(
@@ -119,7 +121,8 @@ impl State {
             let Some(trial) = self.submissions.get_mut(&uid) else { continue };
             trial.restart();
             if trial.status == SubmissionStatus::OnTrial {
-                trial.starts = starts;
+                // A heat that is still being fetched keeps the rest of that time.
+                trial.starts = trial.starts.max(starts);
             }
         }
     }
@@ -130,19 +133,30 @@ pub(in crate::ledger) struct TrialConditions<'a> {
     pub(in crate::ledger) rules: &'a Hyperparameters,
     /// The subnet's task params with the track's own.
     pub(in crate::ledger) params: Option<TaskParams>,
+    /// The track's own `test_size`, or 0.
+    pub(in crate::ledger) own_test_size: u32,
 }
 
 impl<'a> TrialConditions<'a> {
     pub(in crate::ledger) fn of(track: TrackState<'a>) -> Self {
-        Self { rules: track.state.hyperparameters(), params: track.params() }
+        let own_test_size = track.track().map_or(0, |track| track.test_size);
+        Self { rules: track.state.hyperparameters(), params: track.params(), own_test_size }
+    }
+
+    pub(super) fn test_size(&self) -> u32 {
+        let of_subnet = self.rules.extensions.competition.map_or(0, |table| table.test_size);
+        if self.own_test_size > 0 { self.own_test_size } else { of_subnet }
     }
 
     /// Whether these conditions discard the comparisons that were made under `before`.
     pub(in crate::ledger) fn restart_trials_of(&self, before: &TrialConditions<'_>) -> bool {
         let version = self.rules.extensions.rules;
+        let is_same_set = self.test_size() == before.test_size();
+        inject!(Bug::TestSizeKeepsTallies, is_same_set = true);
         let is_same = version == before.rules.extensions.rules
             && has_same_limits(self.rules, before.rules)
-            && self.params == before.params;
+            && self.params == before.params
+            && is_same_set;
         !is_same && version >= Rules::V2
     }
 }

@@ -126,7 +126,7 @@ pub struct Executed {
     pub result: EpochResult,
     /// The shares from which the payments were computed.
     pub payout: Payout,
-    /// In a subnet with a marking table, the committee's weight vectors that Yuma ran on, ascending
+    /// With a marking table or heats, the committee's weight vectors that Yuma ran on, ascending
     /// by uid. Sheets do not contain them, and later operations in the epoch can change the stored
     /// vectors.
     pub weights: Vec<(Uid, SparseRow)>,
@@ -220,10 +220,7 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.revise();
 
     // Step 13: the next epoch's trials, which run under the revised parameters.
-    for track in run.state.active_track_ids() {
-        run.state.restart_revised_trials(track, state);
-        run.state.advance_queue(track);
-    }
+    super::contest::schedule(&mut run.state, state);
 
     // Step 14: scarcity raises the next epoch's prices. So far, `next_epoch()` has meant the epoch
     // being closed. Scarcity depends on the one after it, so the counter moves first.

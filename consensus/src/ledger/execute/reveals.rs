@@ -54,7 +54,7 @@ impl Execution {
             let is_new = reveal.score_root != weights::score_root(Vec::new());
             self.record_evaluation(key, is_new, &flags);
         } else if let Ok(scores) = RoundScores::decode(&reveal.sheet) {
-            derived = scores.derived_weights(&self.state, key.epoch);
+            derived = scores.derived_weights(&self.state, key);
             let evaluation =
                 Evaluation { scores: scores.means, ..Evaluation::new(key.epoch, &flags) };
             self.evaluations.insert(key.uid, evaluation);

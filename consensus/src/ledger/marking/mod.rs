@@ -70,10 +70,10 @@ impl State {
             .map(|(uid, member)| (uid, member.stake.get()))
     }
 
-    /// The committee's weight vectors; empty if the subnet has no marking table. They are returned
-    /// even with `marks = 0`, because a stored vector may come from an earlier sheet.
+    /// The committee's weight vectors; empty if the subnet has neither a marking table nor heats.
+    /// They are returned even with `marks = 0`, because a stored vector may come from an earlier sheet.
     pub(super) fn derived_weights(&self) -> Vec<(Uid, SparseRow)> {
-        if self.hyperparameters().marking.is_none() {
+        if self.hyperparameters().marking.is_none() && !self.has_heats() {
             return Vec::new();
         }
         let members = self.participants().filter(|(_, participant)| participant.is_member());

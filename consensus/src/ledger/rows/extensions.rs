@@ -9,8 +9,8 @@ use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Uid, limits, pr
 
 use super::super::contest::outage::Outage;
 use super::super::contest::{
-    FORMER_LEADERS_MAX, Lead, RecentScore, Reign, Streak, Submission, SubmissionStatus, Tally,
-    TrialScores, WinningEntry,
+    ExitReason, FORMER_LEADERS_MAX, HeatExit, Lead, RecentScore, Reign, Streak, Submission,
+    SubmissionStatus, Tally, TrialScores, WinningEntry,
 };
 use super::super::eras::Eras;
 use super::super::links::Link;
@@ -222,6 +222,7 @@ impl State {
             let reigns = lead.leader.iter().chain(&lead.former).filter_map(|reign| reign.uid);
             if !reigns.chain(lead.streaks.keys().copied()).all(|uid| track.contains(uid))
                 || lead.incentives.keys().chain(&lead.evaluated).any(is_vacant)
+                || lead.pauses.keys().any(is_vacant)
                 || lead.outages.keys().chain(lead.recent.keys()).any(is_vacant)
             {
                 return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
@@ -389,6 +390,11 @@ impl Value for Lead {
             uids: self.incentives.keys().map(|uid| uid.get().into()).collect(),
             values: self.incentives.values().copied().map(u32::from).collect(),
         });
+        let pauses = self.pauses.iter();
+        let pauses = pauses.map(|(uid, until)| proto::SubmissionPause {
+            uid: uid.get().into(),
+            until: until.get(),
+        });
         proto::LeadRow {
             leader: self.leader.as_ref().map(Reign::to_proto),
             former: self.former.iter().map(Reign::to_proto).collect(),
@@ -398,6 +404,8 @@ impl Value for Lead {
             recent: self.recent.iter().map(encode_recent).collect(),
             incentives: sparse,
             evaluated: self.evaluated.iter().map(|uid| uid.get().into()).collect(),
+            pauses: pauses.collect(),
+            back_pay_through: self.back_pay_through.map_or(0, Epoch::get),
         }
     }
 
@@ -411,6 +419,7 @@ impl Value for Lead {
         let proto::SparseRow { uids, values } = proto.incentives.unwrap_or_default();
         let incentives = uids.into_iter().zip(values).filter(|(_, value)| *value > 0);
         let incentives = incentives.map(|(of, value)| Some((uid(of)?, value.try_into().ok()?)));
+        let pauses = proto.pauses.iter().map(|pause| uid(pause.uid).zip(epoch(pause.until)));
         let former = proto.former.into_iter().take(FORMER_LEADERS_MAX).map(Reign::from_proto);
         Some(Self {
             leader: proto.leader.and_then(Reign::from_proto).filter(|reign| reign.uid.is_some()),
@@ -421,6 +430,32 @@ impl Value for Lead {
             recent: proto.recent.iter().map(decode_recent).collect::<Option<_>>()?,
             incentives: incentives.collect::<Option<_>>()?,
             evaluated: proto.evaluated.into_iter().map(uid).collect::<Option<_>>()?,
+            pauses: pauses.collect::<Option<_>>()?,
+            back_pay_through: epoch(proto.back_pay_through),
+        })
+    }
+}
+
+fn exit_reasons() -> impl Iterator<Item = (u32, ExitReason)> {
+    (1..=u32::MAX).zip(ExitReason::ALL.iter().copied())
+}
+
+impl Value for HeatExit {
+    type Proto = proto::HeatExit;
+
+    fn to_proto(&self) -> proto::HeatExit {
+        proto::HeatExit {
+            reason: exit_reasons().find(|entry| entry.1 == self.reason).map_or(0, |entry| entry.0),
+            place: self.place.into(),
+            entries: self.entries.into(),
+        }
+    }
+
+    fn from_proto(proto: proto::HeatExit) -> Option<Self> {
+        Some(Self {
+            reason: exit_reasons().find(|entry| entry.0 == proto.reason)?.1,
+            place: proto.place.try_into().ok()?,
+            entries: proto.entries.try_into().ok()?,
         })
     }
 }
@@ -460,6 +495,7 @@ impl Value for Submission {
             unproven_score: self.unproven_score,
             previous_score: self.previous_score,
             kept_as_winner: self.is_kept_as_winner,
+            exit: self.exit.as_ref().map(Value::to_proto),
         }
     }
 
@@ -489,6 +525,7 @@ impl Value for Submission {
             unproven_score: proto.unproven_score,
             previous_score: proto.previous_score,
             is_kept_as_winner: proto.kept_as_winner,
+            exit: proto.exit.and_then(Value::from_proto),
         })
     }
 }

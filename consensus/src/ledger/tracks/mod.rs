@@ -13,6 +13,7 @@ use ganglion_types::{Epoch, Manifest, TaskParams, Track, TrackFlags, TrackId, Tr
 
 pub use changes::violations;
 pub(super) use pay::divide;
+pub(super) use pay::renewed_track_weights;
 pub use pay::{track_weights, weights_in_track};
 pub use result::TrackResult;
 pub(super) use result::TrackResults;
@@ -129,7 +130,8 @@ impl State {
 /// One track's part of the state.
 #[derive(Clone, Copy, Debug)]
 pub struct TrackState<'a> {
-    pub(super) state: &'a State,
+    /// The ledger that the track belongs to.
+    pub state: &'a State,
     /// The track.
     pub id: TrackId,
 }

@@ -31,12 +31,44 @@ pub fn track_weights(
     state: &State,
     averages: impl Iterator<Item = (u16, u64)> + Clone,
 ) -> Vec<(u16, u16)> {
+    join_tracks(state, |track| weigh(track, averages.clone()))
+}
+
+/// Like [`track_weights`], but a track for which there are no averages keeps the weights that
+/// `validator` has. Tracks finish their rounds in different epochs, and a vector that lacked one
+/// would cost its validator that track's dividends.
+pub(in crate::ledger) fn renewed_track_weights(
+    state: &State,
+    validator: Uid,
+    averages: impl Iterator<Item = (u16, u64)> + Clone,
+) -> Vec<(u16, u16)> {
+    join_tracks(state, |track| {
+        let is_scored = averages.clone().any(|(uid, _)| track.contains(Uid::new(uid)));
+        inject!(Bug::UnlistedTrackUnweighed, is_scored = true);
+        if is_scored {
+            return weigh(track, averages.clone());
+        }
+        let stored = state.weights(validator).iter().copied();
+        stored.filter(|(uid, _)| track.contains(Uid::new(*uid))).collect()
+    })
+}
+
+fn weigh(
+    track: TrackState<'_>,
+    averages: impl Iterator<Item = (u16, u64)> + Clone,
+) -> Vec<(u16, u16)> {
+    let own = averages.filter(|(uid, _)| track.contains(Uid::new(*uid)));
+    weights_in_track(own, track.least_score(), track.state.manifest.task.score_power, u16::MAX)
+}
+
+/// Scales the weights within each track to that track's share.
+fn join_tracks(
+    state: &State,
+    weights_of: impl Fn(TrackState<'_>) -> Vec<(u16, u16)>,
+) -> Vec<(u16, u16)> {
     let mut row = Vec::new();
     for track in TrackState::active(state) {
-        let own = averages.clone().filter(|(uid, _)| track.contains(Uid::new(*uid)));
-        let power = state.manifest.task.score_power;
-        let weights = weights_in_track(own, track.least_score(), power, u16::MAX);
-
+        let weights = weights_of(track);
         let values: Vec<u64> = weights.iter().map(|(_, weight)| (*weight).into()).collect();
         let parts = split(u64::from(track.share()).saturating_mul(1 << 20), &values);
         row.extend(weights.into_iter().map(|(uid, _)| uid).zip(parts));

@@ -13,9 +13,13 @@
 //!   trial.
 //! * An entry without scores: It is clearly better: by 0.1, or by half of the leader's remaining
 //!   error if that is less. A narrower gain takes longer.
-//! * An earlier entry without scores: It loses, after the median length of the track's lost trials,
-//!   or else that of a clear win. Without a leader, it wins.
-//! * An earlier entry that is likely to win: Later trials start again then, against its score.
+//! * A heat: Every entry keeps its place, so the ranking says who is cut and who wins. A round takes
+//!   as long for each entry as it has so far, or at first in the last heat, and at least one epoch.
+//!   The next heat has the entries that wait now.
+//! * Before rules 6, an earlier entry without scores: It loses, after the median length of the
+//!   track's lost trials, or else that of a clear win. Without a leader, it wins.
+//! * Before rules 6, an earlier entry that is likely to win: Later trials start again then, against
+//!   its score.
 //! * The pace: A round takes as many epochs as it has in the running trials, or at first in the
 //!   last decided one. Epochs do not overrun.
 //! * Rules 1 to 3: A trial ends at the first epoch at which it can, and once that has passed, at
@@ -24,15 +28,21 @@
 //! * A live miner: It stays ahead, and every epoch counts.
 
 #[cfg(feature = "consensus")]
+pub(crate) mod entries;
+#[cfg(feature = "consensus")]
+mod heat;
+#[cfg(feature = "consensus")]
+mod heat_text;
+#[cfg(feature = "consensus")]
 pub(crate) mod projection;
 #[cfg(feature = "consensus")]
-pub(crate) mod queue;
+mod queue;
 #[cfg(feature = "consensus")]
 pub(crate) mod rules;
 #[cfg(all(test, feature = "consensus"))]
 mod tests;
 #[cfg(feature = "consensus")]
-mod text;
+pub(crate) mod text;
 
 use std::fmt;
 
@@ -40,11 +50,18 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 #[cfg(feature = "consensus")]
+pub use entries::entry_estimate;
+#[cfg(feature = "consensus")]
 pub use projection::Duel;
 #[cfg(feature = "consensus")]
-pub use queue::entry_estimate;
-#[cfg(feature = "consensus")]
 pub use rules::TrialRules;
+
+use crate::heat::HeatPlace;
+
+/// The most epochs that a round is assumed to take for each planned one, so that an outage does not
+/// predict years.
+#[cfg(feature = "consensus")]
+const SLOWEST_PACE: f64 = 64.0;
 
 /// A length of time. It displays as `about 5 minutes (13 epochs)`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -61,7 +78,8 @@ pub struct Period {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Estimate {
     /// `queued`, `starting` (on trial, but no round has counted), `ahead`, `close` (too close to
-    /// call) or `behind`. Later releases may add values.
+    /// call), `behind` or `outranked` (it beats the leader, but another entry of its heat is better).
+    /// Later releases may add values.
     pub outlook: String,
     /// For a queued entry, the likely time until its trial begins.
     pub start: Option<Period>,
@@ -74,11 +92,14 @@ pub struct Estimate {
     pub likely: Period,
     /// For an entry on trial, the time until the trial's deadline.
     pub latest: Option<Period>,
+    /// Its place in its heat; omitted until a round of a heat has counted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub heat: Option<HeatPlace>,
     /// The estimate in sentences. The wording may change.
     pub text: String,
 }
 
-/// The time from submitting to leading, if the queue is empty and each round takes one epoch.
+/// The time from submitting to leading, if there is no other entry and each round takes one epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WinTime {
     /// For a small entry that is far better than the leader.
@@ -95,6 +116,11 @@ impl Period {
     pub fn new(epochs: u64, epoch_ms: u64) -> Self {
         let ms = epochs.saturating_mul(epoch_ms);
         Self { epochs, ms, text: in_words(ms) }
+    }
+
+    #[cfg(feature = "consensus")]
+    fn rounded(epochs: f64, epoch_ms: u64) -> Self {
+        Self::new((epochs.round() as u64).max(1), epoch_ms)
     }
 }
 

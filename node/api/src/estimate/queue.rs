@@ -1,8 +1,7 @@
-//! Estimates each undecided entry's verdict, by walking through a track's queue in order.
+//! Estimates each undecided entry's verdict before `rules = 6`, by walking through a track's
+//! queue in order.
 //!
 //! Times are epochs from the last certified one. They are fractional, because the pace is.
-
-use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{
     Judge, State, Submission, SubmissionStatus, TrackState, fetch_epochs,
@@ -12,30 +11,13 @@ use ganglion_types::{Competition, Epoch, Uid};
 use super::projection::{self, Duel, Verdict};
 use super::rules::TrialRules;
 use super::text::{self, Delay, Outlook, Situation};
-use super::{Estimate, Period};
-use crate::leaderboard::longest_wait;
+use super::{Estimate, Period, SLOWEST_PACE};
 
 /// The last trial's pace weighs as much as this many rounds of the running one.
 const EARLIER_ROUNDS: f64 = 2.0;
-/// The most epochs that a round is assumed to take, so that an outage does not predict years.
-const SLOWEST_PACE: f64 = 64.0;
-
-/// Estimates the verdict of each entry of `track` that is queued or on trial.
-pub(crate) fn estimates(state: &State, track: TrackState<'_>) -> BTreeMap<Uid, Estimate> {
-    in_queue_order(state, track).collect()
-}
-
-/// Estimates the verdict on the entry of `uid`, if it is queued or on trial. This projects every
-/// earlier entry's trial too, so call it on a thread that may block.
-#[must_use]
-pub fn entry_estimate(state: &State, uid: Uid) -> Option<Estimate> {
-    state.submissions().get(&uid).filter(|row| row.status.is_pending())?;
-    let mut estimates = in_queue_order(state, TrackState::of_miner(state, uid));
-    estimates.find_map(|(other, estimate)| (other == uid).then_some(estimate))
-}
 
 /// Computes each estimate only when it is asked for.
-fn in_queue_order<'a>(
+pub(super) fn in_queue_order<'a>(
     state: &'a State,
     track: TrackState<'a>,
 ) -> impl Iterator<Item = (Uid, Estimate)> {
@@ -48,19 +30,22 @@ fn in_queue_order<'a>(
     })
 }
 
-/// Estimates when a live miner that has been ahead for `streak` epochs takes the lead.
-pub(crate) fn of_streak(state: &State, streak: u16, lead_ppm: Option<i32>) -> Estimate {
-    let rules = TrialRules::in_force(state);
-    let left = Period::new(rules.hold().saturating_sub(streak).max(1).into(), rules.epoch_ms);
-    Estimate {
-        outlook: Outlook::Ahead.name().into(),
-        start: None,
-        latest_start: None,
-        text: text::streak(lead_ppm, &left),
-        earliest: left.clone(),
-        likely: left,
-        latest: None,
+/// The most epochs until the trial of the submission that has `ahead` others before it.
+pub(super) fn longest_wait(
+    state: &State,
+    track: TrackState<'_>,
+    table: &Competition,
+    ahead: usize,
+) -> u64 {
+    if ahead >= usize::from(table.trials) {
+        return table.longest_wait(state.longest_trial(), ahead as u64, 0);
     }
+    // A trial slot is free, but trials start in order.
+    let wait = |uid: &Uid| match state.submissions().get(uid).and_then(|row| row.starts) {
+        Some(starts) => starts.get().saturating_sub(state.epoch().get()),
+        None => table.longest_wait(0, 0, 0),
+    };
+    track.queue().iter().take(ahead + 1).map(wait).max().unwrap_or(0)
 }
 
 /// The epochs per round in the running trials, or else in the last one that was decided.
@@ -171,7 +156,8 @@ impl<'a> Walk<'a> {
         let outlook = match running {
             None if is_queued => Outlook::Queued,
             None => Outlook::Starting,
-            Some(_) => self.outlook(row, alone),
+            Some(_) if alone.passes => Outlook::Ahead,
+            Some(_) => Outlook::of_loser(self.track, row),
         };
         let longest_wait = || longest_wait(self.state, self.track, &self.table, ahead) as f64;
         let latest_start = is_queued.then(|| self.slowed(ahead, longest_wait()).max(start));
@@ -183,12 +169,16 @@ impl<'a> Walk<'a> {
             earliest: self.period(earliest),
             likely: self.period(end.at),
             latest: (!is_queued).then(|| self.period(latest)),
+            heat: None,
             text: String::new(),
         };
 
         let has_leader = self.track.leader().is_some();
         let lead_ppm = has_leader.then_some(row.lead);
-        estimate.text = text::entry(&estimate, Situation { outlook, lead_ppm, delay });
+        let winner = self.track.leader().filter(|it| row.starts.is_some_and(|at| at < it.since));
+        let restarted_by = winner.filter(|_| !row.is_second_trial).and_then(|reign| reign.uid);
+        estimate.text =
+            text::entry(&estimate, Situation { outlook, lead_ppm, delay, restarted_by });
         self.record(row, start, earliest, end);
         estimate
     }
@@ -273,17 +263,6 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn outlook(&self, row: &Submission, alone: Verdict) -> Outlook {
-        // Without a leader there is no margin, and nothing to be close to.
-        let is_close =
-            self.track.leader().is_some() && i64::from(row.lead) >= -i64::from(self.track.margin());
-        match (alone.passes, is_close) {
-            (true, _) => Outlook::Ahead,
-            (false, true) => Outlook::Close,
-            (false, false) => Outlook::Behind,
-        }
-    }
-
     /// An entry's score so far. Its lead is less noisy than its mean, as it is from the same tasks.
     fn score(&self, row: &Submission) -> Option<f64> {
         let scores = row.scores?;
@@ -317,7 +296,7 @@ impl<'a> Walk<'a> {
     }
 
     fn period(&self, epochs: f64) -> Period {
-        Period::new((epochs.round() as u64).max(1), self.rules.epoch_ms)
+        Period::rounded(epochs, self.rules.epoch_ms)
     }
 }
 

@@ -1,6 +1,6 @@
 //! How long a trial takes that has not begun, from a subnet's parameters alone.
 
-use ganglion_consensus::ledger::{Judge, State, fetch_epochs, longest_sequential_trial};
+use ganglion_consensus::ledger::{HeatTerms, Judge, State, fetch_epochs, longest_sequential_trial};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Extensions, Manifest};
 
@@ -54,7 +54,14 @@ impl TrialRules {
         Some(WinTime { text: text::win_time(&clear, trial, &longest), clear, longest })
     }
 
-    /// The likely time from submitting a small entry to leading, if the queue is empty. `None` if
+    /// Like [`Self::win_time`], while the lead is vacant.
+    pub(crate) fn first_win_time(&self) -> Option<WinTime> {
+        let clear = self.since_submitting(1, self.shortest_trial(None))?;
+        let longest = self.since_submitting(self.extensions.competition?.max_bytes, self.hold())?;
+        Some(WinTime { text: text::first_win_time(&clear), clear, longest })
+    }
+
+    /// The likely time from submitting a small entry to leading, with no other entry. `None` if
     /// the gain is below the margin or cannot be proven, and outside a competition.
     #[must_use]
     pub fn time_to_win(&self, duel: Duel) -> Option<Period> {
@@ -90,7 +97,8 @@ impl TrialRules {
         match self.extensions.rules.number() {
             1 | 2 => self.hold(),
             3 => self.hold().saturating_mul(2),
-            _ => longest_sequential_trial(self.hold()),
+            _ => HeatTerms::of(&self.extensions)
+                .map_or_else(|| longest_sequential_trial(self.hold()), |terms| terms.longest),
         }
     }
 

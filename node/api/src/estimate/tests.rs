@@ -14,10 +14,12 @@ use ganglion_types::{
     WeightCommit, WeightReveal, seed,
 };
 
+use super::entries::estimates;
 use super::projection::{Duel, millionths};
-use super::queue::estimates;
 use super::rules::TrialRules;
 use super::{Estimate, Period};
+
+mod heats;
 
 const GENESIS: u64 = 1_790_000_000_000;
 const LEADER: Uid = Uid::new(0);
@@ -39,12 +41,18 @@ struct Subnet {
 
 impl Subnet {
     fn new(rules: Rules, validators: u8, hold: u16, trials: u16) -> Self {
+        Self::with_miners(MINERS, rules, validators, hold, trials)
+    }
+
+    fn with_miners(miners: u8, rules: Rules, validators: u8, hold: u16, trials: u16) -> Self {
         let chain = std::iter::successors(Some(Digest::new([1; 32])), |it| Some(seed::step(it)));
         let mut seeds: Vec<Digest> = chain.take(1_000).collect();
         seeds.reverse();
-        let keys: Vec<[u8; 32]> = (1..=255).map(|byte| [byte; 32]).filter(is_sound_key).collect();
+        let keys = (0_u32..).map(|number| *blake3::hash(&number.to_le_bytes()).as_bytes());
+        let keys: Vec<_> =
+            keys.filter(is_sound_key).take(2 * usize::from(miners + validators)).collect();
         let participant = |number: u8| {
-            let is_validator = number >= MINERS;
+            let is_validator = number >= miners;
             GenesisParticipant {
                 hotkey: Hotkey::new(keys[2 * usize::from(number)]),
                 coldkey: Coldkey::new(keys[2 * usize::from(number) + 1]),
@@ -57,6 +65,7 @@ impl Subnet {
         let mut hyperparameters = Hyperparameters::default();
         let extensions = &mut hyperparameters.extensions;
         extensions.rules = rules;
+        extensions.committee.approval = rules >= Rules::V6;
         extensions.payout.insert(PayoutRules::LEADER).hold = hold;
         let table = extensions.competition.insert(Competition::DEFAULT);
         table.trials = trials;
@@ -70,7 +79,7 @@ impl Subnet {
             phases: Phases::default(),
             task: TaskSpec::default(),
             hyperparameters,
-            participants: (0..MINERS + validators).map(participant).collect(),
+            participants: (0..miners + validators).map(participant).collect(),
             accounts: Vec::new(),
             owner: None,
             parent: None,
@@ -125,7 +134,11 @@ impl Subnet {
                 epoch,
                 seq: seq + 1,
                 committer: signer,
-                entries: scores.weights(TaskSpec::default().score_power),
+                entries: if self.state.has_heats() {
+                    Vec::new()
+                } else {
+                    scores.weights(TaskSpec::default().score_power)
+                },
                 score_root: Sheet::root(&sheet),
                 salt: Digest::ZERO,
                 task_preimage: self.seeds[epoch.get() as usize],

@@ -12,6 +12,7 @@ use super::{fields, params};
 
 const SHARE: Field = field("share", "a decimal", "0.01 to 1, or 0 for a retired track");
 const LEAST_SCORE: Field = field("least_score", "a decimal", "0 or more, and below 1");
+const TEST_SIZE: Field = field("test_size", "tasks", "0 for the competition's, or more");
 /// The field that puts a miner on a track.
 pub const TRACK: Field = field("track", "a name in quotes", "one of the subnet's tracks");
 
@@ -35,6 +36,9 @@ pub fn read_tracks(notes: &mut Notes, parent: &mut Section<'_>, path: &str) -> T
             least_score: table.read(notes, &LEAST_SCORE, take::millionths).unwrap_or(0),
             params: params::read(notes, &mut table, &path, &fields::TASK_PARAMS)
                 .unwrap_or_default(),
+            test_size: table
+                .read(notes, &TEST_SIZE, take::number("tasks", 0, u32::MAX.into()))
+                .unwrap_or(0),
         });
         table.finish(notes);
     }
@@ -67,6 +71,9 @@ pub fn render_tracks(tracks: &Tracks) -> String {
         let remark = if track.share == 0 { " # retired" } else { "" };
         let _ = writeln!(text, "share = {}{remark}", show_millionths(track.share.into()));
         let _ = writeln!(text, "least_score = {}", show_millionths(track.least_score.into()));
+        if track.test_size > 0 {
+            let _ = writeln!(text, "test_size = {}", track.test_size);
+        }
         let own = ParamValue::Table(track.params.clone());
         let _ = writeln!(text, "params = {}", params::render_value(&own));
     }

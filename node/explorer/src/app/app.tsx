@@ -93,7 +93,7 @@ export function App() {
         Skip to content
       </a>
       <Header path={path} basics={basics.data} />
-      <Banners />
+      <Banners isOperator={basics.data?.node.access === "full"} />
       <main id="main" class="frame stack" ref={main} tabIndex={-1}>
         <BoardContext.Provider value={board}>
           {basics.data ? <Page key={subnetId} path={path} /> : <Pending status={status} basics={basics} />}

@@ -88,10 +88,13 @@ function message(condition: Condition, status: Status | null, at: number): Messa
 const LEVELS: Record<string, Tone> = { info: "neutral", warning: "warn", problem: "bad" };
 
 /** These scroll away with the page, because there can be several long ones. */
-function Notices({ status }: { status: Status }) {
+function Notices({ status, isOperator }: { status: Status; isOperator: boolean }) {
   const missing = lacksQuorum(status) ? (status.presence?.missing ?? []) : [];
   // The list says what the notice of a halt says, with links and names.
-  const notices = status.notices.filter(({ code }) => code !== "halted" || missing.length === 0);
+  const notices = status.notices
+    .filter(({ code }) => code !== "halted" || missing.length === 0)
+    // Of a notice for its operator, the node publishes only the code, which tells a visitor nothing.
+    .filter(({ text }) => isOperator || !text.endsWith("details are not published."));
   return (
     <aside class="banners banners-static" aria-label="Current conditions" aria-live="polite">
       {missing.length > 0 && (
@@ -114,7 +117,7 @@ function Notices({ status }: { status: Status }) {
   );
 }
 
-export function Banners() {
+export function Banners({ isOperator }: { isOperator: boolean }) {
   const state = useStore(live);
   const [tone, title, text] = message(useCondition(), state.status, state.at) ?? [];
   return (
@@ -134,7 +137,9 @@ export function Banners() {
           </Notice>
         )}
       </aside>
-      {state.status && state.connection === "live" && <Notices status={state.status} />}
+      {state.status && state.connection === "live" && (
+        <Notices status={state.status} isOperator={isOperator} />
+      )}
     </>
   );
 }

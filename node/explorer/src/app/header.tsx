@@ -4,6 +4,7 @@ import { live } from "../api/live.ts";
 import { useStore } from "../api/store.ts";
 import { clean, Icon, type Tone } from "../ui/index.ts";
 import { answersTasks } from "../views/leaderboard/contest.ts";
+import { href, useQuery } from "./router.ts";
 import { Search } from "./search.tsx";
 import { chooseTheme, useTheme } from "./theme.ts";
 
@@ -66,12 +67,13 @@ function ThemeSwitch() {
 
 export function Header({ path, basics }: { path: string; basics: Basics | undefined }) {
   const { status } = useStore(live);
+  const track = useQuery().get("track");
   const hasTasks = !basics || (!basics.subnet.external_weights && basics.boards.some(answersTasks));
   const sections = SECTIONS.filter(({ needsTasks }) => hasTasks || !needsTasks);
   return (
     <header class="header">
       <div class="frame header-grid">
-        <a class="brand" href="#/">
+        <a class="brand" href={href("/", { track })}>
           <img src="assets/icon.svg" alt="" width="30" height="30" />
           <span class={status ? "hide-phone" : undefined}>Ganglion</span>
           {status && <bdi class="brand-subnet">{clean(status.name)}</bdi>}
@@ -83,7 +85,7 @@ export function Header({ path, basics }: { path: string; basics: Basics | undefi
           {sections.map((section) => (
             <a
               key={section.path}
-              href={`#${section.path}`}
+              href={href(section.path, { track })}
               aria-current={section.path === path ? "page" : section.within?.test(path)}
             >
               {section.label}

@@ -17,13 +17,18 @@ const SHOWN_CHARACTERS = 20_000;
 const PATH_CHARACTERS = 48;
 /** Smaller pictures are enlarged, and keep their pixels sharp. */
 const SMALL_PICTURE = 160;
+const REVOKE_DELAY_MS = 10_000;
 
 export const shortPath = (path: string): string =>
   path.length > PATH_CHARACTERS ? `…${path.slice(-PATH_CHARACTERS)}` : path;
 
 function useAddress({ bytes, format }: Media): string {
   const address = useMemo(() => URL.createObjectURL(new Blob([bytes], { type: format.type })), [bytes]);
-  useLayoutEffect(() => () => URL.revokeObjectURL(address), [address]);
+  // A browser may still be reading the file of a removed element, and would log an error.
+  useLayoutEffect(
+    () => () => void setTimeout(() => URL.revokeObjectURL(address), REVOKE_DELAY_MS),
+    [address],
+  );
   return address;
 }
 

@@ -96,7 +96,13 @@ const slotsOf = ({ epochs, breaks }: ChartProps) =>
 function plotOptions({ series, unit, rank, zoom }: ChartProps): Omit<uPlot.Options, "width" | "height"> {
   return {
     legend: { show: false },
-    cursor: { y: false, drag: { x: false, y: false } },
+    cursor: {
+      y: false,
+      drag: { x: false, y: false },
+      // A step belongs to the point at its left, even where the next one is nearer.
+      dataIdx: ({ data }, _, nearest, x) =>
+        series[0]?.stepped && nearest > 0 && (data[0][nearest] ?? 0) > Math.round(x) ? nearest - 1 : nearest,
+    },
     padding: [10, 18, 0, 0],
     scales: {
       x: { time: false, range: (_, min, max) => (min === max ? [min - 1, max + 1] : [min, max]) },
@@ -137,7 +143,7 @@ function Plot({ onPoint, ...props }: ChartProps & { onPoint: (index: number | nu
     if (!element) return;
     const size = () => ({ width: element.clientWidth, height });
     const hooks = {
-      setCursor: [({ cursor }: uPlot) => onPoint(slots.current[cursor.idx ?? -1]?.index ?? null)],
+      setCursor: [({ cursor }: uPlot) => onPoint(slots.current[cursor.idxs?.[1] ?? -1]?.index ?? null)],
     };
     const chart = (plot.current = new uPlot({ ...plotOptions(props), ...size(), hooks }, data, element));
     const observer = new ResizeObserver(() => chart.setSize(size()));

@@ -160,7 +160,7 @@ describe("the leader rule", () => {
     await page.getByText("How to run it safely").click();
     await page.getByText("download leader:small").waitFor();
     const shown = await page.getByRole("main").innerText();
-    assert.match(shown, /Counted\s.* \(30 epochs\)/);
+    assert.match(shown, /Counted\s+30 epochs/);
     assert.doesNotMatch(shown, /second trial|768 epochs/);
   });
 
@@ -184,6 +184,24 @@ describe("the leader rule", () => {
     await context.route(/\/v1\/competition$/, (request) => request.fulfill({ json }));
     return open(route);
   }
+
+  test("a crowded heat has no queue and no warning, and a cut entry is told why", async (t) => {
+    const cut = { reason: "cut", text: "It was cut in epoch 9.", next: "Its miner may submit again now." };
+    const page = await openBoard(t, "/leaderboard", {
+      rules: 6,
+      counted: false,
+      heat: { entries: 12, rounds: 64, starts: 3, awaits_round: true },
+      challengers: [challenger(2, 64, 30_000)],
+      queue: [queued(3, 13)],
+      decided: [verdict(4, "lost", 10_000, { verdict: cut })],
+      former_leaders: [lead(null, 1, 2, { current_uid: 3 })],
+    });
+    await card(page, "Verdicts").getByText(`${cut.text} ${cut.next}`).waitFor();
+    await page.locator(".challenger").getByText("64 rounds").waitFor();
+    await card(page, "Next heat").getByRole("link", { name: "uid 3" }).waitFor();
+    assert.doesNotMatch(await page.getByRole("main").innerText(), /queue|did not count|\bleft\b/i);
+    await audit(page);
+  });
 
   test("an empty leaderboard does not say that its epoch did not count", async (t) => {
     const page = await openBoard(t, "/leaderboard", { counted: false, queue: [queued(3, 1)] });

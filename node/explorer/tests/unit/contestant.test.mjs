@@ -63,6 +63,27 @@ test("every state of an entry says whether it is better, when it is decided and 
   ]);
 });
 
+test("in a heat, no entry is told of a queue, and a loser is told why and when it may return", () => {
+  const cut = { reason: "cut", text: "It was cut in epoch 9.", next: "Its miner may submit again now." };
+  const state = competition({
+    rules: 6,
+    challengers: [challenger(2, 3, 360_000, estimate(AHEAD, "outranked"))],
+    decided: [verdict(4, "lost", 10_000, { verdict: cut })],
+  });
+  const entries = [2, 3, 4].map((uid) => entryOf(state, uid, SUBNET));
+  assert.deepEqual(
+    entries.map((entry) => Object.values(entry).map(({ title }) => title)),
+    [
+      ["Yes, but a rival is better", "It is in the running heat", "Wait for the verdict"],
+      ["Not tested yet", "It waits for the next heat", "Keep your node running"],
+      ["No: it was cut", "It is decided", "Submit a better entry"],
+    ],
+  );
+  assert.doesNotMatch(JSON.stringify(entries), /queue/);
+  assert.equal(entries[2].standing.text, cut.text);
+  assert.ok(entries[2].next.text.startsWith(cut.next));
+});
+
 test("an entry's time is the node's estimate, and never the longest trial", () => {
   const timing = (state, uid) => entryOf(state, uid, SUBNET).timing.text;
   assert.deepEqual([timing(competition(), 2), timing(competition(), 3)], [AHEAD, SOON]);
@@ -79,7 +100,7 @@ test("a replaced leader is told when it won, and when its lead ended", () => {
   };
   const [standing, timing] = texts([lead(5, 9, 2), lead(5, 4, 3)]);
   assert.equal(standing, "It won its trial, but its lead ended in epoch 11.");
-  assert.match(timing, /^It won .* ago, in epoch 9\.$/);
+  assert.equal(timing, "It won 11 epochs ago, in epoch 9.");
   assert.equal(texts([])[0], "It won its trial, but its lead has ended.");
 });
 

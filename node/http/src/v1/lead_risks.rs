@@ -1,22 +1,21 @@
 //! The parts of `POST /v1/ops/check` and `GET /v1/revisions` that say which leads are at risk.
 
 use ganglion_api::{LeadAtRisk, RevisionRisks, RiskyRevision};
-use ganglion_consensus::ledger::{RevisionEffects, State, TrackState, revision_effects};
-use ganglion_services::prizes::fit;
+use ganglion_consensus::ledger::{RevisionEffects, State, TrackState, revision_effects, waiting};
+use ganglion_services::prizes::has_back_pay;
 use ganglion_types::{Operation, TrackId, Uid};
 
 /// Describes the leader and the queue of each of these tracks.
 pub(super) fn describe(state: &State, tracks: Vec<TrackId>) -> Vec<LeadAtRisk> {
     let describe_track = |id| {
         let track = TrackState::of(state, id);
-        let queue = track.queue();
-        let first = queue.first().and_then(|uid| state.submissions().get(uid));
+        let claimants = waiting(state).filter(|entry| entry.track == id);
         LeadAtRisk {
             track: track.name().map(String::from),
             leader_uid: track.leader_uid().map(Uid::get),
-            unsettled_since: first.map(|entry| entry.submitted_at.get()),
-            waiting_uids: queue.into_iter().map(Uid::get).collect(),
-            from_submission: fit(state).from_submission,
+            unsettled_since: claimants.map(|entry| entry.submitted_at.get()).min(),
+            waiting_uids: track.queue().into_iter().map(Uid::get).collect(),
+            from_submission: has_back_pay(state),
         }
     };
     tracks.into_iter().map(describe_track).collect()

@@ -46,7 +46,11 @@ async fn play_rounds(
     progress: &mut dyn Progress,
 ) -> Result<(), Failure> {
     let arena = Arena::open(plan, validator, sandbox, progress).await?;
-    for number in 1..=arena.plan.rounds.unwrap_or(1) {
+    let began = Instant::now();
+    let is_due = |number: &u32| {
+        *number <= arena.plan.rounds.unwrap_or(1) || began.elapsed() < arena.plan.more_time
+    };
+    for number in (1..).take_while(is_due) {
         let tasks = arena.draw(number, 0).await?;
         arena.plan.exposure.count(validator, &tasks);
         arena.check_environment().await?;

@@ -21,6 +21,7 @@ use super::rounds::{make_batch, play, play_all};
 use super::standings::{Standing, Standings};
 use super::starting::{name_of, spawn, start, with_package_hint};
 use super::submission::Contestant;
+use super::target::Target;
 use super::{episodes, weighing};
 use crate::conditions::{limits_of, subnet_of, unmarkable_feature};
 use crate::data::check_marking;
@@ -80,6 +81,8 @@ pub struct Lineup<'a> {
     pub players: Vec<Player>,
     /// For each track, the entry with which the only player's submission is compared.
     pub rivals: Vec<(Option<String>, Rival)>,
+    /// For each track without a rival, the score with which that submission's is compared.
+    pub targets: Vec<(Option<String>, Target)>,
     /// Whether the players stand for all miners, so that their shares of pay can be told.
     pub is_whole: bool,
     /// See [`Plan::is_strict`].
@@ -118,6 +121,7 @@ impl<'a> Lineup<'a> {
                 miner.map(|it| Player::new("package", Entry::Worker(it), true)),
             ),
             rivals: Vec::new(),
+            targets: Vec::new(),
             installed,
             validators: 1,
             is_whole: false,
@@ -263,6 +267,8 @@ impl<'a> Lineup<'a> {
             return Box::pin(table).await.map(Some);
         }
 
+        let target = self.targets.iter().find(|(track, _)| *track == plan.track).map(|(_, it)| *it);
+        plan.more_time = target.map_or(Duration::ZERO, |target| target.time);
         let mut rows = self.compare(&mut plan, &players, progress).await?;
         for (row, player) in rows.iter_mut().zip(players) {
             row.name.clone_from(&player.name);
@@ -270,6 +276,9 @@ impl<'a> Lineup<'a> {
             row.is_main = player.is_main;
         }
         let mut table = Standings::new(&plan, rows, self.is_whole);
+        if let Some(target) = target {
+            table.aim_at(target);
+        }
         if self.is_whole {
             table.warnings.extend(plan.exposure.warnings(&plan, self.installed));
         }

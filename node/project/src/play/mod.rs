@@ -30,4 +30,6 @@ mod scoring;
 pub(crate) mod standings;
 pub(crate) mod starting;
 pub(crate) mod submission;
+pub(crate) mod target;
+pub(crate) mod test_set;
 pub(crate) mod weighing;

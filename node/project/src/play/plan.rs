@@ -49,6 +49,8 @@ pub struct Plan {
     pub rounds: Option<u32>,
     /// Without `rounds`, the run ends after this many rounds, or this long.
     pub enough: (u32, Duration),
+    /// After `rounds`, a competition's further rounds begin until the run has taken this long.
+    pub more_time: Duration,
     /// The schedule of a round.
     pub times: RoundTimes,
     /// Whether exceeding `times` fails the local run, or is only reported.
@@ -95,6 +97,7 @@ impl Plan {
             epochs_before: 0,
             rounds: None,
             enough: (DEFAULT_ROUNDS, PLAY_TIME),
+            more_time: Duration::ZERO,
             enforced: false,
             patience: PATIENCE,
             startup_ms: None,
@@ -165,6 +168,12 @@ impl Plan {
     pub(super) fn least_score(&self) -> u32 {
         let of_subnet = self.rules.extensions.rewards.least_score;
         self.track_rules().map_or(of_subnet, |track| track.least_score)
+    }
+
+    /// Returns the number of tasks in the fixed test set; 0 if they are always fresh.
+    pub(super) fn test_size(&self) -> u32 {
+        let own = self.track_rules().map(|track| track.test_size);
+        own.filter(|size| *size > 0).unwrap_or(self.competition.test_size)
     }
 
     /// Adds the track to a JSON report, if there is one.

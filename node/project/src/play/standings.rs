@@ -22,6 +22,8 @@ use super::plan::Plan;
 use super::repeating::Obstacle;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
+use super::target::{Attempt, Target};
+use super::test_set::{gain_text, least_gain};
 use super::{advice, least_score, metric_advice};
 
 /// The name, or its beginning, of a miner that answers without a model.
@@ -122,6 +124,10 @@ pub struct Standings {
     rows: Vec<Standing>,
     /// How the user's submission compares with another, if one was named.
     pub comparison: Option<Comparison>,
+    /// How it compares with the score to beat, if there was no other.
+    attempt: Option<Attempt>,
+    /// The number of tasks in the fixed test set; 0 if they are always fresh, or not counted.
+    test_size: u32,
     /// Where the worst task has been saved.
     saved: Option<PathBuf>,
     /// The noise and times of a competition's best submission.
@@ -169,6 +175,8 @@ impl Standings {
             pay,
             rows,
             comparison: None,
+            attempt: None,
+            test_size: plan.test_size(),
             saved: None,
             measured,
             forecast: None,
@@ -183,7 +191,28 @@ impl Standings {
     /// Adds to the report how long a better submission would take to win in the competition of
     /// `launch`. A table without a working submission stays as it is.
     pub fn estimate(&mut self, launch: &Manifest) {
-        self.forecast = self.measured.clone().map(|measured| Forecast::new(measured, launch));
+        self.test_size = Plan::of(launch, self.track.as_deref()).test_size();
+        let mut launch = launch.clone();
+        if let Some(table) = &mut launch.hyperparameters.extensions.competition {
+            table.test_size = self.test_size;
+        }
+        self.forecast = self.measured.clone().map(|measured| Forecast::new(measured, &launch));
+    }
+
+    /// Compares the only submission with the score to beat.
+    pub(super) fn aim_at(&mut self, target: Target) {
+        self.attempt = self.rows.first().and_then(|own| Attempt::of(target, &own.task_scores));
+    }
+
+    /// Returns whether the user's submission was compared with another, or with the score to beat.
+    #[must_use]
+    pub const fn is_compared(&self) -> bool {
+        self.comparison.is_some() || self.attempt.is_some()
+    }
+
+    /// Returns the best score, if a fixed test set limits the gains over it that can win.
+    fn score_on_fixed_set(&self) -> Option<f64> {
+        self.rows.first().filter(|_| self.test_size > 0).map(|best| best.score)
     }
 
     /// Returns the first problem that would keep the subnet from working. A deliberately weak miner
@@ -275,10 +304,12 @@ impl Standings {
             text.extend(self.saved.iter().map(|dir| format!("  saved   {}\n", dir.display())));
         }
         text.extend(self.forecast.iter().map(Forecast::text));
+        text.extend(self.score_on_fixed_set().map(|score| gain_text(self.test_size, score) + "\n"));
         for warning in self.warnings.iter().chain(&self.notes) {
             text += &format!("Warning: {}\n", ganglion_base::text::line(warning));
         }
         text.extend(self.comparison.iter().map(|it| format!("\n{}", it.text(""))));
+        text.extend(self.attempt.iter().map(Attempt::text));
         text
     }
 
@@ -309,6 +340,10 @@ impl Standings {
             "notes": self.notes,
             "saved": saved,
             "comparison": self.comparison.as_ref().map(Comparison::json),
+            "target": self.attempt.as_ref().map(Attempt::json),
+            "test_set": self.score_on_fixed_set().map(|score| {
+                json!({"size": self.test_size, "least_gain": least_gain(self.test_size, score)})
+            }),
             "estimate": self.forecast.as_ref().map(Forecast::json),
         })
     }

@@ -140,7 +140,7 @@ impl JobContext {
 
     /// Returns a writer for one of `parts` bundles of a kind. Inputs, secrets and, with tracks, the
     /// joined inputs share half of the spool.
-    fn task_writer(&self, count: usize, parts: usize) -> BundleWriter {
+    pub(super) fn task_writer(&self, count: usize, parts: usize) -> BundleWriter {
         let spool = &self.blobs.bundles.spool;
         let kinds = if self.has_tracks() { 3 } else { 2 };
         BundleWriter::new(spool, count, spool.share(2 * kinds * parts * self.batches_scored()))

@@ -10,6 +10,7 @@ mod custom_sandbox;
 mod episodes;
 mod excuses;
 mod history;
+mod open_round;
 mod turns;
 
 use std::collections::BTreeMap;
@@ -18,7 +19,7 @@ use std::time::Duration;
 
 use ganglion_api::worker_params;
 use ganglion_base::diagnostics::Diagnose as _;
-use ganglion_consensus::ledger::{Submission, SubmissionStatus, TrackState};
+use ganglion_consensus::ledger::{HeatTerms, State, Submission, SubmissionStatus, TrackState};
 use ganglion_sandbox::{Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::scores::VOID_ROUNDS;
@@ -28,16 +29,17 @@ use ganglion_types::extensions::Rules;
 use ganglion_types::{Canonical as _, Competition, TrackId, Uid};
 use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{Means, WorkerHandle};
+use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 pub(super) use self::history::History;
-use self::history::OpenRound;
+use self::open_round::OpenRound;
 use super::JobContext;
 use super::validating::RoundTasks;
-use crate::submissions::{self, Submissions, blocking};
+use crate::submissions::{self, Submissions};
 
 /// Why a submission lost some or all of its score in a round.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Problem {
     /// A stable error code, listed in `docs/spec/sandbox.md`.
     code: String,
@@ -85,11 +87,9 @@ impl Stop {
     }
 }
 
-/// One submission's scores in the current round.
-#[derive(Debug)]
-struct Entry {
-    submission: Submission,
-    response: Response,
+/// What one submission achieved in a round.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct TurnResult {
     scores: Vec<Option<i64>>,
     problem: Option<Problem>,
     reasons: Reasons,
@@ -100,18 +100,19 @@ struct Entry {
     is_unscored: bool,
 }
 
+/// One submission in the current round.
+#[derive(Debug)]
+struct Entry {
+    submission: Submission,
+    response: Response,
+    result: TurnResult,
+}
+
 impl Entry {
-    fn new(submission: Submission, response: Response, tasks: usize) -> Self {
-        Self {
-            submission,
-            response,
-            scores: vec![None; tasks],
-            problem: None,
-            reasons: Reasons::default(),
-            metrics: Means::default(),
-            is_measured: false,
-            is_unscored: false,
-        }
+    fn new(state: &State, uid: Uid, result: TurnResult) -> Option<Self> {
+        let hotkey = state.participant(uid)?.hotkey;
+        let response = Response { hotkey, uid, outputs: Vec::new(), latency_ms: 0 };
+        Some(Self { submission: state.submissions().get(&uid)?.clone(), response, result })
     }
 
     const fn uid(&self) -> Uid {
@@ -123,24 +124,24 @@ impl Entry {
     }
 
     fn scored(&self) -> usize {
-        self.scores.iter().flatten().count()
+        self.result.scores.iter().flatten().count()
     }
 
     fn mean(&self) -> u32 {
-        u32::try_from(submission_mean(self.scores.iter().copied())).unwrap_or(0)
+        u32::try_from(submission_mean(self.result.scores.iter().copied())).unwrap_or(0)
     }
 
     fn report(&self, epoch: u64) -> submissions::Round {
         let (problem, problem_code) =
-            self.problem.clone().map(|problem| (problem.text, problem.code)).unzip();
+            self.result.problem.clone().map(|problem| (problem.text, problem.code)).unzip();
         submissions::Round {
             epoch,
             score: self.mean().into(),
             problem,
             problem_code,
-            reasons: self.reasons.most_frequent(),
-            metrics: self.metrics.get(),
-            has_gaps: !self.is_measured,
+            reasons: self.result.reasons.most_frequent(),
+            metrics: self.result.metrics.get(),
+            has_gaps: !self.result.is_measured,
         }
     }
 }
@@ -160,14 +161,13 @@ impl JobContext {
         if made.is_empty() {
             return Vec::new();
         }
-        let Some(path) = self.workers.submissions().map(Submissions::turns_file) else {
+        let Some(dir) = self.workers.submissions().map(|it| it.dir().to_owned()) else {
             return Vec::new();
         };
 
         let mut stored = Arc::clone(&self.history).lock_owned().await;
         if stored.is_none() {
-            let path = path.clone();
-            *stored = Some(blocking(move || History::load(&path)).await);
+            *stored = Some(Box::pin(History::load(self, &dir)).await);
         }
         let history = stored.get_or_insert_default();
 
@@ -180,11 +180,12 @@ impl JobContext {
         }
 
         // The lock moves into the task, so the next round waits until the history is saved.
-        tokio::task::spawn_blocking(move || stored.get_or_insert_default().save(&path));
+        let tracks: Vec<_> = TrackState::all(&self.state).map(|track| track.id).collect();
+        tokio::spawn(async move { stored.get_or_insert_default().save(&dir, &tracks).await });
         scores.unwrap_or_default()
     }
 
-    /// Starts a round on the tasks `made`, or continues the open one.
+    /// Starts each track's round on the tasks `made`, or continues its open one.
     async fn play_round(
         &self,
         made: BTreeMap<TrackId, Arc<RoundTasks>>,
@@ -193,7 +194,7 @@ impl JobContext {
         deadline: Instant,
     ) -> Result<ScoreRows, VoidRound> {
         if contestants.is_empty() {
-            self.publish_samples(&made);
+            made.values().take(1).for_each(|tasks| self.offer_samples(tasks));
             history.abandon();
             return Ok(Vec::new());
         }
@@ -201,26 +202,13 @@ impl JobContext {
         let (sandbox, _) =
             runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
 
-        let package = crate::package::of(&self.state);
-        if history.round.as_ref().is_some_and(|round| round.package != package) {
-            history.abandon();
-        }
-        let drawn = history.scheduler.begin(&self.state, self.conditions_digest());
+        history.scheduler.begin(&self.state, self.conditions_digest());
         self.note_scorers(&made, &mut history.scheduler);
-        let new = OpenRound {
-            drawn,
-            tasks: made,
-            package,
-            scoring_limit: deadline.saturating_duration_since(Instant::now())
-                / u32::try_from(contestants.len()).unwrap_or(1),
-            finished: BTreeMap::new(),
-        };
-        let continued = history.round.take().filter(|round| round.drawn == drawn);
-        let open = history.round.insert(continued.unwrap_or(new));
-
-        // Unused tasks would take the space of the answers.
-        self.made().retain(|made| made.epoch >= self.epoch().next() || made.epoch == drawn);
-        self.play_tracks(open, contestants, &sandbox, &mut history.scheduler, deadline).await?;
+        let turns = u32::try_from(contestants.len()).unwrap_or(1);
+        self.open_rounds(history, made, deadline.saturating_duration_since(Instant::now()) / turns);
+        let drawn = history.rounds.values().map(|round| round.tasks.epoch).min();
+        let drawn = drawn.unwrap_or(self.epoch());
+        self.play_tracks(history, &sandbox, deadline).await?;
 
         // Late scores are dropped, and a submission could choose the rounds in which they are. So at
         // least half of the spare time must be left.
@@ -233,6 +221,14 @@ impl JobContext {
                 return Err(VoidRound(None));
             }
             RoundEnd::Held => "its scores cannot be published in this one".into(),
+            // A crowded heat needs several epochs for a round, which is nobody's fault.
+            RoundEnd::Waiting(uids) if self.is_crowded() && history.scheduler.has_started() => {
+                self.excuse_epoch();
+                let waiting = uids.len();
+                let text = format!("the heat's round continues: {waiting} of {turns} turns remain");
+                self.problem(Cause::Continued, text);
+                return Ok(Vec::new());
+            }
             RoundEnd::Waiting(uids) => {
                 let uids: Vec<_> = uids.iter().map(Uid::to_string).collect();
                 format!("uid {} must still run on its tasks", uids.join(", "))
@@ -249,6 +245,31 @@ impl JobContext {
             ),
         );
         Ok(Vec::new())
+    }
+
+    /// Whether a track has more contestants than surely fit into an epoch.
+    fn is_crowded(&self) -> bool {
+        HeatTerms::of(&self.state.hyperparameters().extensions).is_some_and(|heats| {
+            TrackState::active(&self.state)
+                .any(|track| track.contestants().len() > heats.turns_per_epoch())
+        })
+    }
+
+    /// Keeps the rounds that the scheduler continues, and gives each new one its tasks from `made`.
+    fn open_rounds(
+        &self,
+        history: &mut History,
+        made: BTreeMap<TrackId, Arc<RoundTasks>>,
+        scoring_limit: Duration,
+    ) {
+        let History { scheduler, rounds } = history;
+        let is_used = |tasks: &RoundTasks| scheduler.drawn(tasks.track) == Some(tasks.epoch);
+        rounds.retain(|_, round| is_used(&round.tasks));
+        for (track, tasks) in made.into_iter().filter(|(_, tasks)| is_used(tasks)) {
+            rounds.entry(track).or_insert_with(|| OpenRound::new(tasks, scoring_limit));
+        }
+        // Unused tasks would take the space of the answers.
+        self.made().retain(|tasks| tasks.epoch >= self.epoch().next() || is_used(tasks));
     }
 
     /// Tells the scheduler which scorers work. Only those have `made` tasks in this epoch.
@@ -270,13 +291,11 @@ impl JobContext {
     /// Offers a turn to each contestant that has had none, one track after the other.
     async fn play_tracks(
         &self,
-        open: &mut OpenRound,
-        contestants: &[Response],
+        History { scheduler, rounds }: &mut History,
         sandbox: &Sandbox,
-        scheduler: &mut Scheduler,
         deadline: Instant,
     ) -> Result<(), VoidRound> {
-        for entry in open.finished.values() {
+        for entry in rounds.values().flat_map(|round| round.finished.values()) {
             self.report(|round| round.miner_answered(&entry.response.hotkey, entry.scored()));
             self.report_problem(entry);
         }
@@ -291,16 +310,17 @@ impl JobContext {
             let uids: Vec<_> = waiting
                 .extract_if(.., |uid| TrackState::of_miner(&self.state, *uid).id == track.id)
                 .collect();
-            let made = open.tasks.get(&track.id);
-            let Some(mut round) =
-                made.and_then(|made| Round::new(self, made, sandbox.clone(), scheduler, deadline))
-            else {
+            let Some((mut round, scoring_limit, finished)) = rounds.get_mut(&track.id).and_then(
+                |OpenRound { tasks, scoring_limit, finished, .. }| {
+                    let round = Round::new(self, tasks, sandbox.clone(), scheduler, deadline)?;
+                    Some((round, *scoring_limit, finished))
+                },
+            ) else {
                 scheduler.track_is_down(track.id);
                 continue;
             };
 
-            let played =
-                round.play(&uids, contestants, open.scoring_limit, &mut open.finished).await;
+            let played = round.play(&uids, scoring_limit, finished).await;
             // A scorer that restarts would take CPU time from the next track's submissions.
             let is_out_of_time =
                 round.has_run && !waiting.is_empty() && !round.is_scorer_ready().await;
@@ -328,17 +348,11 @@ impl JobContext {
     }
 
     fn report_problem(&self, entry: &Entry) {
-        if let Some(Problem { code, text }) = entry.problem.clone() {
+        if let Some(Problem { code, text }) = entry.result.problem.clone() {
             // A round's report also goes into logs and a testnet's report, which people pass on.
             let scorer = self.scorer_of(TrackState::of_miner(&self.state, entry.uid()).id);
             let text = if scorer.is_some_and(|it| it.withholds_texts()) { code } else { text };
             self.report(|round| round.miner_problem(&entry.response.hotkey, text));
-        }
-    }
-
-    fn publish_samples(&self, tasks: &BTreeMap<TrackId, Arc<RoundTasks>>) {
-        if let Some(any) = tasks.values().next() {
-            self.offer_samples(any);
         }
     }
 
@@ -361,9 +375,9 @@ impl JobContext {
         let witnesses =
             if self.state.hyperparameters().extensions.rules >= Rules::V3 { 2 } else { 1 };
         let Some(leader) = entries.iter().find(|entry| entry.is_leader()) else { return false };
-        leader.is_unscored
+        leader.result.is_unscored
             && entries.iter().all(|entry| entry.scored() == 0)
-            && entries.iter().filter(|entry| entry.is_unscored).count() >= witnesses
+            && entries.iter().filter(|entry| entry.result.is_unscored).count() >= witnesses
             && scheduler.excuse(leader.uid(), Excuse::Unscored, VOID_ROUNDS.max(self.hold()))
     }
 
@@ -374,16 +388,19 @@ impl JobContext {
         history: &mut History,
         means: &BTreeMap<Uid, u32>,
     ) -> Result<ScoreRows, VoidRound> {
-        let round = history.round.take().ok_or(VoidRound(None))?;
-        self.publish_samples(&round.tasks);
-        let mut entries = round.finished;
+        let History { scheduler, rounds } = history;
+        let closed = rounds.extract_if(.., |track, _| scheduler.drawn(*track).is_none());
+        let (tasks, turns): (Vec<_>, Vec<_>) =
+            closed.map(|(_, round)| (round.tasks, round.finished)).unzip();
+        tasks.iter().take(1).for_each(|tasks| self.offer_samples(tasks));
+        let mut entries: BTreeMap<Uid, Entry> = turns.into_iter().flatten().collect();
         entries.retain(|uid, _| means.contains_key(uid));
         let scored = entries.values().map(Entry::scored).max().unwrap_or(0);
         self.report(|round| round.scored(scored));
         for track in TrackState::active(&self.state) {
             let own: Vec<_> =
                 entries.values().filter(|entry| track.contains(entry.uid())).collect();
-            if self.is_unscored(&own, &mut history.scheduler) {
+            if self.is_unscored(&own, scheduler) {
                 self.excuse_epoch();
                 let reason = "the scorer gave no score to any answer. See the node's log";
                 self.void_track(track, VoidRound::new(Cause::ScorerFailed, reason.into()))?;
@@ -392,7 +409,7 @@ impl JobContext {
         }
 
         if let Some(submissions) = self.workers.submissions() {
-            let only_codes = round.tasks.values().any(|tasks| tasks.is_private);
+            let only_codes = tasks.iter().any(|tasks| tasks.is_private);
             let rounds =
                 entries.values().map(|entry| (&entry.submission, entry.report(self.epoch().get())));
             submissions.note_rounds(rounds.collect(), only_codes);
@@ -401,11 +418,11 @@ impl JobContext {
         let mut scores = ScoreRows::new();
         for (uid, mut entry) in entries {
             if means[&uid] != entry.mean() {
-                entry.scores.fill(Some(means[&uid].into()));
+                entry.result.scores.fill(Some(means[&uid].into()));
             }
             // The miner may have rotated its hotkey since its turn.
             if let Some(miner) = self.state.participant(uid) {
-                scores.push((miner.hotkey, entry.scores));
+                scores.push((miner.hotkey, entry.result.scores));
             }
         }
         Ok(scores)
@@ -435,4 +452,6 @@ struct Round<'a> {
     needs_check: bool,
     /// Whether one of these turns has started.
     has_run: bool,
+    /// The time that they have waited for their files.
+    unpacking: Duration,
 }

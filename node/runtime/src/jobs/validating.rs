@@ -37,6 +37,22 @@ pub(super) struct RoundTasks {
 }
 
 impl RoundTasks {
+    /// This validator's tasks from an earlier process. They count as private, because the form in
+    /// which samples are offered is not stored.
+    pub(super) fn restored(track: TrackId, epoch: Epoch, tasks: DrawnTrack) -> Self {
+        Self {
+            job: JobId(0),
+            track,
+            epoch,
+            is_own: true,
+            published: Arc::clone(&tasks.inputs),
+            inputs: tasks.inputs,
+            secrets: tasks.secrets,
+            is_private: true,
+            answers: Mutex::default(),
+        }
+    }
+
     pub(super) fn answers(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Bundle>> {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use ganglion_chain::prize::{Cursor, Owner, Part, Queue, Reading, Slice, Wanted, Win};
 use ganglion_config::manifest;
 use ganglion_config::settings::MANIFEST_NAME;
-use ganglion_consensus::ledger::{Entrant, State, TrackState, waiting};
+use ganglion_consensus::ledger::{Entrant, HeatTerms, State, TrackState, waiting};
 use ganglion_http::{SlicePart, divide_slice, winners_after};
 use ganglion_persist::restart;
 use ganglion_storage::layout::parent_dir;
@@ -72,11 +72,19 @@ fn queues(state: &State, cursor: &Cursor) -> BTreeMap<u8, Queue> {
     let Some((table, payout)) = rules.competition.zip(rules.leader_rule()) else {
         return BTreeMap::new();
     };
-    // An entry is fetched, void rounds are excused `hold` times, and each contestant can add six
+    let tracks = TrackState::active(state).count() as u64;
+    let (fetching, contestants) = match HeatTerms::of(&rules) {
+        // All entries from rules 5 are in the first heat.
+        Some(heat) => {
+            let entries = waiting(state).count();
+            let sizes = std::iter::repeat_n(table.max_bytes, entries);
+            (heat.fetch_epochs(sizes), entries as u64 + tracks)
+        }
+        None => (table.fetch_epochs.into(), (u64::from(table.trials) + 1) * tracks),
+    };
+    // Entries are fetched, void rounds are excused `hold` times, and each contestant can add six
     // epochs to a round.
-    let contestants = (u64::from(table.trials) + 1) * TrackState::active(state).count() as u64;
-    let patience =
-        u64::from(table.fetch_epochs) + u64::from(payout.hold.max(8)) + 6 * contestants + 8;
+    let patience = fetching + u64::from(payout.hold.max(8)) + 6 * contestants + 8;
 
     let mut queues = BTreeMap::new();
     for entry in waiting(state) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use ganglion_api::{private_epochs, reads_all, reigns};
+use ganglion_api::{has_private_entries, reads_all, reigns};
 use ganglion_base::lock;
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus, TrackState};
 use ganglion_types::{Epoch, Hotkey, Role, proto};
@@ -13,6 +13,7 @@ use ganglion_worker::{Means, Measure, printable};
 use serde::{Deserialize, Serialize};
 
 use super::details::{CountedReasons, Details};
+use super::live::GAPS_MAX;
 use super::{RECENT_ROUNDS, file};
 
 /// Maximum size of each text in a report, in bytes.
@@ -66,7 +67,9 @@ struct Report {
     leader_score: Mean,
     recent_score: Option<i64>,
     metrics: Means,
-    /// The number of rounds since the last one with gaps, while that still affects `metrics`.
+    /// The share of the rounds in `metrics` that leave out a task.
+    gaps: Option<f64>,
+    /// Release 0.7.0 stored this instead of `gaps`, if any round had one.
     since_gap: Option<u32>,
     /// The epoch in which the submission took the lead.
     won_at: Option<u64>,
@@ -93,7 +96,6 @@ impl Report {
             if self.trial.replace((starts, leader)) != Some((starts, leader)) {
                 (self.score, self.trial_score, self.leader_score, self.metrics) =
                     Default::default();
-                self.since_gap = None;
             }
             self.trial_score.add(round.score);
             if let Some(score) = leader_score {
@@ -117,6 +119,10 @@ impl Report {
         }
     }
 
+    fn gaps(&self) -> f64 {
+        self.gaps.unwrap_or(self.since_gap.is_some().into())
+    }
+
     fn count(&mut self, round: &Round, window: u32) {
         self.score.add(round.score);
         // A failed round shows as a gap. Omitting the metrics would hide why they are withheld.
@@ -124,9 +130,9 @@ impl Report {
         if !has_failed {
             self.metrics.add_round(&round.metrics, window);
         }
-        // After four windows, a round has under 2 % of its weight in the moving average.
-        let older = self.since_gap.map(|rounds| rounds + 1).filter(|rounds| rounds / 4 < window);
-        self.since_gap = if round.has_gaps { Some(0) } else { older };
+        let gaps = self.gaps();
+        let window = f64::from(self.score.count.min(window));
+        self.gaps = Some(gaps + (f64::from(round.has_gaps) - gaps) / window);
         self.last_epoch = round.epoch;
     }
 
@@ -148,7 +154,7 @@ impl Report {
             trial_score: self.trial_score.get(),
             recent_score: self.recent_score,
             metrics: self.metrics.get(),
-            has_gaps: self.since_gap.is_some(),
+            has_gaps: self.gaps() > GAPS_MAX,
             problem_code: self.problem_code.clone(),
             reasons: if is_for_author { self.reasons.clone() } else { None },
         };
@@ -180,7 +186,7 @@ impl Table {
             .uid_of(me)
             .and_then(|uid| state.participant(uid))
             .map(|participant| participant.role);
-        if private_epochs(state) == 0 || role != Some(Role::Validator) || reads_all(state, me) {
+        if !has_private_entries(state) || role != Some(Role::Validator) || reads_all(state, me) {
             return;
         }
         let rows = state.submissions().values();
@@ -339,5 +345,22 @@ impl EntryReports {
         let reports = table.reports.clone();
         drop(table);
         file::save(&self.path, &reports);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_frequent_gaps_withhold_the_metrics() {
+        let is_withheld = |failures| {
+            let mut report = Report::default();
+            for round in 0..20 {
+                report.count(&Round { has_gaps: round < failures, ..Round::default() }, u32::MAX);
+            }
+            Details::read(&report.to_proto(false).details).unwrap().has_gaps
+        };
+        assert_eq!([0, 1, 6].map(is_withheld), [false, false, true]);
     }
 }

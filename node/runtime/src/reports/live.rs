@@ -13,7 +13,7 @@ use super::RECENT_ROUNDS;
 
 /// The share of recent rounds with failed tasks from which a miner's metrics are withheld. It
 /// leaves room for a restart.
-const GAPS_MAX: f64 = 0.25;
+pub(super) const GAPS_MAX: f64 = 0.25;
 
 /// One miner's averages. Scores and factors are in millionths.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -4,20 +4,21 @@
 //! others try the miner and the validators in turn. Each submission has its own task, so a peer
 //! that withholds parts, stalls or sends wrong bytes delays only the runs that use it.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ganglion_consensus::ledger::Submission;
+use ganglion_consensus::ledger::{PARALLEL_FETCHES, Submission, fetch_epochs};
 use ganglion_p2p::RequestError;
-use ganglion_types::Hotkey;
 use ganglion_types::proto::{submission_request::Wanted, submission_response::Content};
 use ganglion_types::submission::SubmissionIndex;
+use ganglion_types::{Extensions, Hotkey};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::entry::{AppendError, Entry};
-use super::{MachineProblem, Submissions, TransferLimits, blocking};
+use super::{MachineProblem, Submissions, TransferLimits, blocking, lock};
+use crate::reports::entries;
 
 /// Maximum number of parts in one run. A run also stops requesting parts after `RUN_TIME`.
 const RUN_PARTS: usize = 16;
@@ -27,13 +28,10 @@ const EXPLORE_EVERY: u32 = 4;
 /// Number of parts in flight to a peer that has proved fast. Peers accept no more than this.
 const WINDOW: usize = 4;
 const REQUEST_TIME: Duration = Duration::from_secs(10);
-/// Maximum number of concurrent runs for submissions whose trial is not imminent. A run releases
-/// its permit after [`RUN_TIME`] and continues without one.
-const RUNS_MAX: usize = 4;
-/// Maximum number of concurrent non-urgent runs with peers whose last run took more than twice
-/// `RUN_TIME`. If this node's own link is slow, a few requests can succeed where many would all
-/// time out. If the peer is slow, it delays only other slow runs.
-const SLOW_RUNS_MAX: usize = 2;
+/// Maximum number of concurrent runs for submissions that have used up their time for fetching.
+const OVERDUE_RUNS_MAX: usize = 2;
+/// The least time for fetching, because one peer that does not answer costs `REQUEST_TIME`.
+const ALLOWANCE_MIN: Duration = Duration::from_secs(30);
 /// Pause after a run without progress. It doubles up to the maximum.
 const PAUSE_MIN: Duration = Duration::from_millis(25);
 const URGENT_PAUSE_MAX: Duration = Duration::from_secs(1);
@@ -42,16 +40,52 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// miner.
 const DISK_FAULT_WINDOW: Duration = Duration::from_secs(60);
 
-/// The concurrency limits shared by all non-urgent fetches.
+/// The concurrency limits shared by all non-urgent fetches, which take turns run by run.
+///
+/// The ledger gives each entry of a heat some time in one of [`PARALLEL_FETCHES`] slots. One that
+/// has used it up continues in other slots, so that a slow miner takes no time from the others.
 #[derive(Debug)]
 pub(super) struct FetchPermits {
-    all: Semaphore,
-    slow: Semaphore,
+    due: Semaphore,
+    overdue: Semaphore,
+    /// The time that each entry's runs have taken. It is kept here, because a miner can restart its
+    /// fetch by rotating its hotkey.
+    spent: Mutex<BTreeMap<String, Duration>>,
 }
 
 impl FetchPermits {
     pub(super) const fn new() -> Self {
-        Self { all: Semaphore::const_new(RUNS_MAX), slow: Semaphore::const_new(SLOW_RUNS_MAX) }
+        Self {
+            due: Semaphore::const_new(PARALLEL_FETCHES as usize),
+            overdue: Semaphore::const_new(OVERDUE_RUNS_MAX),
+            spent: Mutex::new(BTreeMap::new()),
+        }
+    }
+
+    /// Forgets the entries whose keys `keep` rejects.
+    pub(super) fn retain(&self, keep: impl Fn(&str) -> bool) {
+        lock(&self.spent).retain(|key, _| keep(key));
+    }
+
+    /// Performs `run` in a slot. The entry `key` has the usual ones for `allowance` in all.
+    async fn in_turn<T>(&self, key: &str, allowance: Duration, run: impl Future<Output = T>) -> T {
+        let left =
+            allowance.saturating_sub(lock(&self.spent).get(key).copied().unwrap_or_default());
+        if left.is_zero() {
+            let _permit = self.overdue.acquire().await;
+            return run.await;
+        }
+
+        let permit = self.due.acquire().await;
+        let began = Instant::now();
+        let mut run = std::pin::pin!(run);
+        let in_time = timeout(left, &mut run).await;
+        drop(permit);
+        *lock(&self.spent).entry(key.into()).or_default() += began.elapsed();
+        match in_time {
+            Ok(ended) => ended,
+            Err(_) => run.await,
+        }
     }
 }
 
@@ -152,7 +186,7 @@ impl Submissions {
         let mut sources = Sources { miner, best: None, runs: 0, tries: 0, offset };
         let pause_max = if is_urgent { URGENT_PAUSE_MAX } else { PAUSE_MAX };
         let mut pause = PAUSE_MIN;
-        let mut slow_peers = BTreeSet::new();
+        let allowance = self.fetch_allowance(row);
         let mut disk_failed = self.machine_problem(row).map(|_| Instant::now());
 
         while self.0.store.held(row) < row.size {
@@ -161,7 +195,10 @@ impl Submissions {
             let ended = if is_urgent {
                 self.run(row, choice).await
             } else {
-                self.run_with_permit(row, choice, &mut slow_peers).await
+                self.0
+                    .fetch_permits
+                    .in_turn(&entries::key(row), allowance, self.run(row, choice))
+                    .await
             };
             sources.note(choice.peer, ended.as_ref().ok().copied());
 
@@ -204,29 +241,12 @@ impl Submissions {
         committee.filter(|hotkey| *hotkey != self.0.me).collect()
     }
 
-    async fn run_with_permit(
-        &self,
-        row: &Submission,
-        choice: Choice,
-        slow_peers: &mut BTreeSet<Hotkey>,
-    ) -> Result<Duration, RunError> {
-        let is_slow = slow_peers.remove(&choice.peer);
-        let _slow = if is_slow { self.0.fetch_permits.slow.acquire().await.ok() } else { None };
-        let permit = self.0.fetch_permits.all.acquire().await;
-
-        let began = Instant::now();
-        let mut run = std::pin::pin!(self.run(row, choice));
-        let within_permit = timeout(RUN_TIME, &mut run).await;
-        drop(permit);
-        let ended = match within_permit {
-            Ok(ended) => ended,
-            Err(_) => run.await,
-        };
-
-        if began.elapsed() > 2 * RUN_TIME {
-            slow_peers.insert(choice.peer);
-        }
-        ended
+    /// The time that the ledger gives validators for fetching `row`.
+    fn fetch_allowance(&self, row: &Submission) -> Duration {
+        let state = self.0.view.state();
+        let Extensions { rules, competition, .. } = state.hyperparameters().extensions;
+        let epochs = competition.map_or(0, |table| fetch_epochs(rules, &table, row.size));
+        Duration::from_millis(epochs * state.timing().epoch_ms).max(ALLOWANCE_MIN)
     }
 
     /// Performs one run, and returns its average time per part.
@@ -288,7 +308,28 @@ impl Submissions {
 
 #[cfg(test)]
 mod tests {
+    use futures::future::join_all;
+
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn entries_that_stall_take_only_their_own_time_for_fetching() {
+        let permits = FetchPermits::new();
+        // Fetches with `allowance` seconds of time, in `runs` runs of `seconds` each.
+        let fetch = async |entry: u32, allowance, runs, seconds| {
+            for _ in 0..runs {
+                let run = async { sleep(Duration::from_secs(seconds)).await };
+                permits.in_turn(&entry.to_string(), Duration::from_secs(allowance), run).await;
+            }
+        };
+
+        let began = Instant::now();
+        tokio::select! {
+            _ = join_all((1..=248).map(|entry| fetch(entry, 44, u32::MAX, 14))) => unreachable!(),
+            () = fetch(0, 220, 110, 2) => {}
+        }
+        assert!(began.elapsed().as_secs() <= 220 + 248 * 44 / PARALLEL_FETCHES);
+    }
 
     #[test]
     fn most_runs_go_to_the_fastest_peer_and_the_others_are_tried_briefly() {

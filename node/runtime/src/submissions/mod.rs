@@ -13,11 +13,11 @@ mod plan;
 mod private;
 mod store;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod upload;
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 pub(crate) use entry::{AppendError, Entry, Unpacked};
@@ -27,7 +27,7 @@ use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::Handle as Network;
 pub(crate) use ganglion_project::blocking;
 use ganglion_services::view::View;
-use ganglion_types::Hotkey;
+use ganglion_types::{Digest, Hotkey};
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
@@ -38,6 +38,9 @@ use crate::reports::entries::{self, EntryReports};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::submissions";
+
+/// The submissions that stay unpacked only because of a recent turn.
+const RECENT_TURNS: usize = 2;
 
 /// Why the files of a submission are not available.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -98,6 +101,9 @@ struct Shared {
     demands: Mutex<BTreeMap<String, Instant>>,
     /// Why this machine cannot store a row's archive, keyed by `entries::key`.
     machine_problems: Mutex<BTreeMap<String, MachineProblem>>,
+    /// The last submissions that were unpacked for a turn, oldest first. They stay unpacked, so that
+    /// one whose turn is put off does not begin again in every epoch.
+    recent_turns: Mutex<VecDeque<Digest>>,
     /// Wakes the `plan` loop for another pass.
     wake: Notify,
     fetch_permits: fetch::FetchPermits,
@@ -124,6 +130,7 @@ impl Submissions {
             store,
             demands: Mutex::default(),
             machine_problems: Mutex::default(),
+            recent_turns: Mutex::default(),
             wake: Notify::new(),
             fetch_permits: fetch::FetchPermits::new(),
             verifying: Semaphore::new(1),
@@ -131,8 +138,25 @@ impl Submissions {
         }))
     }
 
-    /// Returns a submission's unpacked files, unpacking them if necessary. Normally that has
-    /// happened before its trial begins. Cancel safe.
+    /// Like [`Self::unpacked`], for a turn that is about to begin. Only the first entries of a heat
+    /// are unpacked in advance, so that it needs little more room than its archives.
+    pub(crate) async fn unpacked_for_turn(
+        &self,
+        submission: &Submission,
+    ) -> Result<Arc<Unpacked>, Unavailable> {
+        if self.0.view.state().has_heats() {
+            let mut recent = lock(&self.0.recent_turns);
+            recent.retain(|other| *other != submission.commitment);
+            recent.push_back(submission.commitment);
+            if recent.len() > RECENT_TURNS {
+                recent.pop_front();
+                self.0.wake.notify_one();
+            }
+        }
+        self.unpacked(submission).await
+    }
+
+    /// Returns a submission's unpacked files, unpacking them if necessary. Cancel safe.
     pub(crate) async fn unpacked(
         &self,
         submission: &Submission,
@@ -160,9 +184,16 @@ impl Submissions {
         .await
     }
 
-    /// Returns the path of the file in which a validator keeps its record of each contestant.
-    pub(crate) fn turns_file(&self) -> PathBuf {
-        self.0.store.dir().join("turns.json")
+    /// Whether this machine has no room for the archive of `row`, or for its unpacked files.
+    pub(crate) fn lacks_room(&self, row: &Submission) -> bool {
+        let is_stored = self.0.store.held(row) == row.size;
+        let is_refused = !is_stored && self.machine_problem(row).is_some();
+        is_refused || ganglion_project::require_space(self.dir(), row.size).is_err()
+    }
+
+    /// Returns the directory of the archives, in which a validator also keeps its rounds.
+    pub(crate) fn dir(&self) -> &Path {
+        self.0.store.dir()
     }
 
     fn why_missing(&self, row: &Submission) -> Unavailable {

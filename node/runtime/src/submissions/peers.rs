@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use ganglion_api::rounds::ScoreReason;
 use ganglion_api::submissions::ValidatorReport;
-use ganglion_api::{Privacy, former_winners, private_epochs};
+use ganglion_api::{Privacy, former_winners, has_private_entries};
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::RequestError;
 use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
@@ -48,7 +48,7 @@ impl Submissions {
         if asked.won_at > 0
             && let Some(mut report) = self.0.reports.of_winner(asked.won_at, &asked.commitment)
         {
-            if private_epochs(&state) > 0 {
+            if has_private_entries(&state) {
                 redact(&mut report);
             }
             response.content = Some(Content::Report(report));

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ganglion_api::{Privacy, former_winners, reads_all};
+use ganglion_api::room::{FORMER_LEADERS_KEPT, least_room, most_room};
+use ganglion_api::{Privacy, former_winners, has_private_entries};
 use ganglion_base::units::{now_ms, show_bytes};
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrackState};
 use ganglion_project::RESERVE_BYTES;
@@ -27,8 +28,6 @@ const UPLOADS_KEPT: usize = 2;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How long a submission is kept after a download last asked for it.
 const DEMAND_KEPT: Duration = Duration::from_secs(10 * 60);
-/// Number of replaced leaders per track whose archives are kept while there is space.
-const FORMER_LEADERS_KEPT: usize = 3;
 const NO_SPACE: &str = "the node has no room for it";
 
 /// The work that this node has to do for one submission.
@@ -74,7 +73,8 @@ fn is_in_play(row: &Submission) -> bool {
 }
 
 fn has_job(jobs: &[Job], row: &Submission) -> bool {
-    jobs.iter().any(|job| entries::key(&job.row) == entries::key(row))
+    let mut similar = jobs.iter().filter(|job| job.row.commitment == row.commitment);
+    similar.any(|job| entries::key(&job.row) == entries::key(row))
 }
 
 impl Submissions {
@@ -122,9 +122,8 @@ impl Submissions {
 
     fn warn_of_small_quota(&self) {
         let state = self.0.view.state();
-        let rules = state.hyperparameters().extensions.competition;
-        let needed = rules.map_or(0, |rules| rules.max_bytes * 2 * (u64::from(rules.trials) + 1));
-        let needed = needed * TrackState::active(&state).count() as u64;
+        let tracks = TrackState::active(&state).count();
+        let needed = least_room(state.hyperparameters(), tracks);
         if self.0.quota.is_some_and(|quota| quota < needed) {
             let needed = show_bytes(needed);
             tracing::warn!(target: LOG, "submission_quota is too small: the leader and the trials can need {needed}");
@@ -172,7 +171,7 @@ impl Submissions {
         let archives: u64 = entries.iter().map(|entry| entry.bytes_on_disk()).sum();
         let unpacked = entries.iter().filter(|entry| entry.is_unpacked());
         let used = archives + unpacked.map(|entry| entry.index.size()).sum::<u64>();
-        let mut kept = self.admit(&mut jobs, &state, &rules, used);
+        let mut kept = self.admit(&mut jobs, &state, used);
 
         // This may be the last copy, whatever this node's role or free space is at the moment.
         let in_play = state.submissions().values().filter(|row| is_in_play(row));
@@ -197,8 +196,11 @@ impl Submissions {
         if !is_behind {
             self.0.store.retain(|entry| kept.contains(&entry.commitment) || is_upload(entry));
         }
+        let recent = lock(&self.0.recent_turns).clone();
         for entry in &entries {
-            if !jobs.iter().any(|job| job.steps.unpack && entry.matches(&job.row)) {
+            let has_turn = recent.contains(&entry.commitment)
+                && jobs.iter().any(|job| job.row.status.is_evaluated() && entry.matches(&job.row));
+            if !has_turn && !jobs.iter().any(|job| job.steps.unpack && entry.matches(&job.row)) {
                 entry.release_unpacked();
             }
         }
@@ -210,6 +212,7 @@ impl Submissions {
         let jobs: BTreeMap<_, _> =
             jobs.into_iter().map(|job| (entries::key(&job.row), job)).collect();
         lock(&self.0.machine_problems).retain(|key, _| jobs.contains_key(key));
+        self.0.fetch_permits.retain(|key| jobs.contains_key(key));
         jobs
     }
 
@@ -254,13 +257,12 @@ impl Submissions {
         let mut seen = BTreeSet::new();
         uids.retain(|uid| seen.insert(*uid));
 
-        let may_read_all = reads_all(state, &self.0.me);
         let mut jobs = Vec::new();
         let mut ahead_of_winners = 0;
         for uid in uids {
             let Some(row) = state.submissions().get(&uid) else { continue };
             let Some(miner) = state.participant(uid) else { continue };
-            if may_read_all || Privacy::of(state, row).admits(&self.0.me) {
+            if Privacy::of(state, row).admits(&self.0.me) {
                 let is_own = Some(uid) == own;
                 let unpack = to_unpack.contains(&uid);
                 let is_offered = offered.contains(&uid);
@@ -310,17 +312,11 @@ impl Submissions {
     /// be kept.
     ///
     /// Space is reserved in order, at twice the recorded size to allow for the unpacked copy. An
-    /// admitted submission therefore stays admitted, whatever the miners ahead of it do.
-    fn admit(
-        &self,
-        jobs: &mut [Job],
-        state: &State,
-        rules: &Competition,
-        used: u64,
-    ) -> BTreeSet<Digest> {
-        let tracks = TrackState::active(state).count() as u64;
-        let least = tracks * rules.max_bytes * 2 * (2 * u64::from(rules.trials) + 1);
-        let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(least));
+    /// admitted submission therefore stays admitted, whatever the miners ahead of it do. In a heat
+    /// only bytes that have arrived take room, so that a record alone keeps nobody out.
+    fn admit(&self, jobs: &mut [Job], state: &State, used: u64) -> BTreeSet<Digest> {
+        let most = most_room(state.hyperparameters(), TrackState::active(state).count());
+        let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(most));
         // If the free space is unknown, assume that it is unlimited. Every write checks it again.
         let free = fs4::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
         let capacity = quota.min(free.saturating_add(used).saturating_sub(RESERVE_BYTES));
@@ -339,15 +335,20 @@ impl Submissions {
             let entry = self.0.store.of(&job.row);
             let size = job.row.size;
             let is_exempt = job.steps.fetch_from.is_none_or(|miner| miner == self.0.me);
-            reserved += if is_exempt { 0 } else { 2 * size };
-            let is_admitted = is_exempt || reserved <= capacity;
+            let stored = entry.as_ref().map_or(0, |entry| entry.bytes_on_disk());
+            let is_admitted = is_exempt || reserved + 2 * size <= capacity;
+            reserved += match (is_exempt, state.has_heats(), job.steps.unpack) {
+                (true, ..) => 0,
+                (_, false, _) => 2 * size,
+                (_, true, true) => 2 * stored,
+                (_, true, false) => stored,
+            };
             if !is_admitted {
                 job.steps.fetch_from = None;
             }
 
             // A submission that is no longer admitted keeps its stored bytes while they fit.
-            let stored = entry.as_ref().map_or(0, |entry| entry.bytes_on_disk());
-            let archive = if is_admitted { size } else { stored };
+            let archive = if is_admitted && !state.has_heats() { size } else { stored };
             let bytes = if job.steps.unpack { 2 * archive } else { archive };
             let stays = is_admitted || needed + bytes <= capacity;
             if stays && !is_exempt {
@@ -366,7 +367,7 @@ impl Submissions {
         }
 
         // Only validators had a private winner, so they keep it for as long as it is listed.
-        let count = if rules.private_epochs > 0 { usize::MAX } else { FORMER_LEADERS_KEPT };
+        let count = if has_private_entries(state) { usize::MAX } else { FORMER_LEADERS_KEPT };
         let former = former_reigns(state).filter(|(age, _)| *age < count);
         for entry in former.filter_map(|(_, reign)| self.0.store.get(&reign.submission?)) {
             if !kept.contains(&entry.commitment) {

@@ -1,7 +1,7 @@
 //! Applies the rules for private submissions to hosting, downloads, evaluation and reports.
 
 use ganglion_api::{Privacy, leading_submission, reigns};
-use ganglion_consensus::ledger::{State, Submission, TrackState};
+use ganglion_consensus::ledger::{HeatTerms, State, Submission, TrackState};
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_types::{Uid, proto};
 
@@ -60,7 +60,10 @@ impl Submissions {
         }
         let rules = state.hyperparameters().extensions.competition?;
         let waited = state.epoch().get().saturating_sub(self.0.reports.denied_at(row)?);
-        (waited <= u64::from(VOID_ROUNDS.max(rules.fetch_epochs.into())))
+        let rows = state.submissions().values().filter(|row| row.status.is_evaluated());
+        let heats = HeatTerms::of(&state.hyperparameters().extensions);
+        let fetching = heats.map_or(0, |heats| heats.fetch_epochs(rows.map(|row| row.size)));
+        (waited <= fetching.max(VOID_ROUNDS.max(rules.fetch_epochs.into()).into()))
             .then_some("this validator is newly seated, and still fetches a private submission")
     }
 }

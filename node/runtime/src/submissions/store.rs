@@ -5,6 +5,7 @@
 //! ├── COMMITMENT/{index,archive.tar}
 //! ├── unpacked/NAME/                   emptied at startup
 //! ├── reports.json
+//! ├── round-TRACK.{json,tasks}         while a round continues
 //! └── turns.json
 //! ```
 

@@ -24,6 +24,7 @@ use tokio::task::JoinSet;
 use super::*;
 
 mod downloads;
+pub(crate) mod heats;
 mod privacy;
 mod reporting;
 mod tracks;

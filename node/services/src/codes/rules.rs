@@ -101,7 +101,7 @@ const fn extension(rule: &Refusal) -> Code {
         Refusal::NoCompetition => Code::RULE_NO_COMPETITION,
         Refusal::SubmissionSize { .. } => Code::RULE_SUBMISSION_SIZE,
         Refusal::NotMiner => Code::RULE_NOT_MINER,
-        Refusal::Frozen { .. } => Code::RULE_FROZEN,
+        Refusal::Frozen { .. } | Refusal::Paused { .. } => Code::RULE_FROZEN,
         Refusal::NoLinks => Code::RULE_NO_LINKS,
         Refusal::AlreadyLinked => Code::RULE_ALREADY_LINKED,
         Refusal::NotLinked => Code::RULE_NOT_LINKED,

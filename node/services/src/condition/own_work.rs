@@ -35,7 +35,8 @@ impl OwnWork {
         let are_miners_gone = quiet_epochs > state.hyperparameters().weights_rate_limit
             && view.rounds().is_last_unanswered();
 
-        if has_scored || has_renewed || are_miners_gone || work_since(state).is_none() {
+        let is_playing = has_renewed || view.rounds().is_last_continued();
+        if has_scored || is_playing || are_miners_gone || work_since(state).is_none() {
             record(view, Work::Weights, state, me);
         }
     }

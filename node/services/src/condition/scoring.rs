@@ -27,6 +27,9 @@ struct LastScores {
     epoch: Epoch,
     /// Whether this node saw scores in that cut. If not, it only counts from there.
     is_seen: bool,
+    /// The most epochs without scores that were normal since then. A cut shrinks a heat at once, while
+    /// a slower member is still in a round that began with the whole crowd.
+    idle_epochs: u64,
 }
 
 /// When each committee member last scored. Empty while there is nothing to score.
@@ -41,7 +44,7 @@ impl ScoringTracker {
         let last = members.map(|(uid, member)| {
             // Weights are revealed in the cut after their epoch.
             let epoch = member.last_update.next().max(work);
-            (uid, LastScores { epoch, is_seen: false })
+            (uid, LastScores { epoch, is_seen: false, idle_epochs: idle_epochs(state) })
         });
         Self(last.collect())
     }
@@ -57,9 +60,13 @@ impl ScoringTracker {
     /// Records whose new scores were in the cut that produced `state`.
     fn record_scorers(&mut self, state: &State, scorers: &BTreeSet<Uid>) {
         let members = state.participants().filter(|(_, participant)| participant.is_member());
+        let idle_epochs = idle_epochs(state);
         let last = members.map(|(uid, _)| {
-            let now = LastScores { epoch: state.epoch(), is_seen: scorers.contains(&uid) };
-            (uid, if now.is_seen { now } else { self.0.get(&uid).copied().unwrap_or(now) })
+            let now =
+                LastScores { epoch: state.epoch(), is_seen: scorers.contains(&uid), idle_epochs };
+            let last = self.0.get(&uid).copied().filter(|_| !now.is_seen).unwrap_or(now);
+            let before = if state.has_heats() { last.idle_epochs } else { 0 };
+            (uid, LastScores { idle_epochs: idle_epochs.max(before), ..last })
         });
         self.0 = last.collect();
     }
@@ -67,7 +74,7 @@ impl ScoringTracker {
     /// Records that a validator's scorer works, but judges later. It neither scores nor has stopped.
     pub(super) fn defer(&mut self, state: &State, validator: &Hotkey) {
         if let Some(last) = state.uid_of(validator).and_then(|uid| self.0.get_mut(&uid)) {
-            *last = LastScores { epoch: state.epoch(), is_seen: false };
+            *last = LastScores { epoch: state.epoch(), is_seen: false, ..*last };
         }
     }
 
@@ -80,7 +87,7 @@ impl ScoringTracker {
         let mut scoring =
             Scoring { total_rao: Amount(state.committee_stake().get()), ..Scoring::default() };
         for (uid, last) in members {
-            if state.epoch().get().saturating_sub(last.epoch.get()) >= idle_epochs(state) {
+            if state.epoch().get().saturating_sub(last.epoch.get()) >= last.idle_epochs {
                 scoring.stopped_rao.0 += stake(*uid);
                 scoring.stopped_uids.push(uid.get());
             } else if last.is_seen {

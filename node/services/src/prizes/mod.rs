@@ -24,8 +24,11 @@ pub use names::{Token, chain_text, round_tokens};
 pub use notes::Notes;
 pub use pay::{Miner, Stretch, Unsettled, pay_report};
 pub use record::{Offer, REFEREE_RECORD, RefereeRecord};
-pub use report::{default_slice, fit, offer_text, prizes_report, show_span};
-pub use review::{Doubt, can_stop, doubts, gas_budget, short_grace_text, unfit_text, validator_of};
+pub use report::{default_slice, fit, has_back_pay, offer_text, prizes_report, show_span};
+pub use review::{
+    Doubt, can_stop, doubts, gas_budget, long_heats_text, short_grace_text, unfit_text,
+    validator_of,
+};
 pub use setup::{Accepted, RefereeSettings, SetupError, prize_file, write_prize_file};
 
 /// What this node's referee last read from the chain.

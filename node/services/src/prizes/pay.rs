@@ -11,7 +11,7 @@ use ganglion_types::{Coldkey, Role, TrackId, Uid};
 use super::headline::headline;
 use super::names::{Token, chain_text};
 use super::record::Offer;
-use super::report::{Listed, Phase, counts_from_submission, default_slice, listed};
+use super::report::{Listed, Phase, default_slice, has_back_pay, listed};
 use crate::view::View;
 
 /// One track's part of some consecutive unsettled epochs.
@@ -314,9 +314,8 @@ pub fn pay_report<'a>(
     let mines = state.participants().any(|(_, it)| it.coldkey == coldkey && it.role == Role::Miner);
     let prizes = all.iter().filter_map(|prize| {
         // A referee follows the terms. `prize create` derives that term from the rules.
-        let from_submission = prize
-            .reading
-            .map_or_else(|| counts_from_submission(state), |it| it.terms.from_submission);
+        let from_submission =
+            prize.reading.map_or_else(|| has_back_pay(state), |it| it.terms.from_submission);
         let unsettled = (from_submission && prize.offer.is_funded).then(&unsettled);
         let figures = Figures {
             payee: read_pay(prize, &coldkey),

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use ganglion_api::{PrizeFit, PrizeRow, PrizesReport, RefereeRow, private_epochs};
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_chain::prize::{Summary, show_tokens};
-use ganglion_consensus::ledger::{State, TrackState, longest_sequential_trial};
-use ganglion_types::PayoutRules;
+use ganglion_consensus::ledger::{HeatTerms, State, TrackState, longest_sequential_trial, waiting};
 use ganglion_types::extensions::Rules;
+use ganglion_types::{Hyperparameters, PayoutRules};
 
 use super::Refereed;
 use super::headline::headline;
@@ -112,10 +112,23 @@ fn pays_only_leader(state: &State) -> bool {
     leader.is_some_and(|payout| payout.shares == PayoutRules::LEADER.shares)
 }
 
-/// Returns whether the rules in force let a prize count from submission.
-pub(super) fn counts_from_submission(state: &State) -> bool {
+/// Returns whether entries can be paid from their submission. After a move to rules 6, that lasts
+/// until those from rules 5 are decided.
+#[must_use]
+pub fn has_back_pay(state: &State) -> bool {
     let rules = &state.hyperparameters().extensions;
-    rules.competition.is_some() && pays_only_leader(state) && rules.rules >= Rules::V5
+    let applies = rules.rules == Rules::V5 || rules.has_heats() && waiting(state).next().is_some();
+    applies && rules.competition.is_some() && pays_only_leader(state)
+}
+
+/// Returns the epochs that the last entry of a full queue waits under rules 1 to 5, with one change
+/// of the lead and its own trial.
+fn queue_wait(rules: &Hyperparameters) -> Option<u64> {
+    let table = rules.extensions.competition.filter(|_| !rules.extensions.has_heats())?;
+    let hold = rules.extensions.leader_rule()?.hold;
+    let trial = u64::from(longest_sequential_trial(hold).max(table.fetch_epochs)) + 1;
+    let turns = u64::from(rules.max_allowed_uids / table.trials.max(1)) + 2;
+    Some(u64::from(table.fetch_epochs) + 1 + turns * trial)
 }
 
 /// Says what the rules in force mean for a prize.
@@ -123,29 +136,28 @@ pub(super) fn counts_from_submission(state: &State) -> bool {
 pub fn fit(state: &State) -> PrizeFit {
     let rules = state.hyperparameters();
     let leader = rules.extensions.leader_rule();
-    let epoch_ms = state.timing().epoch_ms;
-
-    // The wait of the last entry in a full queue, with one change of the lead, and its own trial.
-    let wait = rules.extensions.competition.zip(leader).map_or(0, |(table, payout)| {
-        let trial = u64::from(longest_sequential_trial(payout.hold).max(table.fetch_epochs)) + 1;
-        let turns = u64::from(rules.max_allowed_uids / table.trials.max(1)) + 2;
-        u64::from(table.fetch_epochs) + 1 + turns * trial
-    });
+    let seconds = |epochs: u64| epochs.saturating_mul(state.timing().epoch_ms).div_ceil(1_000);
+    let queue = queue_wait(rules);
+    let entries = usize::from(rules.max_allowed_uids).saturating_sub(state.committee().len());
+    let heat = HeatTerms::of(&rules.extensions).map_or(0, |it| it.longest_epochs(entries.max(1)));
 
     let pays_leader = pays_only_leader(state);
     let payees =
         TrackState::active(state).map(|it| if pays_leader { 1 } else { it.miners().count() });
     let leaderless = TrackState::active(state).filter(|track| track.leader().is_none());
     PrizeFit {
-        from_submission: counts_from_submission(state),
+        from_submission: has_back_pay(state) && !state.has_heats(),
         has_leader_rule: leader.is_some(),
         has_records: rules.extensions.records_per_uid > 0,
-        epoch: epoch_ms.div_ceil(1_000),
-        least_grace: 7 * DAY + wait.saturating_mul(epoch_ms).div_ceil(1_000),
+        epoch: seconds(1),
+        least_grace: 7 * DAY + queue.map_or(0, seconds),
         payees: payees.sum::<usize>().max(1) as u64,
         burn_ppm: rules.extensions.payout.map_or(0, |payout| payout.burn),
         leaderless_ppm: if leader.is_some() { leaderless.map(TrackState::share).sum() } else { 0 },
-        release_after: u64::from(private_epochs(state)).saturating_mul(epoch_ms).div_ceil(1_000),
+        release_after: seconds(private_epochs(state).into()),
+        has_queue: queue.is_some(),
+        pays_heat_winner: pays_leader && state.has_heats(),
+        longest_wait: seconds(2 * heat),
     }
 }
 

@@ -1,10 +1,10 @@
 //! Judges a prize's terms against the subnet, for `prize create`, `accept` and `show`.
 
 use ganglion_api::{PrizeFit, PrizesReport, RefereeRow};
-use ganglion_chain::prize::{Account, Terms, report_gas, show_tokens};
+use ganglion_chain::prize::{Account, ReportGas, Terms, show_tokens};
 use ganglion_types::extensions::MILLION;
 
-use super::report::show_span;
+use super::report::{DAY, show_span};
 
 /// A reason to doubt a prize.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +84,7 @@ pub fn doubts(terms: &Terms, report: &PrizesReport) -> Vec<Doubt> {
             "it does not count from submission, so a leader gains by delaying trials".into(),
         );
     }
-    if !fit.from_submission {
+    if !fit.pays_best_entry() {
         doubt(false, unfit_text(fit).into());
     }
     subnet_warnings(terms, fit).into_iter().for_each(|text| doubt(false, text));
@@ -97,6 +97,8 @@ fn subnet_warnings(terms: &Terms, fit: &PrizeFit) -> Vec<String> {
     let percent = |ppm: u32| show_tokens(ppm.into(), 4);
     let mut all = Vec::new();
 
+    let has_back_pay = terms.from_submission && !fit.has_heats();
+    all.extend(long_heats_text(terms, fit));
     if fit.burn_ppm > 0 {
         all.push(format!(
             "the subnet burns {} % of the miners' pay (payout.burn), so miners can win at most {} % \
@@ -110,14 +112,14 @@ fn subnet_warnings(terms: &Terms, fit: &PrizeFit) -> Vec<String> {
             MILLION.. => "the subnet has".into(),
             share => format!("tracks with {} % of the pay have", percent(share)),
         };
-        let until = if terms.from_submission {
+        let until = if has_back_pay {
             "an entry that works is submitted, and the first such entry need not beat anything"
         } else {
             "there is one"
         };
         all.push(format!("{subject} no leader, so that pay stays for the refund until {until}"));
     }
-    if terms.from_submission && fit.release_after > 0 {
+    if has_back_pay && fit.release_after > 0 {
         all.push(format!(
             "a winner is paid from its submission, but released only {} after its win. Its author \
              can delay that release by filling the queue first, and is still paid for the wait, in \
@@ -126,6 +128,23 @@ fn subnet_warnings(terms: &Terms, fit: &PrizeFit) -> Vec<String> {
         ));
     }
     all
+}
+
+/// Says how long a beaten leader can stay paid, if that is over a tenth of the period.
+#[must_use]
+pub fn long_heats_text(terms: &Terms, fit: &PrizeFit) -> Option<String> {
+    let period = terms.end - terms.start;
+    let enough = fit.longest_wait.saturating_mul(10);
+    (enough > period).then(|| {
+        let rounded = enough.div_ceil(DAY).saturating_mul(DAY);
+        let [wait, period, enough] = [fit.longest_wait, period, rounded].map(show_span);
+        format!(
+            "two full heats take {wait}, which is over a tenth of its period of {period}. A leader \
+             that fills them is paid for that long, although a better entry waits. A period of \
+             {enough} avoids this risk, and a lower max_allowed_uids or competition.longest_heat \
+             shortens the heats"
+        )
+    })
 }
 
 /// Says what it costs that a grace is below the subnet's `least_grace`.
@@ -146,12 +165,18 @@ pub const fn can_stop(terms: &Terms, ends_at: u64, now: u64) -> bool {
     now.saturating_add(terms.notice) < ends_at
 }
 
-/// Says how miners can take more than their part, in a subnet that cannot count from submission.
+/// Says how miners can take more than their part, in a subnet that does not pay its best entry
+/// alone.
 #[must_use]
 pub const fn unfit_text(fit: &PrizeFit) -> &'static str {
-    if fit.has_leader_rule {
-        "the subnet is not a competition under rules 5 with shares = [1], so a leader can gain by \
-         delay or luck, and copies of one model share any pay that does not go to the leader"
+    if fit.has_queue {
+        "the subnet is not a competition under rules 5 or later with shares = [1], so a leader can \
+         gain by delay or luck, and copies of one model share any pay that does not go to the leader"
+    } else if fit.has_heats() {
+        "payout.shares is not [1], so copies of one model share the pay that does not go to the leader"
+    } else if fit.has_leader_rule {
+        "the subnet is not a competition, so a miner can take the lead by luck, and copies of one \
+         model share any pay that does not go to the leader"
     } else {
         "the leader rule is off, so a miner can multiply its pay by registering one model \
          several times"
@@ -162,7 +187,8 @@ pub const fn unfit_text(fit: &PrizeFit) -> &'static str {
 /// Reports cost about a quarter of their limit, which leaves room for rising fees.
 #[must_use]
 pub fn gas_budget(terms: &Terms, fit: &PrizeFit, fee: u128) -> u128 {
-    let gas = u128::from(terms.slices() + 4) * u128::from(report_gas(fit.payees + 1));
+    let gas =
+        u128::from(terms.slices() + 4) * u128::from(ReportGas::default().limit(fit.payees + 1));
     let wei = gas.saturating_mul(fee);
     // Two digits are easier to read.
     wei.checked_next_multiple_of(10_u128.pow(wei.max(10).ilog10() - 1)).unwrap_or(wei)
@@ -207,6 +233,23 @@ mod tests {
         ] {
             let [only] = &found[..] else { panic!("{words}: {found:?}") };
             assert!(only.text.contains(words) && !only.is_grave, "{only:?}");
+        }
+    }
+
+    #[test]
+    fn with_heats_neither_a_new_prize_nor_a_moved_one_needs_an_override() {
+        for from_submission in [false, true] {
+            let with_wait = |longest_wait| {
+                doubts_with(|terms, fit| {
+                    terms.from_submission = from_submission;
+                    *fit = PrizeFit { pays_heat_winner: true, longest_wait, ..PrizeFit::default() };
+                    fit.release_after = DAY;
+                })
+            };
+            assert_eq!(with_wait(10), []);
+
+            let [only] = &with_wait(11)[..] else { panic!() };
+            assert!(only.text.contains("over a tenth") && !only.is_grave, "{only:?}");
         }
     }
 }

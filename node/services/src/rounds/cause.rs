@@ -40,6 +40,7 @@ causes! {
     ScorerFailed "scorer_failed",
     ScorerSlow "scorer_slow",
     NotMarked "not_marked",
+    Continued "continued",
 }
 
 impl Cause {

@@ -288,7 +288,8 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     let mut problems = round.problems();
     // Warn only if the node lost its uid, since a new node may still be registering.
     let is_expected = (is_newcomer && round.has_only(Cause::NotRegistered))
-        || (is_repaired && round.has_only(Cause::NoWorker));
+        || (is_repaired && round.has_only(Cause::NoWorker))
+        || round.is_continued();
     // `update_notice` locks the rounds again.
     drop(rounds);
     update_notice(view);

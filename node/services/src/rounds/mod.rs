@@ -99,12 +99,18 @@ impl RoundLog {
         })
     }
 
-    /// Returns the epoch and problems of the last finished round.
+    /// Returns whether the last finished round only continued that of a crowded heat.
+    pub(crate) fn is_last_continued(&self) -> bool {
+        self.rounds().iter().rfind(|round| round.is_finished()).is_some_and(Round::is_continued)
+    }
+
+    /// Returns the epoch and problems of the last finished round, unless it only continued a heat's.
     pub fn last_problems(&self) -> Option<(Epoch, Vec<RoundProblem>)> {
         let rounds = self.rounds();
         rounds
             .iter()
             .rfind(|round| round.is_finished())
+            .filter(|round| !round.is_continued())
             .map(|round| (round.epoch(), round.problems()))
     }
 }

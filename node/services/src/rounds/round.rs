@@ -149,6 +149,11 @@ impl Round {
         self.problems.iter().all(|(known, _)| *known == cause)
     }
 
+    /// Returns whether a crowded heat's round goes on, and nothing went wrong.
+    pub(super) fn is_continued(&self) -> bool {
+        self.has_problems() && self.has_only(Cause::Continued)
+    }
+
     /// Records a problem. Only the first of each cause is kept.
     pub fn problem(&mut self, cause: Cause, message: String) {
         if self.problems.iter().all(|(known, _)| *known != cause) {
@@ -294,6 +299,7 @@ impl Round {
                 format!("no tasks received{}", self.since_start())
             }
             Some(Role::Miner) => miner_summary(&self.mined),
+            Some(Role::Validator) if self.is_continued() => "entries ran".into(),
             Some(Role::Validator) if self.validated.tasks == 0 => {
                 format!("no tasks made{}", self.since_start())
             }

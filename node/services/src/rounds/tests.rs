@@ -367,3 +367,12 @@ async fn a_round_lost_for_lack_of_consent_stops_asking_for_it_once_it_is_given()
         assert_eq!(problems[0].message == refusal, still_asks, "{problems:?}");
     }
 }
+
+#[test]
+fn a_continued_round_of_a_heat_is_no_warning() {
+    let view = node(1);
+    view.rounds().update(Epoch::new(1), |round| round.problem(Cause::Continued, "more".into()));
+    certify(&view, Vec::new());
+    assert!(view.rounds().is_last_continued());
+    assert_eq!(view.rounds().last_problems(), None);
+}

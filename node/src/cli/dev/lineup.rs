@@ -9,8 +9,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
 use ganglion_project::{
-    Entry, Fingerprint, Host, Installed, Lineup, Obstacle, Packed, Reader, Standings, Workspace,
-    front_page_warnings, note_stand_in, scratch,
+    Entry, Fingerprint, Host, Installed, Lineup, Obstacle, Packed, Reader, Standings, TestSet,
+    Workspace, front_page_warnings, note_stand_in, scratch,
 };
 use ganglion_runtime::package::stored_package;
 use ganglion_testnet::layout::Layout;
@@ -25,6 +25,7 @@ use crate::cli::common::api::Rows;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::output;
+use crate::cli::subnet::heats;
 use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::worker::until_stopped;
 use crate::config::Config;
@@ -138,13 +139,13 @@ impl Project {
 
     /// Runs the project, prints the tables to standard error, and fails if the subnet would not
     /// work. It completes `manifest` with what the run shows. Without `uses_data`, the scorer gets
-    /// the stand-in.
+    /// the stand-in. Returns what [`Self::count_tasks`] does.
     pub(crate) fn check(
         &self,
         host: &Host,
         (manifest, reader): (&mut Manifest, Reader),
         uses_data: bool,
-    ) -> Result<(), Failure> {
+    ) -> Result<Vec<TestSet>, Failure> {
         output::note("Running the project locally, as nodes will run it.");
         let mut data = None;
         if uses_data {
@@ -152,6 +153,7 @@ impl Project {
         } else {
             note_stand_in(&self.packed.project, &mut ProgressLine::new());
         }
+        let mut sets = Vec::new();
         until_stopped(Box::pin(async {
             let installed = self.install(host).await?;
             let shorten = |lineup: &mut Lineup<'_>| {
@@ -167,8 +169,37 @@ impl Project {
             } else if reader == Reader::Validator {
                 warn_of_capacity(&manifest.hyperparameters, &tables);
             }
+            sets = self.count_tasks(manifest, (&installed, data.as_ref()), COUNT_TIME).await?;
             Fingerprint::record(manifest, &installed).await
-        }))
+        }))?;
+        Ok(sets)
+    }
+
+    /// Counts the test set of each track for which the project states no `test_size`. A stand-in
+    /// says nothing about the private set, so it is not counted.
+    pub(super) async fn count_tasks(
+        &self,
+        manifest: &Manifest,
+        (installed, data): (&Installed, Option<&TestData>),
+        time: Duration,
+    ) -> Result<Vec<TestSet>, Failure> {
+        let is_stand_in = data.is_none() && self.packed.project.public_data.is_some();
+        let is_stated = self.tested.as_ref().is_some_and(|tested| tested.states("test_size"));
+        if is_stand_in || is_stated || !manifest.hyperparameters.extensions.has_heats() {
+            return Ok(Vec::new());
+        }
+
+        let own = self.tested.iter().flat_map(|it| &it.manifest.extensions.tracks.tracks.0);
+        let stated =
+            Vec::from_iter(own.filter(|it| it.test_size > 0).map(|it| Some(it.name.clone())));
+        let mut sets = Vec::new();
+        for track in Lineup::of_package(manifest.clone(), installed, data).tracks() {
+            if !stated.contains(&track) {
+                let count = TestSet::count((manifest, track), (installed, data), time);
+                sets.push(Box::pin(count).await?);
+            }
+        }
+        Ok(sets)
     }
 
     /// Keeps a scorer that cross-marking cannot rely on from costing honest validators their pay.
@@ -220,11 +251,20 @@ fn fit_uids(manifest: &mut Manifest, tables: &[Standings]) {
          A longer scoring_time, a smaller batch_size or a faster scorer allows more.",
         rules.max_allowed_uids
     ));
-    rules.max_allowed_uids = uids;
-    for limit in [&mut rules.max_validators, &mut rules.min_allowed_weights] {
-        *limit = uids.min(*limit);
+    heats::lower_uids(rules, uids);
+}
+
+/// Gives the competition, or its track, the size of a test set.
+pub(crate) fn set_test_size(manifest: &mut Manifest, set: &TestSet) {
+    let mut tracks = manifest.extensions.tracks.tracks.0.iter_mut();
+    match tracks.find(|track| Some(&track.name) == set.track.as_ref()) {
+        Some(track) => track.test_size = set.size,
+        None => {
+            if let Some(table) = &mut manifest.hyperparameters.extensions.competition {
+                table.test_size = set.size;
+            }
+        }
     }
-    rules.min_non_immune_uids = rules.min_non_immune_uids.min(uids / 2);
 }
 
 /// Warns if a running subnet has far more uids than the scorer has time for. The measurement is noisy.
@@ -243,6 +283,8 @@ fn warn_of_capacity(rules: &Hyperparameters, tables: &[Standings]) {
 const LEAST_MINERS: u16 = 8;
 /// After this long, the check before a signature begins no further round.
 const CHECK_TIME: Duration = Duration::from_secs(5);
+/// After this long, it counts a test set from the tasks that it has.
+const COUNT_TIME: Duration = Duration::from_secs(60);
 
 fn note_all(tables: &[Standings]) -> Result<(), Failure> {
     tables.iter().for_each(|table| output::note_table(&text(table)));

@@ -36,6 +36,8 @@ use crate::cli::{Global, output};
 
 /// After an edit, no further round begins once the local run has taken this long.
 const EDIT_TIME: Duration = Duration::from_millis(700);
+/// A test set is counted for at most this long.
+const COUNT_TIME: Duration = Duration::from_secs(3);
 const WORST_TASK: &str = "worst-task";
 
 /// Run a project locally, without a network, and again after each edit.
@@ -46,7 +48,7 @@ miners of testnet.toml. It shows their scores, metrics, times and shares of pay,
 would not follow the quality of the models. A miner whose name begins with `useless` shows what can
 be earned without a model. The worst task is saved with its pictures and sounds, in the directory
 `worst-task` under --home. In a competition, it also estimates how long a better entry would take to
-win under launch.toml.
+win under launch.toml, and which gain a fixed test set can prove. A private set needs --test-data.
 
 As a miner, use it to test your own model. In a downloaded package, in a directory without a
 testnet.toml, or with --node, it takes the package and params from your running node. It runs that
@@ -55,8 +57,9 @@ with yours, which is the one in DIR/ganglion.toml, a command, or a submission.
 
 With --leader or --against, it runs another entry on the same tasks as your submission, in the
 sandbox. It gives the difference with a 95 % confidence interval, and says whether that is enough to
-take the lead. In a project, --submission and --against also work before any node has joined a
-subnet.
+take the lead. While the leader is private and tasks are generated, it compares your score with the
+score to beat instead. In a project, --submission and --against also work before any node has joined
+a subnet, with the margin of launch.toml.
 
 With --once, the exit code is 1 if the validator, the package's miner or the best miner fails, is
 too slow or scores 0, or if make_task is not deterministic. With --json, each local run prints one
@@ -288,6 +291,10 @@ impl Session<'_> {
         let mut manifest = tested.manifest.clone();
         manifest.task.score_power = self.args.score_power.unwrap_or(manifest.task.score_power);
 
+        if self.args.rival.against.is_some() {
+            use_launched_margin(&project, &mut manifest);
+        }
+
         let data = self.host.data_for_play(&project.packed.project, &mut ProgressLine::new())?;
         let installed = project.install(&self.host).await?;
         let choose = |lineup: &mut Lineup<'_>| {
@@ -302,12 +309,19 @@ impl Session<'_> {
         let mut tables = until_edited(watched, play).await?;
         // With --submission, the question is about that entry, and not about the launch.
         if let (Some(tables), None) = (&mut tables, &self.args.submission) {
+            let count =
+                project.count_tasks(&manifest, (&installed, data.as_ref()), time.min(COUNT_TIME));
+            // The run's own verdict already names a validator that fails.
+            for set in Box::pin(count).await.unwrap_or_default() {
+                lineup::set_test_size(&mut manifest, &set);
+            }
             estimate_wins(&project, &manifest, tables);
         }
         Ok(tables)
     }
 
-    /// Adds the entry of `--leader` or `--against` to each track.
+    /// Adds the entry of `--leader` or `--against` to each track. Without one, it adds the score to
+    /// beat, unless that comes from a private test set.
     fn add_rivals(&self, lineup: &mut Lineup<'_>, client: Option<&Client>) -> Result<(), Failure> {
         if lineup.manifest.hyperparameters.extensions.competition.is_none() {
             // The local run explains that only a competition takes submissions.
@@ -315,13 +329,19 @@ impl Session<'_> {
         }
         for track in lineup.tracks() {
             match self.args.rival.find(client, track.as_deref(), &self.leaders) {
-                Ok(rival) => lineup.rivals.extend(rival.map(|rival| (track, rival))),
+                Ok(Some(rival)) => {
+                    lineup.rivals.push((track, rival));
+                    continue;
+                }
+                Ok(None) => {}
                 Err(failure) if failure.has_code(Code::SUBMISSION_PRIVATE) => {
-                    output::note(
-                        "The leader is still private, so your submission is checked alone.",
-                    );
+                    output::note("The leader is still private, so your submission runs alone.");
                 }
                 Err(failure) => return Err(failure),
+            }
+            if lineup.installed.project.public_data.is_none() {
+                let target = client.and_then(|it| self.args.rival.target(it, track.as_deref()));
+                lineup.targets.extend(target.map(|target| (track, target)));
             }
         }
         Ok(())
@@ -400,6 +420,15 @@ impl Session<'_> {
     }
 }
 
+/// Gives a comparison the margin that the estimate of the time to win has: that of the launch.
+fn use_launched_margin(project: &Project, tested: &mut Manifest) {
+    let Ok(launch) = public::with_trials(project, tested) else { return };
+    let payout = launch.hyperparameters.extensions.payout;
+    if std::mem::replace(&mut tested.hyperparameters.extensions.payout, payout) != payout {
+        output::note("The margin is that of launch.toml, as in the launched subnet.");
+    }
+}
+
 /// Adds to a competition's tables how long a win would take after the launch. A local run does not
 /// need `launch.toml`, so a mistake there is no failure.
 fn estimate_wins(project: &Project, tested: &Manifest, tables: &mut [Standings]) {
@@ -447,7 +476,7 @@ fn report(
         output::print_json_line(&json!({"schema": "ganglion/dev/1", "ok": ok, "tracks": tracks}))?;
     } else {
         tables.iter().try_for_each(|table| output::print(&lineup::text(table)))?;
-        let is_alone = tables.iter().all(|table| table.comparison.is_none());
+        let is_alone = !tables.iter().any(Standings::is_compared);
         if args.submission.is_some() && is_alone && verdict.is_ok() {
             output::print(&args.rival.closing_text())?;
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::competition::{LeaderRow, Leaderboard};
-use ganglion_project::{Comparison, Rival, RivalFiles, require_entry, scratch};
+use ganglion_project::{Comparison, Rival, RivalFiles, Target, require_entry, scratch};
 use tempfile::TempDir;
 
 use crate::api::Client;
@@ -79,14 +79,14 @@ impl RivalArgs {
 
         if let Some(path) = &self.against {
             // Without the leader's age, the comparison uses the margin of a new lead.
-            let leader = client.and_then(|client| leader_of(client, track).ok()?);
+            let leader = client.and_then(|client| board_of(client, track).ok()?.leader);
             return Ok(Some(rival(RivalFiles::Given(path.clone()), leader)));
         }
         if !self.leader {
             return Ok(None);
         }
         let Some(client) = client else { return Ok(None) };
-        let Some(leader) = leader_of(client, track)? else {
+        let Some(leader) = board_of(client, track)?.leader else {
             output::note("There is no leader, so your submission is checked alone.");
             return Ok(None);
         };
@@ -94,12 +94,18 @@ impl RivalArgs {
         let dir = dir.map_err(|failure| failure.with_hint(WITHOUT_LEADER))?;
         Ok(Some(rival(RivalFiles::Leader(dir), Some(leader))))
     }
+
+    /// Returns the score that beats the track's leader, if that is known.
+    pub(crate) fn target(&self, client: &Client, track: Option<&str>) -> Option<Target> {
+        let board = board_of(client, track).ok().filter(|board| board.leader.is_some())?;
+        let time = Duration::from_millis(if self.leader { self.compare_time } else { 0 });
+        Some(Target { score_ppm: board.score_to_beat?.score_ppm, time })
+    }
 }
 
-fn leader_of(client: &Client, track: Option<&str>) -> Result<Option<LeaderRow>, Failure> {
+fn board_of(client: &Client, track: Option<&str>) -> Result<Leaderboard, Failure> {
     let query = track.map_or_default(|name| format!("?track={name}"));
-    let board: Leaderboard = client.get(&format!("/v1/competition{query}"))?;
-    Ok(board.leader)
+    Ok(client.get(&format!("/v1/competition{query}"))?)
 }
 
 impl Leaders {

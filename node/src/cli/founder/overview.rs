@@ -7,7 +7,7 @@ use ganglion_config::manifest::{declared_in, list_shares};
 use ganglion_config::package::Consent;
 use ganglion_project::Host;
 use ganglion_types::package::{PARAM, PackageId};
-use ganglion_types::{GenesisParticipant, Manifest, Parameter, Parameters, Role};
+use ganglion_types::{GenesisParticipant, Hyperparameters, Manifest, Parameter, Parameters, Role};
 
 use crate::cli::common::api::short;
 use crate::cli::exit::Failure;
@@ -15,8 +15,9 @@ use crate::cli::join::args::JoinArgs;
 use crate::cli::join::{summary, terminal};
 use crate::cli::model::Model;
 use crate::cli::propose;
-use crate::cli::subnet::{periods, safety};
+use crate::cli::subnet::{heats, periods, safety};
 use crate::cli::{Global, output};
+use crate::doctor::room;
 use crate::manifest::Committee;
 use crate::units::{now_ms, show_bytes, show_ms, show_time};
 
@@ -40,6 +41,7 @@ pub(super) fn confirm(
     rows.extend(invitation.addresses.iter().map(|it| ("address", endpoint(it.as_str()))));
     rows.extend(stake_rows(manifest, own));
     rows.extend(rule_rows(manifest, &committee));
+    rows.extend(heats::rows(manifest));
     rows.extend(unusual(manifest).map(|text| ("unusual", text)));
     rows.push(("archive", archive(manifest, args)));
     rows.extend(test_data(global, args, manifest)?.map(|text| ("test data", text)));
@@ -48,6 +50,9 @@ pub(super) fn confirm(
     output::note(&format!("\n{}", summary::columns(&rows)));
     if let Some(warning) = crate::safety::small_reserve(manifest) {
         output::note(&format!("Warning: {warning}"));
+    }
+    if let Some(lack) = room::shortage(&crate::cli::join::resolve(global, args)?, manifest) {
+        output::note(&format!("Warning: {lack}."));
     }
     safety::note(manifest, "");
 
@@ -186,6 +191,10 @@ fn unusual(manifest: &Manifest) -> impl Iterator<Item = String> {
     tables.committee.entry_limit = true;
     tables.rewards.restaking = true;
     tables.rewards.halving_epochs = 0;
+    let hyperparameters = Hyperparameters { extensions: *tables, ..Hyperparameters::default() };
+    let mut launched = Manifest { hyperparameters, ..manifest.clone() };
+    heats::limit_uids(&mut launched);
+    let defaults = Parameters::of(&launched);
 
     let values = Parameters::of(manifest);
     let all = ["hyperparameters", "committee", "rewards"].into_iter().flat_map(declared_in);
@@ -193,7 +202,9 @@ fn unusual(manifest: &Manifest) -> impl Iterator<Item = String> {
         let value = declared.get(&values)?;
         let is_usual = match (declared.table, declared.key) {
             (_, "min_balance") => value <= declared.default_value,
-            ("hyperparameters", _) => value == declared.default_value,
+            ("hyperparameters", _) => {
+                value == declared.default_value || Some(value) == declared.get(&defaults)
+            }
             _ => Some(value) == declared.get(&usual),
         };
         let text = ganglion_config::parameters::show(Parameter::of(declared.number)?, value);

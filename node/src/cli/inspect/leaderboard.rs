@@ -1,4 +1,4 @@
-//! `ganglion leaderboard`: shows the miners' scores, the leader and the queue of submissions.
+//! `ganglion leaderboard`: shows the miners' scores, the leader and the entries that challenge it.
 
 use std::fmt::Write as _;
 
@@ -9,6 +9,7 @@ use ganglion_api::package::SubnetPackages;
 use ganglion_api::{TracksReport, show_capped_lead, show_progress};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_millionths;
+use ganglion_types::extensions::Rules;
 
 use super::epoch::wrapped;
 use super::payout::NOT_COUNTED;
@@ -36,9 +37,9 @@ In a competition, SCORE is a submission's mean in its trial, AGAINST is the lead
 same rounds, and LEAD is how far the first exceeds the second. The leader's own SCORE is its recent
 one. BY VALIDATOR compares weights instead of scores, as does LEAD where no scores are known.
 
-EPOCHS counts the epochs with new scores in which a miner has been on trial, or has stayed ahead of
-the leader. Waits in the queue are estimates, and even the LONGEST WAIT assumes that the leader
-stays. Miners choose any NAME they like, so only the hotkey identifies one.
+The entries of a heat are listed best first, and all that wait join the next heat together. ROUNDS
+or EPOCHS count those with new scores in which a miner has been on trial, or has stayed ahead of the
+leader. Waits are estimates. Miners choose any NAME they like, so only the hotkey identifies one.
 
 Examples:
   ganglion leaderboard
@@ -168,7 +169,8 @@ impl Page<'_> {
         }
 
         let is_empty = board.leader.is_none() && board.challengers.is_empty();
-        if board.counted == Some(false) && !is_empty {
+        let awaits_round = board.heat.is_some_and(|heat| heat.awaits_round);
+        if board.counted == Some(false) && !is_empty && !awaits_round {
             let _ = writeln!(text, "This epoch did not count: {NOT_COUNTED}.");
         }
         if board.payout.as_ref().is_some_and(|rule| rule.leader) {
@@ -192,8 +194,9 @@ impl Page<'_> {
             former +=
                 "Get a released one with `ganglion submission download SUBMISSION --output DIR`.\n";
         }
+        let waiting = if self.has_heats() { self.next_heat() } else { self.queue() };
         let scores = scoreboard::scores(board, if self.long { usize::MAX } else { ROWS_SHOWN });
-        [text, scores, self.queue(), self.decided(), former].concat()
+        [text, scores, waiting, self.decided(), former].concat()
     }
 
     /// Renders a titled table whose first columns describe an [`Entrant`]. Returns an empty string
@@ -234,7 +237,13 @@ impl Page<'_> {
             let lead = scoreboard::lead(self.board, row.scores.as_ref(), row.lead_ppm);
             let won_by = or_dash((row.lead_ppm != 0).then_some(lead));
             (
-                (row.uid, &row.hotkey, row.name.as_deref(), row.commitment.as_deref(), row.size),
+                (
+                    row.uid.or(row.current_uid),
+                    &row.hotkey,
+                    row.name.as_deref(),
+                    row.commitment.as_deref(),
+                    row.size,
+                ),
                 vec![
                     row.since.to_string(),
                     row.epochs.to_string(),
@@ -250,14 +259,18 @@ impl Page<'_> {
         if board.challengers.is_empty() {
             return "\nThere is no challenger.\n".into();
         }
-        let title = match board.leader {
-            Some(_) => {
+        let title = match (board.heat, &board.leader) {
+            (Some(_), Some(_)) => {
+                format!("Heat (the best wins once one leads by over {})", scoreboard::margin(board))
+            }
+            (Some(_), None) => "Heat (the best entry that works wins)".into(),
+            (None, Some(_)) => {
                 format!("Challengers (they need a lead over {})", scoreboard::margin(board))
             }
-            None => "Challengers (they need a weight above 0)".into(),
+            (None, None) => "Challengers (they need a weight above 0)".into(),
         };
         let has_validators = self.long && board.competition.is_some();
-        let mut headers = vec![">LEAD", ">EPOCHS"];
+        let mut headers = vec![">LEAD", self.rounds_header()];
         headers.extend(has_validators.then_some("BY VALIDATOR"));
         let table = self.table((&title, &headers), &board.challengers, |row: &ChallengerRow| {
             let is_compared = board.leader.is_some() && (row.starts.is_none() || row.epochs > 0);
@@ -276,10 +289,36 @@ impl Page<'_> {
         });
 
         let shown = board.challengers.iter().take(if self.long { usize::MAX } else { ROWS_SHOWN });
+        // Before the first round, all entries of a heat have the same estimate.
+        if board.heat.is_some_and(|heat| heat.rounds == 0) {
+            let estimate = board.challengers.iter().find_map(|row| row.estimate.as_ref());
+            return table
+                + &estimate.map_or_default(|it| wrapped(&format!("Each entry: {}", it.text)));
+        }
         let estimates = shown.filter_map(|row| {
             Some(wrapped(&format!("uid {}: {}", row.uid, row.estimate.as_ref()?.text)))
         });
         table + &estimates.collect::<String>()
+    }
+
+    fn has_heats(&self) -> bool {
+        self.board.competition.is_some() && self.board.rules >= Rules::V6.number()
+    }
+
+    fn rounds_header(&self) -> &'static str {
+        if self.has_heats() { ">ROUNDS" } else { ">EPOCHS" }
+    }
+
+    fn next_heat(&self) -> String {
+        let all = &self.board.queue;
+        let table = self.table(("Waiting for the next heat", &[">SUBMITTED"]), all, |row| {
+            let name = row.name.as_deref();
+            let entrant =
+                (Some(row.uid), &*row.hotkey, name, Some(&*row.commitment), Some(row.size));
+            (entrant, vec![row.submitted_at.to_string()])
+        });
+        let estimate = all.iter().find_map(|row| row.estimate.as_ref());
+        table + &estimate.map_or_default(|it| wrapped(&format!("Each entry: {}", it.text)))
     }
 
     fn queue(&self) -> String {
@@ -307,10 +346,15 @@ impl Page<'_> {
     }
 
     fn decided(&self) -> String {
-        let headers = ["VERDICT", ">IN EPOCH", ">LEAD", ">EPOCHS"];
-        self.table(("Decided", &headers), &self.board.decided, |row: &VerdictRow| {
+        let headers = ["VERDICT", ">IN EPOCH", ">LEAD", self.rounds_header()];
+        let table = self.table(("Decided", &headers), &self.board.decided, |row: &VerdictRow| {
             let lead = scoreboard::lead(self.board, row.scores.as_ref(), row.lead_ppm);
             let is_compared = row.status == "lost" || row.lead_ppm != 0;
+            let verdict = match row.verdict.as_ref().and_then(|it| it.reason.as_deref()) {
+                Some("cut") => "cut",
+                _ if row.status == "lost" => "lost",
+                _ => "won",
+            };
             let epoch = row.decided_at.to_string();
             let lead = or_dash(is_compared.then_some(lead));
             (
@@ -321,14 +365,17 @@ impl Page<'_> {
                     Some(&row.commitment),
                     Some(row.size),
                 ),
-                vec![
-                    if row.status == "lost" { "lost" } else { "won" }.into(),
-                    epoch,
-                    lead,
-                    row.epochs.to_string(),
-                ],
+                vec![verdict.into(), epoch, lead, row.epochs.to_string()],
             )
-        })
+        });
+
+        let shown = self.board.decided.iter().take(if self.long { usize::MAX } else { ROWS_SHOWN });
+        let reasons = shown.filter_map(|row| {
+            let verdict = row.verdict.as_ref().filter(|verdict| verdict.reason.is_some())?;
+            let next = verdict.next.as_ref().map_or_default(|next| format!(" {next}"));
+            Some(wrapped(&format!("uid {}: {}{next}", row.uid, verdict.text)))
+        });
+        table + &reasons.collect::<String>()
     }
 }
 

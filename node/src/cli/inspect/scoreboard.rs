@@ -253,11 +253,11 @@ fn history(ranking: &Ranking, limit: usize) -> String {
 
     let chart = format!("\nBest score over time:\n{}", rows.render());
     let Some(best) = &ranking.best else {
-        return chart + "Record: none yet, because no score rests on enough rounds\n";
+        return chart + "Record: none yet, because no stored score rests on enough rounds\n";
     };
     let score = show_marked_score(best.score_ppm, best.certified);
     let task = if version == Some(&best.task_version) { "" } else { ", on an earlier task" };
-    let mut record = format!("Record: {score} in epoch {}{task}", best.epoch);
+    let mut record = format!("Stored record: {score} in epoch {}{task}", best.epoch);
     if !best.metrics.is_empty() {
         let _ = write!(record, "; {}", metrics_text(&best.metrics));
     }

@@ -19,6 +19,7 @@ use crate::cli::common::api::units;
 use crate::cli::common::{key_cache, syncing};
 use crate::cli::dev::lineup::require_same_tasks;
 use crate::cli::exit::Failure;
+use crate::cli::submit::waiting;
 use crate::cli::subnet::current::Current;
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::payee;
@@ -68,7 +69,7 @@ pub(crate) enum Step<T> {
 
 /// Polls until `step` is done. Progress is printed as separate lines, because the node's log shares
 /// standard error.
-pub(super) fn wait<T>(mut step: impl FnMut() -> Result<Step<T>, Failure>) -> Result<T, Failure> {
+pub(crate) fn wait<T>(mut step: impl FnMut() -> Result<Step<T>, Failure>) -> Result<T, Failure> {
     let mut shown: Option<(Instant, String)> = None;
     loop {
         let text = match step()? {
@@ -163,6 +164,7 @@ impl Enrollment {
         self.test_entry(client)?;
         let member = self.member(client)?;
         if member.is_none() || self.args.stake.is_some() {
+            self.test_room(client)?;
             self.test_tasks(client)?;
         }
         match (member, self.role) {
@@ -291,6 +293,15 @@ impl Enrollment {
         Ok(crate::cli::operate::run::runtime()?.block_on(test)?)
     }
 
+    fn test_room(&self, client: &Client) -> Result<(), Failure> {
+        let is_competition = self.manifest.hyperparameters.extensions.competition.is_some();
+        if self.role != Some(Role::Validator) || !is_competition {
+            return Ok(());
+        }
+        let Some(now) = Current::in_force(client, &self.manifest)? else { return Ok(()) };
+        crate::doctor::room::require(&self.config, &now.manifest)
+    }
+
     /// Tests that a validator draws the same tasks as the author, before it has anything to lose.
     fn test_tasks(&self, client: &Client) -> Result<(), Failure> {
         if self.config.package_worker() != Some(Role::Validator) {
@@ -361,9 +372,18 @@ impl Enrollment {
 
         let mut attempts = 0;
         loop {
+            if self.args.submit.is_some() {
+                waiting::for_uid(client)?;
+            }
             let Err(failure) = self.send_registration(client, (role, &coldkey), max_price) else {
                 return Ok(());
             };
+            if self.args.submit.is_some()
+                && waiting::lacks_uid(client)?
+                && self.member(client)?.is_none()
+            {
+                continue;
+            }
             attempts += 1;
             let is_retryable = RETRYABLE.into_iter().any(|code| failure.has_code(code));
             // An interrupted run may already have registered the hotkey.

@@ -10,13 +10,13 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_config::invitation::{Invitation, PeerAddress, Scope};
 use ganglion_p2p::has_ipv6;
-use ganglion_project::{Host, Packed, check_data};
+use ganglion_project::{Host, Packed, TestSet, check_data};
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest};
 
 use crate::cli::common::local_nodes;
-use crate::cli::dev::lineup::Project;
+use crate::cli::dev::lineup::{Project, set_test_size};
 use crate::cli::exit::Failure;
 use crate::cli::founder::{NodeArgs, line};
 use crate::cli::join::args::JoinArgs;
@@ -24,8 +24,8 @@ use crate::cli::join::{nodes, terminal};
 use crate::cli::model::Model;
 use crate::cli::operate::config::resolve;
 use crate::cli::package::pack::require_no_test_data;
-use crate::cli::subnet::tested;
 use crate::cli::subnet::tested::Tested;
+use crate::cli::subnet::{heats, tested};
 use crate::cli::{Global, output};
 use crate::config::Source;
 use crate::{manifest, models, units};
@@ -91,7 +91,8 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
             let mut manifest =
                 public::manifest(global, (project, tested), (&name, time), founders)?;
             let host = host_of(global, &join, project, &manifest)?;
-            project.check(&host, (&mut manifest, tested::author()), true)?;
+            let sets = project.check(&host, (&mut manifest, tested::author()), true)?;
+            fit_heats(&mut manifest, &sets)?;
             let about = project.packed.project.description.as_deref().unwrap_or_default();
             output::note(&format!(
                 "Miners will read README.md, and this description from ganglion.toml: {about}"
@@ -129,6 +130,22 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
     let has_data = Host::of(&crate::cli::join::resolve(global, &join)?).test_data().is_some();
     announce(global, &invitation, &manifest, has_data)?;
     crate::cli::founder::start(global, join, (&invitation, manifest), is_confirmed)
+}
+
+/// Sets the counted sizes of the test sets, and warns if entries could wait for long.
+fn fit_heats(manifest: &mut Manifest, sets: &[TestSet]) -> Result<(), Failure> {
+    for set in sets.iter().filter(|set| set.size > 0) {
+        set.require_trusted()?;
+        set_test_size(manifest, set);
+        output::note(&format!(
+            "Note: {}, so a winner's gain must be too large to be luck on it.",
+            set.describe()
+        ));
+    }
+    if let Some(advice) = heats::advice(manifest) {
+        output::note(&format!("Warning: {advice}"));
+    }
+    Ok(())
 }
 
 /// Returns the settings of the node that is about to be made, and not those of another one here.

@@ -14,9 +14,9 @@ use ganglion_types::{GenesisParticipant, GenesisTracks, Manifest, Parameters, Ra
 use crate::cli::dev::lineup::Project;
 use crate::cli::exit::Failure;
 use crate::cli::join::commands::{arguments, flag};
-use crate::cli::subnet::genesis_keys;
 use crate::cli::subnet::new::{self, NewArgs};
 use crate::cli::subnet::tested::{self, Tested};
+use crate::cli::subnet::{genesis_keys, heats};
 use crate::cli::{Global, output};
 use crate::manifest::{self, Genesis};
 use crate::units::{show_millionths, show_ms};
@@ -49,9 +49,10 @@ const fn field(key: &'static str, unit: &'static str, bounds: &'static str) -> F
 const STAKE: Field = field("stake", "units", "above 0, such as \"1000\"");
 const RESERVE: Field = field("reserve", "units", "such as \"300\"");
 const PRIVACY: Field = field("privacy", "a duration", "above 0, such as \"1d\"");
-const PRIVATE_EPOCHS: Field = field("private_epochs", "a number", "0 makes all entries public");
+const PRIVATE_EPOCHS: Field = field("private_epochs", "a number", "0 releases a winner at once");
 const DURATIONS: [&str; 5] = ["notice", "voting", "unbonding", "immunity", "absence"];
-const COUNTS: [&str; 4] = ["halving_epochs", "hold", "submission_work", "fetch_epochs"];
+const COUNTS: [&str; 5] =
+    ["halving_epochs", "hold", "longest_heat", "submission_work", "fetch_epochs"];
 
 /// The contents of `launch.toml`. Without the file or a field, the values are those of
 /// `subnet new`.
@@ -107,7 +108,7 @@ fn privacy_flag(root: &mut Section<'_>, notes: &mut Notes) -> Option<OsString> {
             ("cannot be combined with private_epochs", "Both set the same period, so delete one.")
         }
         (Some(0), None) => {
-            ("must be above 0", "To publish every entry, write private_epochs = 0 instead.")
+            ("must be above 0", "To release a winner at once, write private_epochs = 0 instead.")
         }
         (Some(ms), None) => return Some(flag("privacy", show_ms(ms))),
     };
@@ -181,6 +182,9 @@ pub(crate) fn manifest(
     manifest.task.equal_answers_expected |= base.task.equal_answers_expected;
     project.packed.id().put_into(manifest.task.params.get_or_insert_default());
     keep_tested_values(&mut manifest, tested);
+    if !tested.states("max_allowed_uids") {
+        heats::limit_uids(&mut manifest);
+    }
     tested.fit_marking(&mut manifest);
     tested::warn_of_quick_values(&manifest);
     for period in crate::safety::periods::too_short(&manifest) {

@@ -64,8 +64,8 @@ pub(crate) struct CreateArgs {
     /// whole period, so that the prize cannot be stopped; otherwise 2d]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     notice: Option<u64>,
-    /// Time from the end to the refund, in which trials can finish; at least 7d [default: 30d, or a
-    /// week and a full queue's wait if that is longer]
+    /// Time from the end to the refund, in which miners can still name an address; at least 7d
+    /// [default: 30d; under rules 1 to 5 at least a week and a full queue's wait]
     #[arg(long, value_name = "DURATION", value_parser = grace)]
     grace: Option<u64>,
     /// Smallest payment while the prize runs, in whole tokens; smaller amounts add up [default: a
@@ -159,7 +159,7 @@ impl CreateArgs {
 
         // A stop before the start must not shorten a competition either.
         let end = start + slices * slice;
-        let usual = if report.fit.from_submission {
+        let usual = if report.fit.pays_best_entry() {
             end - start.min(now)
         } else {
             (2 * DAY).max(2 * slice)

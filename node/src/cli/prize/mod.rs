@@ -13,7 +13,7 @@ mod withdraw;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use ganglion_api::{PrizeRow, PrizesReport};
+use ganglion_api::{PrizeFit, PrizeRow, PrizesReport};
 use ganglion_base::diagnostics::Code;
 use ganglion_chain::AnchorError;
 use ganglion_chain::prize::{
@@ -213,6 +213,16 @@ impl Prize {
     }
 }
 
+/// Says which epochs a miner is paid for.
+const fn counting_text(terms: &Terms, fit: &PrizeFit) -> &'static str {
+    match (terms.from_submission, fit.has_heats()) {
+        (true, false) => "from each winner's submission",
+        (true, true) => "from each win, or from the submission of an entry made under rules 5",
+        (false, _) if fit.pays_heat_winner => "from each win",
+        (false, _) => "the ledger's pay for mining",
+    }
+}
+
 /// Describes terms in names and values. `ends_at` is the period's end, which a stop brings forward,
 /// and `own` is this node's account, or zero.
 fn describe(
@@ -226,6 +236,7 @@ fn describe(
     let [start, end] = [terms.start, terms.end].map(|time| show_time(time * 1_000));
     let [slice, notice, grace] = [terms.slice, terms.notice, terms.grace].map(show_span);
     let part = tokens(terms.released(terms.start + terms.slice));
+    let whom = if report.fit.pays_heat_winner { "the leader " } else { "" };
 
     let mut rows = vec![
         (
@@ -238,16 +249,11 @@ fn describe(
             ),
         ),
         ("period", format!("{start} to {end}")),
-        ("pays", format!("{part} every {slice}, in payments of at least {}", tokens(terms.least))),
         (
-            "counts",
-            if terms.from_submission {
-                "from each winner's submission"
-            } else {
-                "the ledger's pay for mining"
-            }
-            .into(),
+            "pays",
+            format!("{whom}{part} every {slice}, in payments of at least {}", tokens(terms.least)),
         ),
+        ("counts", counting_text(terms, &report.fit).into()),
         ("referees", format!("any {} of:", terms.quorum)),
     ];
     rows.extend(terms.referees.iter().map(|seat| {
@@ -269,17 +275,19 @@ fn describe(
         )
     };
     rows.push(("stopping", stopping));
-    rows.push((
-        "grace",
-        format!("{grace} after the end, for trials to finish and miners to name an address"),
-    ));
+    let (trials, unsettled) = if terms.from_submission && !report.fit.has_heats() {
+        ("trials to finish and ", "unsettled or ")
+    } else {
+        ("", "")
+    };
+    rows.push(("grace", format!("{grace} after the end, for {trials}miners to name an address")));
     let refund = show_time((ends_at + terms.grace) * 1_000);
     let is_stoppable = ends_at == terms.end && terms.notice < terms.end - terms.start;
     let sooner = if is_stoppable { ", or sooner after a stop" } else { "" };
     rows.push((
         "the rest",
         format!(
-            "returns to {} at {refund}{sooner}, also what is unsettled or unclaimed",
+            "returns to {} at {refund}{sooner}, also what is {unsettled}unclaimed",
             terms.sponsor
         ),
     ));
@@ -317,6 +325,20 @@ mod tests {
         };
         let line = prize.funding();
         assert!(line.starts_with("NO. If you are the sponsor, send 7200 of token"), "{line}");
+    }
+
+    #[test]
+    fn with_heats_a_prize_pays_the_leader_and_nothing_waits_for_trials() {
+        let fit = PrizeFit { pays_heat_winner: true, longest_wait: DAY, ..PrizeFit::default() };
+        let report = PrizesReport { fit, ..PrizesReport::default() };
+        for from_submission in [false, true] {
+            let terms = Terms { amount: 240, end: DAY, slice: 3_600, ..Terms::default() };
+            let terms = Terms { from_submission, ..terms };
+            let text = columns(&describe(&terms, DAY, 0, &report, Account::default()));
+            assert!(text.contains("pays       the leader 10 every 1h"), "{text}");
+            assert!(!text.contains("unsettled") && !text.contains("trials"), "{text}");
+            assert_eq!(text.contains("submission"), from_submission, "{text}");
+        }
     }
 
     #[test]

@@ -55,8 +55,8 @@ fn no_chain() -> Failure {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Without the URL of a chain's node, this shows only what validators report. `held` is what the
-contract has released but not paid out: pay that waits for a trial, a miner's address or the
-referees, and shares that the subnet burned. A dishonest quorum of referees could take it.
+contract has released but not paid out: pay that waits, as for a miner's address or the referees,
+and shares that the subnet burned. A dishonest quorum of referees could take it.
 
 Examples:
   ganglion prize show

@@ -3,7 +3,7 @@
 use ganglion_api::PrizeFit;
 use ganglion_chain::prize::{Terms, show_tokens};
 use ganglion_services::prizes::{
-    Doubt, can_stop, round_tokens, short_grace_text, show_span, unfit_text,
+    Doubt, can_stop, long_heats_text, round_tokens, short_grace_text, show_span, unfit_text,
 };
 
 use crate::units::show_time;
@@ -19,8 +19,9 @@ pub(super) fn adapt(
     decimals: u8,
     now: u64,
 ) {
+    let long_heats = long_heats_text(terms, fit);
     for doubt in doubts.iter_mut() {
-        if doubt.text == unfit_text(fit) {
+        if doubt.text == unfit_text(fit) || Some(&doubt.text) == long_heats.as_ref() {
             doubt.is_grave = true;
         } else if doubt.text == short_grace_text(terms, fit) {
             // The sponsor has asked for it with --grace, and it is the miners who bear the risk.
@@ -32,7 +33,7 @@ pub(super) fn adapt(
 
     let text = if !can_stop(terms, terms.end, now) {
         without_stop(terms, decimals)
-    } else if fit.from_submission {
+    } else if fit.pays_best_entry() {
         with_stop(terms, decimals, now)
     } else {
         return;
@@ -121,6 +122,25 @@ mod tests {
         assert!(!text(0).contains("before the start"));
         assert!(text(DAY).contains("1970-01-02T00:00:00Z, leaves them less."), "{}", text(DAY));
         assert!(text(10 * DAY).contains("one by 1970-01-04T00:00:00Z nothing"));
+    }
+
+    #[test]
+    fn a_period_under_twenty_heats_needs_an_override_that_names_the_remedies() {
+        let fit =
+            PrizeFit { pays_heat_winner: true, longest_wait: 26 * 3_600, ..PrizeFit::default() };
+        let grave = |days| {
+            let terms = terms(days, days * DAY);
+            let text = long_heats_text(&terms, &fit);
+            let mut doubts = Vec::from_iter(text.map(|text| Doubt { is_grave: false, text }));
+            adapt(&mut doubts, &terms, &fit, 0, 0);
+            doubts.into_iter().find(|doubt| doubt.is_grave)
+        };
+        assert_eq!(grave(11), None);
+
+        let text = grave(10).unwrap().text;
+        for words in ["period of 11d", "max_allowed_uids", "competition.longest_heat"] {
+            assert!(text.contains(words), "{text}");
+        }
     }
 
     #[test]

@@ -85,11 +85,24 @@ impl Merge {
             None => own != launched,
         };
         if is_changed {
-            self.proposed.insert(name.into(), Change { from: current, to: own });
+            self.take(name, Versions { launched, own, current });
         } else if own != current {
             self.kept.push(name.into());
         }
         is_changed
+    }
+
+    /// Records that the project's version of a value is proposed.
+    pub(super) fn take(&mut self, name: &str, value: Versions<Option<String>>) {
+        self.proposed.insert(name.into(), Change { from: value.current, to: value.own });
+    }
+
+    /// Returns whether the value in force comes from a revision that the project did not propose.
+    pub(super) fn is_revised(&self, name: &str, value: &Versions<Option<String>>) -> bool {
+        match self.proposed.get(name) {
+            Some(Change { from, to }) => ![from, to].contains(&&value.current),
+            None => value.launched != value.current,
+        }
     }
 
     /// Merges params key by key. `prefix` begins the name of each.
@@ -151,6 +164,9 @@ impl Merge {
             let least = versions.map(|it| Some(it.least_score.to_string()));
             let is_own = self.takes_own(&format!("{prefix}least_score"), least);
             track.least_score = if is_own { own } else { current }.least_score;
+            let size = versions.map(|it| Some(it.test_size.to_string()));
+            let is_own = own.test_size > 0 && self.takes_own(&format!("{prefix}test_size"), size);
+            track.test_size = if is_own { own } else { current }.test_size;
             track.params = self.params(&format!("{prefix}params."), versions.map(|it| &it.params));
         }
         Ok(merged)
@@ -201,6 +217,23 @@ mod tests {
         for [own, current, merged] in [[2, 1, 2], [2, 1, 2], [2, 2, 2], [2, 3, 3], [1, 3, 1]] {
             let [own, current, merged] = [own, current, merged].map(|it| format!("a = {it}"));
             assert_eq!(propose(dir.path(), &own, &current), params(&merged), "{own}, {current}");
+        }
+    }
+
+    #[test]
+    fn a_counted_test_size_stays_unless_the_project_states_one() {
+        let tracks = |test_size| {
+            Tracks(vec![Track {
+                name: "a".into(),
+                share: 1_000_000,
+                test_size,
+                ..Track::default()
+            }])
+        };
+        let counted = tracks(5_000);
+        for (own, merged) in [(0, 5_000), (7_000, 7_000)] {
+            let all = Versions { launched: &counted, own: &tracks(own), current: &counted };
+            assert_eq!(Merge::begin(Path::new("/missing")).tracks(all).ok(), Some(tracks(merged)));
         }
     }
 

@@ -1,6 +1,7 @@
 //! `ganglion propose`: runs a project's code and params, and then proposes exactly those.
 
 mod merge;
+mod test_sizes;
 mod times;
 
 use std::path::PathBuf;
@@ -13,7 +14,8 @@ use ganglion_config::settings::HostArgs;
 use ganglion_project::{Fingerprint, Host, Reader};
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::{PackageId, without_package};
-use ganglion_types::{Epoch, Manifest, Operation, Parameters, TaskParams, Tracks};
+use ganglion_types::parameters::Declaration;
+use ganglion_types::{Change, Epoch, Manifest, Operation, Parameters, TaskParams, Tracks};
 
 use self::merge::{Merge, Versions};
 use self::times::NewTimes;
@@ -23,6 +25,7 @@ use crate::cli::dev::lineup::Project;
 use crate::cli::dev::own_subnet::OwnSubnet;
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
+use crate::cli::launch::public::MANIFEST;
 use crate::cli::package::pack;
 use crate::cli::review::diff::{self, Diff};
 use crate::cli::subnet::voter::{Voter, VoterArgs};
@@ -30,6 +33,8 @@ use crate::cli::subnet::{revise, task_params, tracks};
 use crate::cli::{Global, output};
 use crate::manifest::params::Assignment;
 use crate::units::{show_millionths, show_ms};
+
+const TEST_SIZE: &Declaration = Declaration::known("competition.test_size");
 
 /// Try an upgrade of the subnet's code and params, and propose it.
 #[derive(Debug, Args)]
@@ -43,8 +48,9 @@ The other validators then run `ganglion review`. If you have changed the tracks 
 testnet.toml, this command says so, but proposes them only with --tracks.
 
 If you have changed answer_time or scoring_time, it proposes only those, and keeps the duration of
-the subnet's periods. Repeat the command for the code once they are approved. `ganglion subnet
-revise` changes everything else.
+the subnet's periods. The same goes for a competition's test_size, which it recounts unless you have
+stated it; a private set needs --test-data. Repeat the command for the code once they are approved.
+`ganglion subnet revise` changes everything else.
 
 Examples:
   ganglion propose
@@ -88,17 +94,12 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let current = decided_params(&voter)?.unwrap_or(in_force);
     let mut merge = Merge::begin(&node.config.data_dir);
     let decided = decided_values(&voter, &node.manifest);
-    let own = project.tested.as_ref().map(|tested| &tested.manifest);
-    let times = own.and_then(|own| NewTimes::of(&mut merge, (&launched, own), &decided));
-    let times = times.map(|times| (times, merge.clone()));
+    let mut first = FirstRevision::of(&project, (&launched, &node.manifest), decided, &mut merge);
     let params = params_of(args, &project, (&launched, &current), &mut merge)?;
     let (tracks, tracks_text) = tracks_of(args, &project, (&launched, &voter), &mut merge)?;
     merge.note_kept();
 
-    let mut manifest = node.manifest.clone();
-    let values = times.as_ref().map_or(decided, |(times, _)| times.values);
-    manifest.hyperparameters = values.hyperparameters;
-    (manifest.epoch_ms, manifest.phases) = (values.timing.epoch_ms, values.timing.phases);
+    let mut manifest = first.manifest.clone();
     manifest.task.params = Some(current.clone());
     manifest.extensions.tracks.tracks = tracks.clone();
     // The fingerprint is among the params, so only a revision of those can renew it.
@@ -108,7 +109,8 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let has_new_tracks = args.tracks && !tracks_text.is_empty();
     let rules = node.manifest.hyperparameters.extensions.rules;
     note_least_score(&project, &launched, &manifest);
-    if times.is_none() {
+    // A new private set can change `test_size` without any change to the project.
+    if first.changes().is_empty() && !(args.host.test_data.is_some() && rules >= Rules::V6) {
         require_change(has_new_code, has_new_tracks, rules, &tracks_text)?;
     }
 
@@ -121,23 +123,69 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
     Host::of(&node.config).check_published(&project.dir, &project.packed.selection.files)?;
     let subnet = (&mut manifest, Reader::Validator);
-    project.check(&host, subnet, args.host.test_data.is_some()).inspect_err(|_| {
+    let sets = project.check(&host, subnet, args.host.test_data.is_some()).inspect_err(|_| {
         output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
     })?;
     node.warn_of_unfit_data(&project.packed.project);
-    if let Some((times, merge)) = times {
-        return propose_times(
-            global,
-            args,
-            &voter,
-            (times, &merge),
-            has_new_code || has_new_tracks,
-        );
+
+    let launched = project.dir.join(MANIFEST).exists().then_some(&launched);
+    if tracks.is_empty() {
+        test_sizes::take_counted(&mut first.merge, &sets, launched, &mut first.manifest)?;
+    } else {
+        test_sizes::take_counted(&mut merge, &sets, launched, &mut manifest)?;
+    }
+    if !first.changes().is_empty() {
+        return propose_first(global, args, &voter, &first, has_new_code || has_new_tracks);
     }
 
     let params = manifest.task.params.unwrap_or_default();
-    let upgrade = Upgrade { params, tracks, has_new_code, has_new_tracks, text: changes };
+    let mut upgrade = Upgrade { params, tracks, has_new_code, has_new_tracks, text: changes };
+    upgrade.take_counts(manifest.extensions.tracks.tracks);
+    require_change(has_new_code, upgrade.has_new_tracks, rules, &tracks_text)?;
     propose_upgrade(global, args, (&voter, &node, &project), (upgrade, &merge))
+}
+
+/// The parameters that a project changes. One revision cannot change both parameters and code, and
+/// a validator can have only one undecided proposal. So these go first, because new code may need them.
+struct FirstRevision {
+    times: Option<NewTimes>,
+    /// The competition's `test_size` without this revision.
+    test_size: u32,
+    /// The subnet with this revision.
+    manifest: Manifest,
+    merge: Merge,
+}
+
+impl FirstRevision {
+    fn of(
+        project: &Project,
+        (launched, in_force): (&Manifest, &Manifest),
+        decided: Parameters,
+        merge: &mut Merge,
+    ) -> Self {
+        let own = project.tested.as_ref().map(|tested| &tested.manifest);
+        let times = own.and_then(|own| NewTimes::of(merge, (launched, own), &decided));
+
+        let values = times.as_ref().map_or(decided, |times| times.values);
+        let mut manifest = in_force.clone();
+        manifest.hyperparameters = values.hyperparameters;
+        (manifest.epoch_ms, manifest.phases) = (values.timing.epoch_ms, values.timing.phases);
+        let test_size = test_sizes::size_in(&manifest, None);
+        test_sizes::take_stated(merge, project, launched, &mut manifest);
+        Self { times, test_size, manifest, merge: merge.clone() }
+    }
+
+    fn new_test_size(&self) -> Option<u32> {
+        Some(test_sizes::size_in(&self.manifest, None)).filter(|size| *size != self.test_size)
+    }
+
+    fn changes(&self) -> Vec<Change> {
+        let mut changes = self.times.as_ref().map_or_default(|times| times.changes.clone());
+        let size = self.new_test_size();
+        changes.extend(size.map(|size| Change { parameter: TEST_SIZE.number, value: size.into() }));
+        changes.sort_by_key(|change| change.parameter);
+        changes
+    }
 }
 
 /// Says so if the project has changed its least score, which is a parameter and is not proposed here.
@@ -161,6 +209,18 @@ struct Upgrade {
     has_new_code: bool,
     has_new_tracks: bool,
     text: String,
+}
+
+impl Upgrade {
+    /// Takes its tracks with the sizes that were counted for their test sets.
+    fn take_counts(&mut self, counted: Tracks) {
+        if counted != self.tracks {
+            self.text +=
+                &format!("\ncounted\n{}", tracks::describe(&self.tracks, &counted).trim_end());
+            self.tracks = counted;
+            self.has_new_tracks = true;
+        }
+    }
 }
 
 fn propose_upgrade(
@@ -207,29 +267,36 @@ fn propose_upgrade(
     Ok(())
 }
 
-/// One revision cannot change both parameters and code, and a validator can have only one undecided
-/// proposal. So the times go first, because new code may need them.
-fn propose_times(
+fn propose_first(
     global: &Global,
     args: &ProposeArgs,
     earlier: &Voter<'_>,
-    (times, merge): (NewTimes, &Merge),
+    first: &FirstRevision,
     has_more: bool,
 ) -> Result<(), Failure> {
     let send = &args.sign.sign.send;
-    output::note(&times.text);
+    if let Some(times) = &first.times {
+        output::note(&times.text);
+    }
+    if let Some(size) = first.new_test_size() {
+        output::note(&format!(
+            "test set from {} to {size} tasks; this restarts a running heat",
+            first.test_size
+        ));
+    }
     if has_more {
-        output::note(
-            "Only the times are proposed now. Once they are approved, repeat this command for the rest.",
-        );
+        let what = if first.new_test_size().is_some() { "these values" } else { "the times" };
+        output::note(&format!(
+            "Only {what} are proposed now. Once they are approved, repeat this command for the rest."
+        ));
     }
     terminal::confirm(global, args.yes || send.dry_run, "", "Propose?")?;
 
     let voter = Voter::new(global, &args.sign)?.after(earlier);
     let effective = Epoch::new(voter.report.epoch.saturating_add(voter.report.revision_delay));
-    revise::send_proposal(&voter, Operation::Revise { effective, changes: times.changes })?;
+    revise::send_proposal(&voter, Operation::Revise { effective, changes: first.changes() })?;
     if !send.dry_run {
-        merge.record()?;
+        first.merge.record()?;
     }
     Ok(())
 }

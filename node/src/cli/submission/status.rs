@@ -84,8 +84,21 @@ fn percent(millionths: i64) -> String {
     format!("{:.2} %", millionths as f64 / 1e4)
 }
 
-/// Describes a submission's queue position, trial or verdict.
+/// Describes when a submission's heat starts, its place in it or its verdict, and what comes next.
 pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
+    let text = match (&row.verdict, &row.estimate) {
+        (Some(verdict), _) if verdict.reason.is_some() || row.status != "lost" => {
+            verdict.text.clone()
+        }
+        (_, Some(estimate)) if row.heat.is_some() || row.sealed => estimate.text.clone(),
+        _ => trial_text(row, clock),
+    };
+    let next = row.verdict.as_ref().and_then(|verdict| verdict.next.as_ref());
+    text + &next.map_or_default(|next| format!(" {next}"))
+}
+
+/// Describes a place in the queue, a trial or a loss before `rules = 6`.
+fn trial_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let lead = if row.lead_in_score {
         show_true_lead(row.scores.as_ref(), row.lead_ppm, row.margin_ppm)
     } else {
@@ -98,7 +111,7 @@ pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let is_compared =
         row.scores.as_ref().is_some_and(|scores| scores.certified && scores.lead_ppm.is_some());
     let is_ahead = is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm);
-    let is_on_course = row.estimate.as_ref().is_some_and(|it| it.outlook != "close");
+    let could_be_luck = row.estimate.as_ref().map_or(is_ahead, |it| it.outlook == "close");
 
     let also = if row.second_trial {
         " These are the figures of its second trial, because it passed the first by less than 25 %."
@@ -107,7 +120,7 @@ pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
             " The margin counts from {:.4}, the score of an earlier entry that lost only for lack of evidence.",
             f64::from(earlier) / 1e6
         )
-    } else if row.unproven_score_ppm.is_some() && !is_on_course {
+    } else if row.unproven_score_ppm.is_some() && could_be_luck {
         " A trial ends as soon as the validators are sure, and a lead that could be luck does not win."
     } else if is_ahead && !row.lead_in_score {
         " A winner's mean score must also lead by half of the margin in score."
@@ -160,6 +173,9 @@ pub(crate) fn access(row: &SubmissionDetail, clock: EpochClock) -> Option<String
         (true, Some(epoch)) => {
             format!("private; released in {}, or when it loses the lead", clock.until(epoch))
         }
+        (true, None) if row.sealed => {
+            "sealed: validators can read it once its heat forms, and others only if it wins".into()
+        }
         (true, None) if row.status == "lost" => "private, and will not be released".into(),
         (true, None) => "private: validators can read it, and others only if it wins".into(),
     })
@@ -188,7 +204,7 @@ fn scores(row: &SubmissionDetail) -> String {
     }
     text += if scores.certified { "; certified\n" } else { "; reported\n" };
     if scores.metrics_withheld {
-        text += "metrics     withheld, because they leave out tasks that it failed\n";
+        text += "metrics     withheld, because it often failed tasks, which they leave out\n";
     }
     if !scores.metrics.is_empty() {
         let _ = writeln!(text, "metrics     {}; reported", metrics_text(&scores.metrics));
@@ -198,8 +214,10 @@ fn scores(row: &SubmissionDetail) -> String {
 
 pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     let row = &reports.submission;
-    let is_needed = !matches!(row.status.as_str(), "lost" | "replaced");
-    let held = if is_needed || reports.holding_stake_rao.0 > 0 {
+    let is_needed = !row.sealed && !matches!(row.status.as_str(), "lost" | "replaced");
+    let held = if row.sealed {
+        "validators fetch it when its heat forms".into()
+    } else if is_needed || reports.holding_stake_rao.0 > 0 {
         holders(reports)
     } else {
         "validators no longer keep it".into()
@@ -217,6 +235,10 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
         line(&status_text(row, clock)),
         scores(row),
     );
+
+    if row.sealed {
+        return text.trim_end().to_owned() + "\n";
+    }
 
     let mut rows = Rows::new(&[">UID", "VALIDATOR", ">HOLDS", ">ROUNDS", ">SCORE", ">LEADER"]);
     let score =

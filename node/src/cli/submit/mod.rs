@@ -4,6 +4,7 @@ pub(crate) mod preflight;
 pub(crate) mod recording;
 mod rewards;
 pub(crate) mod upload;
+pub(crate) mod waiting;
 
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -19,6 +20,7 @@ use ganglion_base::{Listing, pause};
 use ganglion_consensus::ledger::Refusal;
 use ganglion_sandbox::archive::list_submission;
 use ganglion_services::quorum::stake_to_certify;
+use ganglion_types::extensions::Rules;
 use ganglion_types::parameters::Declaration;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use ganglion_types::{Hotkey, Operation};
@@ -40,7 +42,7 @@ use crate::cli::submission::{archive_failure, is_recorded, status, submission_er
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::payee::{self, Payee};
 use crate::cli::wallet::receiver::{ConfirmArgs, Receiver};
-use crate::cli::wallet::register::NewMiner;
+use crate::cli::wallet::register::{NewMiner, uid_of};
 use crate::cli::wallet::sending::{SendArgs, Sender, unless_busy};
 use crate::cli::wallet::set_track;
 use crate::cli::wallet::tracker::PAUSE;
@@ -62,16 +64,18 @@ const UNREACHABLE_MAX: Duration = Duration::from_secs(60);
 #[command(after_help = "\
 Packs PATH, hands it to your running node, does a proof of work and records the submission in the
 ledger. A hotkey that is not registered is registered as a miner first, with a new coldkey for its
-rewards if you have none. The command returns once validators with over 2/3 of the stake hold the
-bytes; the node may then go offline. If your nodes are in several subnets, choose one with --node.
+rewards if you have none. If your nodes are in several subnets, choose one with --node.
+
+All entries that wait play together in the next heat, and nobody can fetch yours before that forms.
+The command returns once validators with over 2/3 of the stake hold the bytes. Keep the node running
+until then. It also waits for a uid if the subnet is full, and for the pause after a lost heat.
 
 If you have allowed the subnet's code and this machine has a sandbox, a test round runs first.
 If the submission fails it, a terminal asks whether to go on; a script fails, unless it has --yes.
 
-It is safe to interrupt and repeat the command, because the same files keep their place in the
-queue. Different files replace your earlier submission, and go to the back of the queue. That is
-refused while the earlier one is on trial or leads. Anyone can download a submission, unless the
-subnet sets competition.private_epochs.
+It is safe to interrupt and repeat the command, because the same files keep their record. Different
+files replace your earlier submission. That is refused while the earlier one is in a heat or leads.
+Only winners become public. Before rules 6, all entries are, unless the subnet has private_epochs.
 
 Examples:
   ganglion submit model.onnx
@@ -81,7 +85,7 @@ pub(crate) struct SubmitArgs {
     /// File or directory to submit
     #[arg(value_name = "PATH")]
     path: PathBuf,
-    /// Move the miner to this track first, which ends its lead or its place in the queue
+    /// Move the miner to this track first, which ends its lead or withdraws its entry
     #[arg(long, value_name = "NAME")]
     track: Option<String>,
     /// Key file of the node's hotkey: a name or a path [default: the local key with its address]
@@ -172,7 +176,7 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
     let current = current(&sender, &index, args)?;
     let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
     let limit = if args.dry_run { usize::MAX } else { LISTED_MAX };
-    let is_private = terms.private_epochs > 0;
+    let is_private = terms.private_epochs > 0 || has_heats(client)?;
     output::note(
         listing(&listed.files, &listed.left_out, limit, "--dry-run", is_private).trim_end(),
     );
@@ -203,14 +207,28 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
         rewards::publish_payee(args, &sender, payee)?;
     }
     if !args.no_wait {
-        let place = row.place.map_or_default(|place| format!(" as number {place} in the queue"));
-        output::note(&format!(
-            "Recorded in epoch {}{place}; waiting for validators to fetch it.",
-            row.submitted_at
-        ));
+        note_record(client, &row)?;
     }
     let reports = wait(client, &row, args.no_wait)?;
     report(global, args, client, &reports)
+}
+
+/// Says what the command now waits for.
+fn note_record(client: &Client, row: &SubmissionDetail) -> Result<(), Failure> {
+    let epoch = row.submitted_at;
+    if has_heats(client)? {
+        output::note(&format!(
+            "Recorded in epoch {epoch}. {}\nKeep the node running until validators have fetched it. \
+             This command waits for that; Ctrl-C loses nothing.",
+            line(&status::status_text(row, EpochClock::now(client)?))
+        ));
+    } else {
+        let place = row.place.map_or_default(|place| format!(" as number {place} in the queue"));
+        output::note(&format!(
+            "Recorded in epoch {epoch}{place}; waiting for validators to fetch it."
+        ));
+    }
+    Ok(())
 }
 
 /// Runs a test round, unless `--skip-test` is given.
@@ -292,7 +310,7 @@ fn current(
             let mut hint = String::from(
                 "Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.",
             );
-            if rules_in_force(&sender.client)? >= 5 {
+            if rules_in_force(&sender.client)? == 5 {
                 hint += " That also risks a sponsor's prize for the epochs in which others have waited.";
             }
             Err(Failure::check(Code::RULE_FROZEN, message).with_hint(hint))
@@ -311,6 +329,11 @@ fn rules_in_force(client: &Client) -> Result<u64, Failure> {
     Ok(now.parameters.iter().find(|row| row.number == rules).map_or(1, |row| row.value.0))
 }
 
+/// Returns whether the competition has heats.
+fn has_heats(client: &Client) -> Result<bool, Failure> {
+    Ok(rules_in_force(client)? >= Rules::V6.number().into())
+}
+
 fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
     let invalid = |_| Failure::environment(Code::NODE_ANSWER, "the node sent an invalid hotkey");
     sender.status.hotkey.parse().map_err(invalid)
@@ -319,17 +342,20 @@ fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
 /// Prints how submitting these files affects the node's previous submission.
 fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), Failure> {
     let Some(old) = recorded(sender)? else { return Ok(()) };
-    output::note(match old.status.as_str() {
-        "queued" => "This replaces your queued submission, and goes to the back of the queue.",
-        "leading" if old.private => {
-            "This ends your lead, which publishes a winner made under rules 3 or later. The new files go to the back of the queue."
+    let goal = if has_heats(&sender.client)? { "the next heat" } else { "the back of the queue" };
+    output::note(&match old.status.as_str() {
+        "queued" => format!("This replaces your queued submission, and goes to {goal}."),
+        "leading" if old.private => format!(
+            "This ends your lead, which publishes a winner made under rules 3 or later. The new files go to {goal}."
+        ),
+        "leading" => format!("This ends your lead, and goes to {goal}."),
+        _ if is_recorded(index, &old) => {
+            "These files have had their trial; entering them again.".into()
         }
-        "leading" => "This ends your lead, and goes to the back of the queue.",
-        _ if is_recorded(index, &old) => "These files have had their trial; entering them again.",
         _ => return Ok(()),
     });
 
-    if old.status == "queued" && rules_in_force(&sender.client)? >= 5 {
+    if old.status == "queued" && rules_in_force(&sender.client)? == 5 {
         output::note(&format!(
             "warning: if a sponsor's prize counts from submission, it will count from now, not from \
              epoch {}.",
@@ -394,25 +420,40 @@ fn enter(
     let key_file = key_file(global, name, &hotkey)?;
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = args.threads.map_or_else(cores, NonZeroUsize::get);
-    let owner = sender.status.uid.is_none().then(|| Owner::find(args, sender)).transpose()?;
+    let mut owner = sender.status.uid.is_none().then(|| Owner::find(args, sender)).transpose()?;
     // The round can take minutes, so a mistyped coldkey is refused before it.
     if let Some(Owner::Known(name)) = &owner {
         rewards::check_coldkey(global, args, name)?;
     }
     test(args, sender)?;
 
-    let newcomer = owner.map(|owner| {
-        let coldkey = owner.obtain(args, sender, payee)?;
-        NewMiner::check(global, sender, hotkey, &coldkey, args.confirm)
-    });
-    let newcomer = newcomer.transpose()?;
+    // Its password is asked for now, because the waits below can take hours.
     let pair = key_cache::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
     // The hotkey also signs a change of tracks and the payout address.
     key_cache::keep(pair.clone());
+    if owner.is_none() {
+        let coldkey = Owner::find(args, sender)?;
+        waiting::for_pause(&sender.client, &hotkey)?;
+        // A newcomer may take the uid of a miner that is paused.
+        owner = uid_of(&sender.client, &hotkey.to_string())?.is_none().then_some(coldkey);
+    }
+
+    let newcomer = owner.map(|owner| {
+        let coldkey = owner.obtain(args, sender, payee)?;
+        waiting::for_uid(&sender.client)?;
+        NewMiner::check(global, sender, hotkey, &coldkey, args.confirm)
+    });
+    let newcomer = newcomer.transpose()?;
     note_replacement(sender, index)?;
     upload::upload(&sender.client, &args.path, index)?;
     if let Some(newcomer) = newcomer {
-        newcomer.register(sender, pair.clone(), threads)?;
+        // Another newcomer may be the first to take a uid that has become free.
+        while let Err(failure) = newcomer.register(sender, pair.clone(), threads) {
+            if !waiting::lacks_uid(&sender.client)? {
+                return Err(failure);
+            }
+            waiting::for_uid(&sender.client)?;
+        }
     }
     if let Some(wanted) = &args.track {
         set_track::ensure(sender, &sender.hotkey(name)?.0, wanted)?;
@@ -502,6 +543,7 @@ fn wait(
     no_wait: bool,
 ) -> Result<SubmissionReports, Failure> {
     let route = format!("/v1/submissions/{}/reports", row.uid);
+    let has_heats = has_heats(client)?;
     let mut line = ProgressLine::new();
     let mut answered = Instant::now();
 
@@ -521,7 +563,12 @@ fn wait(
                 return Err(Failure::check(Code::SUBMISSION_UNFETCHED, message));
             }
             Ok(reports) => {
-                line.show(&progress(&reports));
+                let is_sealed = has_heats && reports.submission.status == "queued";
+                line.show(&if is_sealed {
+                    "waiting for the running heat to end".into()
+                } else {
+                    progress(&reports)
+                });
                 answered = Instant::now();
             }
             Err(error) if error.is_transient() && answered.elapsed() < UNREACHABLE_MAX => {

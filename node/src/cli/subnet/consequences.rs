@@ -8,7 +8,7 @@ use ganglion_project::check_pinned;
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::parameters::{Declaration, Unit};
-use ganglion_types::{Change, Rao};
+use ganglion_types::{Change, Manifest, Rao};
 
 use super::fields::with_duration;
 use super::lifecycle::THRESHOLD_DIVISOR;
@@ -23,6 +23,7 @@ const EPOCH_LENGTH: &Declaration = Declaration::known("epoch_length");
 const MARKS: &Declaration = Declaration::known("marking.marks");
 const CORES: &Declaration = Declaration::known("competition.cores");
 pub(super) const PRIVATE_EPOCHS: &Declaration = Declaration::known("competition.private_epochs");
+const TEST_SIZE: &Declaration = Declaration::known("competition.test_size");
 const APPROVAL: &Declaration = Declaration::known("committee.approval");
 const STAKE_THRESHOLD: &Declaration = Declaration::known("stake_threshold");
 
@@ -104,7 +105,8 @@ pub(super) fn warn_of_privacy(now: &InForce, changes: &[Change]) {
     let lowers = |declaration| {
         proposed(changes, declaration).is_some_and(|value| Some(value) < in_force(now, declaration))
     };
-    if new > 0 && (lowers(APPROVAL) || lowers(STAKE_THRESHOLD)) {
+    let has_heats = has_heats_after(now, changes);
+    if (new > 0 || has_heats) && (lowers(APPROVAL) || lowers(STAKE_THRESHOLD)) {
         output::note(
             "Warning: this can let more validators read private submissions. Without approval, one \
              with less than 1 % of the genesis stake gets none, and cannot score.",
@@ -112,8 +114,10 @@ pub(super) fn warn_of_privacy(now: &InForce, changes: &[Change]) {
     }
     let effect = match (old, new) {
         _ if old == new => return,
-        (_, 0) => "publishes every private submission, including those that are queued or lost",
-        (0, _) => {
+        (_, 0) if !has_heats => {
+            "publishes every private submission, including those that are queued or lost"
+        }
+        (0, _) if !has_heats => {
             "cannot recall copies of earlier submissions, and validators that already have stake \
              need no approval: check `ganglion seats`. Without approval, one with less than 1 % of \
              the genesis stake cannot score"
@@ -122,6 +126,65 @@ pub(super) fn warn_of_privacy(now: &InForce, changes: &[Change]) {
         _ => "can make a released leader private again, and nodes then stop hosting it",
     };
     output::note(&format!("Warning: this {effect}."));
+}
+
+/// Returns whether the subnet is a competition under rules 6 once `changes` are in force.
+fn has_heats_after(now: &InForce, changes: &[Change]) -> bool {
+    let rules = proposed(changes, RULES).max(in_force(now, RULES));
+    in_force(now, PRIVATE_EPOCHS).is_some() && rules >= Some(Rules::V6.number().into())
+}
+
+fn begins_heats(now: &InForce, changes: &[Change]) -> bool {
+    has_heats_after(now, changes) && !has_heats_after(now, &[])
+}
+
+/// Says what raising a competition to rules 6 does to its entries, if these changes do that.
+pub(super) fn warn_of_heats(now: &InForce, changes: &[Change]) {
+    if !begins_heats(now, changes) {
+        return;
+    }
+    output::note(
+        "Warning: under rules 6, entries play in heats. Running trials restart, and all waiting \
+         entries form the first heat. Entries become private, and only winners are released.",
+    );
+    if proposed(changes, TEST_SIZE).is_none() {
+        output::note(
+            "Note: with a fixed test set, also revise competition.test_size to its number of tasks. \
+             An equal model can otherwise win by luck.",
+        );
+    }
+}
+
+/// Adds the stake threshold without which a competition cannot have heats, unless the changes
+/// name one. `genesis` is the manifest of a local node.
+pub(super) fn restrict_seats(
+    client: &Client,
+    (now, genesis): (&InForce, Option<&Manifest>),
+    changes: &mut Vec<Change>,
+) -> Result<(), Failure> {
+    let has_approval = proposed(changes, APPROVAL).or(in_force(now, APPROVAL)) == Some(1);
+    if !begins_heats(now, changes) || has_approval || proposed(changes, STAKE_THRESHOLD).is_some() {
+        return Ok(());
+    }
+
+    let old = in_force(now, STAKE_THRESHOLD).unwrap_or(0);
+    let least = match genesis {
+        Some(genesis) => genesis.private_stake_threshold().get(),
+        // The API does not have the genesis stake, which is usually less than today's.
+        None if old == 0 => client.get::<Seats>("/v1/seats")?.committee_rao.0 / THRESHOLD_DIVISOR,
+        None => old,
+    };
+    if old < least {
+        changes.push(Change { parameter: STAKE_THRESHOLD.number, value: least });
+        changes.sort_by_key(|change| change.parameter);
+        output::note(&format!(
+            "Note: validators can read private entries, so this revision also sets \
+             stake_threshold={}. Those with less stake lose their seats: check `ganglion seats`. \
+             With committee.approval=true, no threshold is needed.",
+            Rao::new(least)
+        ));
+    }
+    Ok(())
 }
 
 /// Warns that raising the rules is final.

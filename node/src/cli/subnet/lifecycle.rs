@@ -9,6 +9,7 @@ use ganglion_types::{Manifest, Rao, Role};
 use serde_json::{Value, json};
 
 use super::current::Current;
+use crate::cli::output;
 use crate::manifest::Committee;
 use crate::units;
 
@@ -70,6 +71,24 @@ impl LifecycleFlags {
         rewards.restaking = has_own_stake;
         rules.extensions.committee = committee;
         rules.extensions.rewards = rewards;
+    }
+
+    /// Keeps strangers from reading the entries of heats, also without the public preset. Call this
+    /// after `rules` is set.
+    pub(super) fn restrict_seats(&self, manifest: &mut Manifest) {
+        if !manifest.hyperparameters.extensions.has_heats() {
+            return;
+        }
+        // No threshold can be fitted to founders that are added later.
+        let lacks_founders = manifest.participants.is_empty() && manifest.registry.is_none();
+        manifest.hyperparameters.extensions.committee.approval |= lacks_founders && !self.open;
+        if !manifest.restricts_seats() {
+            let least = manifest.private_stake_threshold();
+            manifest.hyperparameters.stake_threshold = least;
+            output::note(&format!(
+                "Validators can read private submissions, so a seat needs {least} units of stake."
+            ));
+        }
     }
 }
 

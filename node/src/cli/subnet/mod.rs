@@ -4,6 +4,7 @@ mod consequences;
 pub(crate) mod current;
 mod fields;
 pub(crate) mod genesis_keys;
+pub(crate) mod heats;
 pub(crate) mod invite;
 mod json;
 mod lifecycle;
@@ -128,9 +129,8 @@ committee's vote. Tracks that you do not name stay as they are, and all shares m
 marking.marks above 0 switches on cross-marking, in which validators check each other's scores.
 
 payout.leader=true switches on the leader rule (winner-takes-all), after which the owner can decide
-nothing alone. Outside a competition, one dishonest validator could then choose the leader, so keep
-it off in a public subnet. A competition's values can be changed, but another kind of subnet cannot
-become a competition.
+nothing alone. A competition's values can be changed, but another kind of subnet cannot become a
+competition.
 
 Examples:
   ganglion subnet revise kappa=40000 immunity_period=30 --coldkey owner

@@ -271,6 +271,7 @@ pub(crate) fn build(
         args.payout.default_to_private();
     }
     args.payout.complete(&mut manifest.hyperparameters, epoch_ms, base.is_some())?;
+    args.lifecycle.restrict_seats(&mut manifest);
     if args.lifecycle.open && manifest.hyperparameters.extensions.committee.approval {
         return Err(Failure::input(
             Code::USAGE,

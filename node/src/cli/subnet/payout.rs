@@ -38,7 +38,7 @@ const UPLOAD_BYTES_PER_MS: u64 = 2_500;
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PayoutFlags {
-    /// Pay only the best miner. Outside a competition, one dishonest validator can pick it
+    /// Pay only the best miner
     #[arg(long)]
     leader: bool,
     /// How far a challenger's weight must exceed the leader's; implies --leader [default: 0.02]
@@ -85,12 +85,12 @@ pub(super) struct PayoutFlags {
     /// Cores that a submission sees and can use, or 0 for all [default: 1]
     #[arg(long, value_name = "N", requires = "has_competition")]
     cores: Option<u16>,
-    /// Keep submissions private until one has led for this long, so that nobody can copy an entry
-    /// that waits; implies --approval unless there is a stake threshold [default: 1d, unless --open]
+    /// Keep a winner private until it has led for this long; other submissions stay private for
+    /// ever. Implies --approval unless there is a stake threshold [default: 1d, unless --open]
     #[arg(long, value_name = "DURATION", value_parser = parse_privacy, requires = "has_competition")]
     #[arg(conflicts_with = "private_epochs")]
     privacy: Option<u64>,
-    /// Like --privacy, but in epochs; 0 makes all submissions public
+    /// Like --privacy, but in epochs; 0 releases a winner at once (before rules 6, every entry)
     #[arg(long, value_name = "EPOCHS", requires = "has_competition")]
     private_epochs: Option<u32>,
     /// Proof of work for a submission while the queue is empty, in expected hashes [default:
@@ -100,11 +100,19 @@ pub(super) struct PayoutFlags {
     /// Epochs for validators to fetch the largest submission [default: 10]
     #[arg(long, value_name = "EPOCHS", requires = "has_competition")]
     fetch_epochs: Option<u16>,
+    /// Most rounds of a heat, at least 48; fewer shorten the longest wait, but prove only larger
+    /// gains [default: 16 times --hold, at least 768]
+    #[arg(long, value_name = "ROUNDS", requires = "has_competition")]
+    longest_heat: Option<u16>,
+    /// Distinct tasks in a fixed test set, so that luck on it does not win [default: 0, for tasks
+    /// that are always fresh]
+    #[arg(long, value_name = "TASKS", requires = "has_competition")]
+    test_size: Option<u32>,
 }
 
 fn parse_privacy(text: &str) -> Result<u64, String> {
     match units::parse_ms(text).map_err(|error| error.to_string())? {
-        0 => Err("must be above zero; --private-epochs 0 makes all submissions public".into()),
+        0 => Err("must be above zero; --private-epochs 0 releases a winner at once".into()),
         ms => Ok(ms),
     }
 }
@@ -219,6 +227,8 @@ impl PayoutFlags {
         table.private_epochs = self.private_epochs.unwrap_or(table.private_epochs);
         table.work = self.submission_work.unwrap_or(table.work);
         table.fetch_epochs = self.fetch_epochs.unwrap_or(table.fetch_epochs);
+        table.longest_heat = self.longest_heat.unwrap_or(table.longest_heat);
+        table.test_size = self.test_size.unwrap_or(table.test_size);
         table
     }
 }
@@ -369,31 +379,39 @@ pub(super) fn check_revision(now: &InForce, changes: &[Change]) -> Result<(), Fa
     }
     let is_tuned =
         names.iter().any(|name| name.starts_with("payout.") && !name.starts_with("payout.burn"));
-    if is_tuned && !has_leader_rule(now) && proposed_leader_rule(changes).is_none() {
+    if is_tuned && !has_leader_rule(now) && proposed(changes, "payout.leader").is_none() {
         output::note("Note: the leader rule stays off until payout.leader is true.");
     }
     warn_of_leader_rule(now, changes);
     Ok(())
 }
 
-fn proposed_leader_rule(changes: &[Change]) -> Option<bool> {
-    let number = Parameter::named("payout.leader")?.number;
-    changes.iter().find(|change| change.parameter == number).map(|change| change.value != 0)
+fn proposed(changes: &[Change], name: &str) -> Option<u64> {
+    let number = Parameter::named(name)?.number;
+    changes.iter().find(|change| change.parameter == number).map(|change| change.value)
 }
 
-/// Returns the warning for changes that turn the leader rule on. A competition always has the rule,
-/// so the subnet's miners are live.
+fn turns_leader_rule_on(now: &InForce, changes: &[Change]) -> bool {
+    !has_leader_rule(now) && proposed(changes, "payout.leader").is_some_and(|value| value != 0)
+}
+
+/// Returns the warning for changes that turn the leader rule on under rules 1 to 5. A competition
+/// always has the rule, so the subnet's miners are live.
 pub(super) fn leader_rule_warning(now: &InForce, changes: &[Change]) -> Option<&'static str> {
-    let turns_on = !has_leader_rule(now) && proposed_leader_rule(changes) == Some(true);
-    turns_on.then_some(cheating::LIVE_LEADER)
+    let rules = proposed(changes, "rules").max(row(now, "rules").map(|row| row.value.0));
+    (turns_leader_rule_on(now, changes) && rules < Some(6)).then_some(cheating::LIVE_LEADER)
 }
 
 /// Tells a proposer or a voter what turning the leader rule on means, if these changes do that.
 pub(super) fn warn_of_leader_rule(now: &InForce, changes: &[Change]) {
-    let Some(warning) = leader_rule_warning(now, changes) else { return };
+    if !turns_leader_rule_on(now, changes) {
+        return;
+    }
     output::note(
         "Note: the miners' pay is burned until there is a first leader, for at least payout.hold \
          epochs. The owner will decide no revision alone.",
     );
-    output::note(&format!("Warning: {warning}"));
+    if let Some(warning) = leader_rule_warning(now, changes) {
+        output::note(&format!("Warning: {warning}"));
+    }
 }

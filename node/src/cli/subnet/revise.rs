@@ -14,11 +14,12 @@ use serde_json::json;
 use super::revisions::support;
 use super::task_params::TaskParamsArgs;
 use super::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
-use super::{consequences, marking, payout, tracks};
+use super::{consequences, heats, marking, payout, tracks};
 use crate::api::types::RevisionRow;
 use crate::cli::common::api::units;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::dev::fork_trial::require_forks;
+use crate::cli::dev::joined::Joined;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
 use crate::cli::wallet::sending::Summary;
@@ -59,23 +60,14 @@ pub(crate) struct PendingArgs {
 }
 
 pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> {
-    let changes = parameters::parse_all(&args.changes)?;
+    let mut changes = parameters::parse_all(&args.changes)?;
     let voter = Voter::new(global, &args.sign)?;
     let sender = &voter.sender;
     let before = &voter.report;
     let signer = voter.signer.address();
     let report: &InForce = &sender.client.get("/v1/parameters")?;
 
-    consequences::check_rules(report, &changes)?;
-    payout::check_revision(report, &changes)?;
-    consequences::check_validators(report, &changes)?;
-    consequences::check_test_data(&sender.client, report, &changes)?;
-    consequences::warn_of_privacy(report, &changes);
-    consequences::warn_of_raised_rules(report, &changes);
-    consequences::suggest_safer_values(&sender.client, report, &changes);
-    marking::warn_of_revision(report, &changes);
-    consequences::note_durations(report, &changes);
-    super::registry::warn_of_revision(&voter.report, &changes);
+    check_changes(&voter, report, &mut changes)?;
 
     let params = if args.task_params.is_given() {
         Some(args.task_params.resolve(sender, report, before)?)
@@ -124,6 +116,36 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
         (None, None) => Operation::Revise { effective, changes },
     };
     send_proposal(&voter, operation)
+}
+
+/// Completes the changes with what they require, and refuses or warns of their consequences.
+fn check_changes(
+    voter: &Voter<'_>,
+    now: &InForce,
+    changes: &mut Vec<Change>,
+) -> Result<(), Failure> {
+    let sender = &voter.sender;
+    let node = Joined::competition(sender.global, &sender.args.api);
+    consequences::check_rules(now, changes)?;
+    consequences::restrict_seats(
+        &sender.client,
+        (now, node.as_ref().map(|node| &node.manifest)),
+        changes,
+    )?;
+
+    payout::check_revision(now, changes)?;
+    consequences::check_validators(now, changes)?;
+    consequences::check_test_data(&sender.client, now, changes)?;
+    node.map_or(Ok(()), |node| heats::require_room(&node, changes))?;
+
+    consequences::warn_of_privacy(now, changes);
+    consequences::warn_of_heats(now, changes);
+    consequences::warn_of_raised_rules(now, changes);
+    consequences::suggest_safer_values(&sender.client, now, changes);
+    marking::warn_of_revision(now, changes);
+    consequences::note_durations(now, changes);
+    super::registry::warn_of_revision(&voter.report, changes);
+    Ok(())
 }
 
 /// Signs a proposal, and reports what has become of it.

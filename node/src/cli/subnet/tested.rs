@@ -170,6 +170,11 @@ impl Tested {
         note_fit(self.spec.fit_marking(manifest).as_deref());
     }
 
+    /// Returns whether the file gives the manifest field `key` a value.
+    pub(crate) fn states(&self, key: &str) -> bool {
+        self.spec.overrides.iter().any(|entry| entry.key == key)
+    }
+
     pub(crate) fn package(&self) -> Option<PathBuf> {
         self.spec.package_dir()
     }
@@ -225,7 +230,7 @@ pub(crate) fn warn_of_quick_values(manifest: &Manifest) {
     let usual = Competition::DEFAULT;
     for (key, value, default, risk) in [
         ("hold", payout.hold.into(), PayoutRules::LEADER.hold.into(), "luck decides more trials"),
-        ("submission_work", table.work, usual.work, "filling the queue is cheaper"),
+        ("submission_work", table.work, usual.work, "a flood of entries is cheaper"),
         (
             "fetch_epochs",
             table.fetch_epochs.into(),

@@ -44,6 +44,7 @@ fn from_rules<'a>(rules: impl Iterator<Item = &'a TrackRule>) -> Result<Tracks, 
             share: rule.share_ppm,
             least_score: rule.least_score_ppm,
             params: from_json(&rule.params)?,
+            test_size: rule.test_size.unwrap_or(0),
         });
     }
     Ok(tracks)
@@ -119,7 +120,10 @@ pub(crate) fn of_project(current: &Tracks, project: &Tracks) -> Tracks {
     let mut tracks = current.clone();
     for track in &mut tracks.0 {
         let own = project.0.iter().find(|own| own.name == track.name);
-        *track = own.cloned().unwrap_or(Track { share: 0, ..track.clone() });
+        let own = own.cloned().unwrap_or(Track { share: 0, ..track.clone() });
+        // A project usually leaves it to `launch` to count a test set.
+        let test_size = if own.test_size > 0 { own.test_size } else { track.test_size };
+        *track = Track { test_size, ..own };
     }
     tracks.0.extend(project.0.iter().filter(|own| current.id_of(&own.name).is_none()).cloned());
     tracks

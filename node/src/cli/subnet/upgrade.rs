@@ -8,10 +8,11 @@ use ganglion_base::diagnostics::Code;
 use ganglion_types::TaskParams;
 use ganglion_types::package::{PARAM, PackageId};
 
-use super::consequences;
 use super::task_params::{difference, from_json};
 use super::voter::Voter;
+use super::{consequences, heats};
 use crate::api::types::{RevisionRow, Revisions};
+use crate::cli::dev::joined::Joined;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 
@@ -104,6 +105,9 @@ pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<InForce, Failure>
     consequences::check_validators(&now, &changes)?;
     consequences::check_test_data(&voter.sender.client, &now, &changes)?;
     consequences::warn_of_privacy(&now, &changes);
+    consequences::warn_of_heats(&now, &changes);
+    let node = Joined::competition(voter.sender.global, &voter.sender.args.api);
+    node.map_or(Ok(()), |node| heats::require_room(&node, &changes))?;
     super::payout::warn_of_leader_rule(&now, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);

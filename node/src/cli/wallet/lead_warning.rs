@@ -1,5 +1,5 @@
-//! Warns before an operation ends a lead or restarts trials, because either can give a prize that
-//! is not settled yet to another miner.
+//! Warns before an operation ends a lead or restarts trials. Under rules 5, either can also give a
+//! prize that is not settled yet to another miner.
 //!
 //! The node finds those effects with the ledger's own rules, so no command keeps a list of them.
 
@@ -23,7 +23,7 @@ use crate::cli::{Global, output};
 /// The flag of a command that can end a lead.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct LeadArgs {
-    /// Do not ask before ending a lead, which can cost a prize that is not settled yet
+    /// Do not ask before ending a lead, and with it the leader's pay
     #[arg(long, short)]
     pub(crate) yes: bool,
 }
@@ -89,7 +89,7 @@ pub(super) fn warn(
 
 /// Names the escrows' prizes that a leader has not settled, with the amounts that the node knows.
 fn prizes_of(client: &Client, lead: &LeadAtRisk) -> Vec<String> {
-    if lead.waiting_uids.is_empty() {
+    if lead.unsettled_since.is_none() {
         return Vec::new();
     }
     let Some(uid) = lead.leader_uid else { return Vec::new() };
@@ -106,7 +106,7 @@ fn lead_name(lead: &LeadAtRisk) -> String {
 fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
     let opening = format!("Warning: this ends {}", lead_name(lead));
 
-    // Earlier rules may have left epochs unsettled, so only an empty queue makes all pay safe.
+    // Earlier rules may have left epochs unsettled, so `from_submission` does not decide this.
     let Some((next, since)) = lead.waiting_uids.first().zip(lead.unsettled_since) else {
         return format!(
             "{opening}, so it stops earning the leader's rewards and any sponsor's prize. It keeps \
@@ -138,7 +138,7 @@ fn ending_text(lead: &LeadAtRisk, prizes: &[String]) -> String {
 pub(crate) fn revision_text(client: &Client, subject: &str, risks: &RevisionRisks) -> String {
     let ending = |lead: &LeadAtRisk| {
         let text = format!("{subject} would end {} when it takes effect.", lead_name(lead));
-        if lead.waiting_uids.is_empty() {
+        if lead.unsettled_since.is_none() {
             return text;
         }
         format!(

@@ -18,7 +18,7 @@ use crate::keys::{KeyKind, KeyPair};
 #[command(after_help = "\
 A running validator renews its task-seed chain by itself. A validator that becomes a
 miner keeps its stake, which no longer counts, and loses its permit, weights and bonds.
-A miner that becomes a validator loses any lead, and with it a prize that is not settled.
+A miner that becomes a validator loses any lead, and with it the leader's pay.
 Restart its node with the worker that the new role needs.
 
 Examples:
@@ -45,7 +45,7 @@ pub(crate) struct ServeArgs {
 #[command(after_help = "\
 All stake on the uid, including delegated stake, returns to its owners unbonding_epochs later. The
 next registration may reuse the uid. A uid must be held for at least four epochs. A leader that
-leaves can lose a prize that is not settled yet, so the command warns, and asks on a terminal.
+leaves loses its pay from then on, so the command warns, and asks on a terminal.
 
 Examples:
   ganglion deregister --hotkey m1 --dry-run

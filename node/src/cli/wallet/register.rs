@@ -222,7 +222,7 @@ impl NewMiner {
 
     /// Does the work and waits for the cut.
     pub(crate) fn register(
-        self,
+        &self,
         sender: &Sender<'_>,
         pair: KeyPair,
         threads: usize,

@@ -71,11 +71,13 @@ pub(crate) struct Revision {
 
 impl Revision {
     pub(crate) fn track_flags(&self) -> Vec<String> {
-        let TrackChanges { track_shares, track_least_score, track_param, .. } = &self.tracks;
+        let TrackChanges { track_shares, track_least_score, track_test_size, track_param, .. } =
+            &self.tracks;
         let shares = track_shares.iter().map(|text| format!("--track={text}"));
         let scores = track_least_score.iter().map(|text| format!("--track-least-score={text}"));
         let params = track_param.iter().map(|text| format!("--track-param={text}"));
-        shares.chain(scores).chain(params).collect()
+        let sizes = track_test_size.iter().map(|text| format!("--track-test-size={text}"));
+        shares.chain(scores).chain(sizes).chain(params).collect()
     }
 }
 

@@ -292,8 +292,8 @@ fn take_revision(found: &Found<'_>) -> Result<Revision, String> {
 
     let mut revision = Revision::default();
     if let Some(tracks) = found.get("tracks") {
-        revision.tracks =
-            take_tracks(tracks).ok_or("tracks.NAME takes share, least_score and params")?;
+        revision.tracks = take_tracks(tracks)
+            .ok_or("tracks.NAME takes share, least_score, test_size and params")?;
     }
     for text in all.iter().filter(|text| !text.starts_with("tracks.")) {
         if let Some(param) = text.strip_prefix("params.") {
@@ -320,6 +320,7 @@ fn take_tracks(tracks: &toml_edit::Item) -> Option<TrackChanges> {
             match text.split_once(['=', '.'])? {
                 ("share", value) => changes.track_shares.push(format!("{name}={value}")),
                 ("least_score", value) => changes.track_least_score.push(format!("{name}={value}")),
+                ("test_size", value) => changes.track_test_size.push(format!("{name}={value}")),
                 ("params", param) => changes.track_param.push(format!("{name}:{param}")),
                 _ => return None,
             }

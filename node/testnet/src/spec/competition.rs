@@ -14,6 +14,7 @@ use super::{EPOCH_MAX, Model, Override, Role, Settings, Spec, field};
 
 /// The `node.toml` setting that receives the value of `runner`.
 pub(crate) const RUNNER_SETTING: &str = "runner_command";
+const TEST_SIZE: &str = "competition.test_size";
 const ADD_TABLE: &str = "Add a [competition] table; it may be empty.";
 const STATUSES: [&str; 3] = ["leading", "replaced", "lost"];
 
@@ -166,6 +167,11 @@ pub(super) fn read_tables(
             overrides.push(Override { table, key: field.key, value, line });
         }
     }
+    // `values` omits a 0, with which the author tells `launch` that tasks are always fresh.
+    if read.competition.is_some_and(|table| table.test_size == 0) && notes.has_field(TEST_SIZE) {
+        let line = notes.line_of(TEST_SIZE);
+        overrides.push(Override { table: "competition", key: "test_size", value: 0.into(), line });
+    }
     if notes.has_field("rules") {
         let value = i64::from(read.rules.number()).into();
         overrides.push(Override { table: "", key: "rules", value, line: notes.line_of("rules") });
@@ -244,6 +250,31 @@ mod tests {
         assert_eq!(entries, [("a-1", Path::new("/dir/a.py")), ("a-2", Path::new("/dir/a.py"))]);
         assert_eq!(spec.hosts, ["idle"]);
         assert_eq!(spec.offering, ["idle"]);
+    }
+
+    #[test]
+    fn heats_get_a_stake_threshold_unless_the_file_restricts_seats() {
+        let validators = "[[node]]\nname = 'v'\nrole = 'validator'\ncount = 2\nstake = '500'\n";
+        for (head, tables, threshold) in [
+            ("", "", "10"),
+            ("", "[manifest.hyperparameters]\nstake_threshold = 1", "10"),
+            ("", "[manifest.hyperparameters]\nstake_threshold = 20", "20"),
+            ("", "[committee]\napproval = true", "0"),
+            ("rules = 5\n", "", "0"),
+        ] {
+            let spec = parse(&format!("{head}{FILE}{validators}{tables}")).unwrap();
+            let rules = base_manifest(&spec).unwrap().hyperparameters;
+            assert_eq!(rules.stake_threshold.to_string(), threshold, "{head}{tables}");
+        }
+    }
+
+    #[test]
+    fn a_test_size_of_0_counts_as_stated() {
+        for (field, count) in [("", 0), ("test_size = 0", 1), ("test_size = 9", 1)] {
+            let spec = parse(&FILE.replace("time_limit = '2s'", field)).unwrap();
+            let stated = spec.overrides.iter().filter(|entry| entry.key == "test_size");
+            assert_eq!(stated.count(), count, "{field}");
+        }
     }
 
     #[test]

@@ -10,6 +10,7 @@ use ganglion_api::competition::{Leaderboard, show_percent};
 use ganglion_api::types::EpochDetail;
 use ganglion_api::{Client, show_progress, show_true_lead};
 use ganglion_base::units;
+use ganglion_types::extensions::Rules;
 use tokio::task::JoinSet;
 
 use crate::fleet::Fleet;
@@ -51,8 +52,7 @@ pub(super) struct Contest {
     entries: Vec<Entry>,
     /// Number of entries whose submission has started.
     started: usize,
-    /// The running `submit` command, which yields a line to print. Only one runs at a time, so that
-    /// submissions queue in file order.
+    /// The running `submit` commands, each of which yields a line to print.
     submitting: JoinSet<String>,
     polling: JoinSet<Option<Vec<Board>>>,
     boards: Vec<Board>,
@@ -100,12 +100,10 @@ impl Contest {
         // A miner that joins late does not hold back those below it.
         self.entries[self.started..].sort_by_key(|entry| !has_joined(entry));
         let next = self.entries.get(self.started).filter(|entry| has_joined(entry)).filter(is_due);
-        if self.submitting.is_empty()
-            && let Some(entry) = next
-        {
-            self.started += 1;
+        if let Some(entry) = next.filter(|next| self.may_submit(next, &seen)) {
             screen.note(&format!("{} submits {}", entry.node, entry.path.display()));
-            self.submitting.spawn(submit(Arc::clone(fleet), entry.clone()));
+            self.submitting.spawn(submit(Arc::clone(fleet), entry.clone(), self.has_heats()));
+            self.started += 1;
         }
 
         let newest = seen.newest();
@@ -117,6 +115,25 @@ impl Contest {
             let api = node.record.api();
             self.polling.spawn_blocking(move || fetch_boards(&api));
         }
+    }
+
+    fn has_heats(&self) -> bool {
+        self.boards.iter().any(|own| own.board.rules >= Rules::V6.number())
+    }
+
+    /// Returns whether `next` may follow the last entry, so that they are recorded in file order.
+    /// It joins an entry that waits for a heat only if the file gives both the same epoch, or
+    /// expects that one to lose. Otherwise it could take a lead that the other is meant to have.
+    fn may_submit(&self, next: &Entry, seen: &Observation) -> bool {
+        let can_be_joined = |last: &Entry| {
+            let hotkey = seen.node(&last.node).map(|node| &node.record.hotkey);
+            let mut waiting = self.boards.iter().flat_map(|own| &own.board.queue);
+            let is_simultaneous = last.submit_at > 1 && last.submit_at == next.submit_at;
+            (is_simultaneous || last.expect.as_deref() == Some("lost"))
+                && waiting.any(|row| Some(&row.hotkey) == hotkey)
+        };
+        self.submitting.is_empty()
+            || (self.has_heats() && self.entries[..self.started].last().is_some_and(can_be_joined))
     }
 
     /// Returns whether the leaderboard was fetched at or after `epoch`.
@@ -184,6 +201,10 @@ impl Contest {
                 verdict.unwrap_or_default()
             );
         }
+        let more = board.challengers.len().saturating_sub(3);
+        if board.competition.is_some() && (more > 0 || !board.queue.is_empty()) {
+            text += &format!("other entries: {more} on trial, {} waiting\n", board.queue.len());
+        }
         text
     }
 
@@ -225,13 +246,15 @@ pub(super) fn describe_pay(seen: &Observation, detail: &EpochDetail) -> String {
     )
 }
 
-async fn submit(fleet: Arc<Fleet>, entry: Entry) -> String {
+async fn submit(fleet: Arc<Fleet>, entry: Entry, has_heats: bool) -> String {
     let name = &entry.node;
     let mut command = process::command(&fleet.ganglion, &fleet.layout);
     // A test round would only delay the entry, which is submitted whatever its result.
     command.args(["submit", "--skip-test", "--node", name]).arg(&entry.path);
     command.stdin(Stdio::null()).kill_on_drop(true);
     let limit = SUBMIT_TIME + Duration::from_millis(fleet.seen().epoch_ms) * SUBMIT_EPOCHS;
+    // An entry is sealed for as long as the heat before it runs.
+    let limit = if has_heats { Duration::MAX } else { limit };
     let why = match tokio::time::timeout(limit, command.output()).await {
         Ok(Ok(output)) if output.status.success() => {
             let has_stopped = entry.stop_when_fetched && fleet.stop(name, false).await.is_ok();

@@ -66,6 +66,7 @@ pub(super) fn tracks(manifest: &mut Manifest) {
         share: 500_000,
         least_score,
         params: TaskParams::default(),
+        test_size: 0,
     };
     let genesis = &mut manifest.extensions.tracks;
     genesis.tracks = Tracks(vec![track("a", 0), track("b", 50_000)]);

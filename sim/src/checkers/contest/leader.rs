@@ -9,6 +9,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::proto;
+
+use super::ranking::ranked;
 use super::step::{MILLION, Step, View};
 use super::{Check, require};
 
@@ -53,21 +56,70 @@ fn streaks_of(view: &View) -> BTreeMap<u32, u32> {
     view.lead.streaks.iter().map(|streak| (streak.uid, streak.epochs)).collect()
 }
 
+/// Returns a member's own weight for a miner when the leader was chosen, unless it had none in force.
+fn own_weight(step: &Step, member: u32, miner: u32) -> Option<u64> {
+    let age = step.epoch - step.after.participants.get(&member)?.last_update;
+    let row =
+        step.after.vectors.get(&member).filter(|row| row.values().any(|weight| *weight > 0))?;
+    (age <= step.before.rules.activity_cutoff).then(|| row.get(&miner).map_or(0, |it| (*it).into()))
+}
+
+/// Returns whether the stored weights are still those with which the leader was chosen.
+fn keeps_weights(step: &Step) -> bool {
+    let is_unchanged = |(uid, before): (&u32, &proto::ParticipantRow)| {
+        let after = step.after.participants.get(uid).filter(|after| after.role == before.role);
+        after.is_some_and(|after| after.permit == before.permit)
+            && step.stays(*uid)
+            && !step.switches(*uid)
+    };
+    step.evaluations.is_some()
+        && !step.retires()
+        && step.before.participants.iter().all(is_unchanged)
+}
+
+fn is_ahead(step: &Step, uid: u32) -> bool {
+    let exceeds = |weight: &dyn Fn(u32) -> i64| {
+        weight(uid) * MILLION > step.incumbent().map_or(0, weight) * (MILLION + step.margin())
+    };
+    if !step.before.has_rules_6() {
+        return exceeds(&|uid| consensus(step, uid));
+    }
+    let finds =
+        |member: &u32| exceeds(&|uid| own_weight(step, *member, uid).unwrap_or(0).cast_signed());
+    consensus(step, uid) > 0
+        && step.before.is_majority(step.before.participants.keys().copied().filter(finds))
+}
+
+fn consensus(step: &Step, uid: u32) -> i64 {
+    step.results.get(&uid).map_or(0, |row| row.consensus.into())
+}
+
+fn best(step: &Step, mut uids: Vec<u32>) -> Option<u32> {
+    uids.sort_by_key(|uid| step.before.participants[uid].registered_at);
+    if step.before.has_rules_6() {
+        return ranked(&step.before, &uids, |member, uid| own_weight(step, member, uid))
+            .first()
+            .copied();
+    }
+    uids.into_iter().min_by_key(|uid| Reverse(consensus(step, *uid)))
+}
+
 fn streaks(step: &Step, counted: bool) -> Check {
-    let weight = |uid: u32| step.results.get(&uid).map_or(0, |row| i64::from(row.consensus));
+    if counted && step.before.has_rules_6() && !keeps_weights(step) {
+        let streak = step.winner().map(|uid| streaks_of(&step.before).get(&uid).unwrap_or(&0) + 1);
+        let is_due = streak.is_none_or(|streak| streak >= step.before.payout().hold);
+        return require(is_due, || format!("a streak of {streak:?} takes the lead"));
+    }
+
     let mut streaks = streaks_of(&step.before);
     let mut winner = None;
     if counted {
-        let bar = step.incumbent().map_or(0, weight) * (MILLION + step.margin());
         let may_lead =
             |uid| step.before.is_miner(uid) && Some(uid) != step.before.payout().burn_uid;
-        let is_ahead = |uid: &&u32| may_lead(**uid) && weight(**uid) * MILLION > bar;
-        let longer = |uid: &u32| (*uid, streaks.get(uid).unwrap_or(&0) + 1);
-        streaks = step.results.keys().filter(is_ahead).map(longer).collect();
+        let ahead = step.results.keys().filter(|uid| may_lead(**uid) && is_ahead(step, **uid));
+        streaks = ahead.map(|uid| (*uid, streaks.get(uid).unwrap_or(&0) + 1)).collect();
         let complete = streaks.iter().filter(|(_, epochs)| **epochs >= step.before.payout().hold);
-        winner = complete.map(|(uid, _)| *uid).max_by_key(|uid| {
-            (weight(*uid), Reverse((step.before.participants[uid].registered_at, *uid)))
-        });
+        winner = best(step, complete.map(|(uid, _)| *uid).collect());
     }
     require(step.winner() == winner, || {
         format!("{:?} takes the lead, but the streaks are {streaks:?}", step.winner())

@@ -6,12 +6,14 @@
 mod comparisons;
 mod count;
 mod events;
+mod heats;
 mod leader;
 mod links;
 mod monotone;
 mod pay;
 mod pruning;
 mod queue;
+mod ranking;
 mod records;
 mod revisions;
 mod sequential;
@@ -34,8 +36,12 @@ type Check = Result<(), String>;
 type Checker = fn(&Step) -> Check;
 
 /// The checkers that see one track at a time.
-const OF_TRACKS: [(&str, Checker); 3] =
-    [("leader", leader::check), ("trials", trials::check), ("queue", queue::check)];
+const OF_TRACKS: [(&str, Checker); 4] = [
+    ("leader", leader::check),
+    ("trials", trials::check),
+    ("queue", queue::check),
+    ("heats", heats::seats),
+];
 
 const CHECKERS: [(&str, Checker); 10] = [
     ("tracks", tracks::check),

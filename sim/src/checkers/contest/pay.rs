@@ -27,6 +27,7 @@ pub(super) fn check(step: &Step) -> Check {
     }
     idle_validators(step)?;
     step.by_track().iter().try_for_each(prize_terms)?;
+    back_pay(step)?;
     amounts(step)
 }
 
@@ -42,10 +43,21 @@ fn idle_validators(step: &Step) -> Check {
     })
 }
 
+/// Checks that back pay goes on under rules 6 exactly while an entry from rules 5 is undecided.
+fn back_pay(step: &Step) -> Check {
+    let rises = step.before.extensions().rules == 5 && step.after.has_heats();
+    let through = if rises { step.epoch } else { step.before.back_pay_through };
+    let waits = step.after.queue().iter().any(|(_, row)| row.submitted_at <= through);
+    let stored = step.after.back_pay_through;
+    require(stored == if waits { through } else { 0 }, || format!("back pay goes through {stored}"))
+}
+
 /// Checks what a track's standings state for a prize that counts from submission.
 fn prize_terms(step: &Step) -> Check {
     let terms = step.standings().and_then(|standings| standings.prize);
-    let is_due = step.before.has_rules_5() && step.before.is_competition();
+    let through = step.before.back_pay_through;
+    let has_back_pay = |submitted_at| !step.before.has_rules_6() || submitted_at <= through;
+    let is_due = step.before.has_rules_5() && step.before.is_competition() && has_back_pay(1);
     require(terms.is_some() == is_due, || format!("the prize's terms are {terms:?}"))?;
     let Some(terms) = terms else { return Ok(()) };
 
@@ -56,7 +68,8 @@ fn prize_terms(step: &Step) -> Check {
     };
     let entry = step.paid_leader().and_then(|uid| step.before.submissions.get(&uid));
     let is_dated = |row: &ganglion_types::proto::SubmissionRow| {
-        !row.kept_as_winner || row.submitted_at == terms.submitted_at
+        let date = if has_back_pay(row.submitted_at) { row.submitted_at } else { won_at };
+        !row.kept_as_winner || date == terms.submitted_at
     };
     let rules = step.before.payout();
     let is_right = terms.won_at == won_at

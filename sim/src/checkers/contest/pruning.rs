@@ -76,6 +76,11 @@ fn ranks(step: &Step, uid: u32) -> Option<RangeInclusive<usize>> {
 fn merit(step: &Step, uid: u32) -> u64 {
     let payout = step.before.payout();
     let row = &step.results[&uid];
+    let was_playing = step.before.submissions.get(&uid).is_some_and(|row| row.status == ON_TRIAL);
+    let is_paused = step.before.pauses.contains_key(&uid) || step.after.pauses.contains_key(&uid);
+    if is_paused || (step.before.has_heats() && was_playing && !step.stays(uid)) {
+        return 0;
+    }
     if payout.leader || payout.burn > 0 { row.incentive.into() } else { row.paid }
 }
 

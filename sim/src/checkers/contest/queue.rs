@@ -21,7 +21,7 @@ pub(super) fn check(step: &Step) -> Check {
         )?;
     }
     step.after.submissions.iter().try_for_each(|(uid, row)| origin(step, *uid, row))?;
-    schedule(step)
+    if step.after.has_heats() { super::heats::schedule(step) } else { schedule(step) }
 }
 
 fn origin(step: &Step, uid: u32, row: &proto::SubmissionRow) -> Check {
@@ -47,7 +47,8 @@ fn origin(step: &Step, uid: u32, row: &proto::SubmissionRow) -> Check {
         |op| matches!(op, Op::Submit(op) if op.commitment == row.commitment && op.size == row.size),
     );
     let is_own = row.author == step.before.participants[&uid].hotkey;
-    require(is_signed && is_own && (row.status, row.submitted_at) == (QUEUED, step.epoch), || {
+    let waits = row.status == QUEUED || (row.status == ON_TRIAL && step.after.has_heats());
+    require(is_signed && is_own && waits && row.submitted_at == step.epoch, || {
         format!("uid {uid} has a submission that it did not just put at the back of the queue")
     })
 }

@@ -55,6 +55,11 @@ pub(super) struct View {
     pub(super) layout: Layout,
     /// The uids that any weight or bond names.
     pub(super) weighed: BTreeSet<u32>,
+    /// The stored weights, by validator and miner.
+    pub(super) vectors: BTreeMap<u32, BTreeMap<u32, u32>>,
+    /// The ends of the pauses after lost heats, by uid.
+    pub(super) pauses: BTreeMap<u32, u64>,
+    pub(super) back_pay_through: u64,
     pub(super) burned: u64,
     pub(super) participants: BTreeMap<u32, proto::ParticipantRow>,
     pub(super) lead: proto::LeadRow,
@@ -93,6 +98,12 @@ impl View {
                 [15, key @ ..] => drop(view.revocations.insert(number(key), decode(row))),
                 _ => {}
             }
+        }
+        view.pauses = view.lead.pauses.iter().map(|pause| (pause.uid, pause.until)).collect();
+        view.back_pay_through = view.lead.back_pay_through;
+        for (key, row) in table(rows, VECTORS) {
+            let proto::SparseRow { uids, values } = decode(row);
+            view.vectors.insert(uid(key), uids.into_iter().zip(values).collect());
         }
         view.revisions = table(rows, REVISIONS).map(|(_, row)| decode(row)).collect();
         for number in AMOUNTS {
@@ -141,6 +152,14 @@ impl View {
 
     pub(super) fn has_rules_5(&self) -> bool {
         self.extensions().rules >= 5
+    }
+
+    pub(super) fn has_rules_6(&self) -> bool {
+        self.extensions().rules >= 6
+    }
+
+    pub(super) fn has_heats(&self) -> bool {
+        self.is_competition() && self.has_rules_6()
     }
 
     /// Returns whether `uid` has an open commit of `epoch` that is flagged as expired.
@@ -341,6 +360,7 @@ impl Step {
             limits.fetch_epochs = 0;
             limits.work = 0;
             limits.private_epochs = 0;
+            limits.longest_heat = 0;
             (view.extensions().rules, view.params(self.track), limits)
         });
         self.after.has_rules_2() && before != after

@@ -1,4 +1,4 @@
-//! Checker: trials count the revealed weights or scores, and are decided in queue order and exactly when
+//! Checker: trials count the revealed weights or scores, and are decided exactly when
 //! their tallies say so; and a submission is frozen while it is on trial or, under rules 1, leads.
 
 use std::collections::BTreeMap;
@@ -7,7 +7,7 @@ use ganglion_types::proto;
 
 use super::count::{Count, SURE_EPOCHS, median};
 use super::step::{Evaluation, LEADING, LOST, ON_TRIAL, REPLACED, Step};
-use super::{Check, comparisons, require, sequential};
+use super::{Check, comparisons, heats, require, sequential};
 
 pub(super) fn check(step: &Step) -> Check {
     if !step.before.is_competition() {
@@ -23,11 +23,15 @@ pub(super) fn check(step: &Step) -> Check {
     }
 }
 
-fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
-    let mut winner = None;
+/// Returns the totals and the verdict of each trial under rules 1 to 5.
+fn judge_in_order(
+    step: &Step,
+    evaluations: &BTreeMap<u32, Evaluation>,
+) -> Vec<(u32, Count, Option<bool>)> {
+    let mut is_won = false;
     let mut is_first = true;
     let mut unproven = 0;
-    let mut undecided = Vec::new();
+    let mut judged = Vec::new();
     for (uid, _) in
         step.before.queue().into_iter().filter(|(_, submission)| submission.status == ON_TRIAL)
     {
@@ -41,13 +45,24 @@ fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
             (count, verdict)
         };
         // Trials behind the winner stay undecided.
-        let verdict = if winner.is_none() { verdict } else { None };
+        let verdict = if is_won { None } else { verdict };
+        is_won |= verdict == Some(true);
+        is_first &= verdict.is_some();
+        judged.push((uid, count, verdict));
+    }
+    judged
+}
+
+fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
+    let judge = if step.before.has_heats() { heats::judge } else { judge_in_order };
+    let mut winner = None;
+    let mut undecided = Vec::new();
+    for (uid, count, verdict) in judge(step, evaluations) {
         let Some(wins) = verdict else {
-            is_first = false;
             undecided.push((uid, count));
             continue;
         };
-        winner = wins.then_some(uid);
+        winner = winner.or(wins.then_some(uid));
         becomes(step, uid, if wins { LEADING } else { LOST })?;
         let after = step
             .after
@@ -108,7 +123,9 @@ fn verdicts_with_evidence(step: &Step) -> Check {
     let lead = step.standings().and_then(|all| all.leader).map_or(0, |leader| leader.lead);
     // Under rules 4, each validator has its own margin.
     let margin = if step.before.has_rules_4() { 0 } else { step.margin() };
-    require(is_due && (step.incumbent().is_none() || i64::from(lead) > margin), || {
+    // The winner of a heat need not be the entry that passed.
+    let needs_lead = step.incumbent().is_some() && !step.before.has_heats();
+    require(is_due && (!needs_lead || i64::from(lead) > margin), || {
         format!("uid {winner} takes the lead without having won a trial")
     })?;
     becomes(step, winner, LEADING)

@@ -208,7 +208,13 @@ fn open(step: &mut Step<'_>, reveal: &proto::WeightReveal) -> Check {
     {
         scores.retain(|uid, _| step.now.is_miner(*uid) && step.now.is_known_in(reveal.epoch, *uid));
         scores.values_mut().for_each(|score| *score *= 1_000);
-        step.now.layout.weights(&scores, step.task.score_power)
+        let stored =
+            if step.now.extensions().rules >= 6 { step.now.weights.get(&uid) } else { None };
+        step.now.layout.renewed_weights(
+            &scores,
+            step.task.score_power,
+            stored.unwrap_or(&ByUid::new()),
+        )
     } else {
         require(reveal.sheet.is_empty(), || format!("uid {uid} reveals a sheet without marking"))?;
         reveal.uids.iter().copied().zip(reveal.values.iter().copied().map(u64::from)).collect()

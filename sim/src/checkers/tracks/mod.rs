@@ -128,6 +128,16 @@ impl Layout {
 
     /// Derives a weight vector from miners' averages, in billionths.
     pub(super) fn weights(&self, averages: &BTreeMap<u32, u64>, power: u32) -> BTreeMap<u32, u64> {
+        self.renewed_weights(averages, power, &BTreeMap::new())
+    }
+
+    /// Likewise, but a track without averages keeps its `stored` weights.
+    pub(super) fn renewed_weights(
+        &self,
+        averages: &BTreeMap<u32, u64>,
+        power: u32,
+        stored: &BTreeMap<u32, u64>,
+    ) -> BTreeMap<u32, u64> {
         let mut parts = BTreeMap::new();
         for track in self.active() {
             let least = (1_000 * u64::from(self.least_score(track))).max(1);
@@ -136,7 +146,10 @@ impl Layout {
 
             let best = own.values().copied().max().unwrap_or(1);
             own.values_mut().for_each(|average| *average = *average * 1_000_000_000 / best);
-            let weights = marking::weights(&own, power, 65_535);
+            let mut weights = marking::weights(&own, power, 65_535);
+            if averages.keys().all(|uid| self.track_of(*uid) != track) {
+                weights.extend(stored.iter().filter(|(uid, _)| self.track_of(**uid) == track));
+            }
             parts.extend(apportion(u64::from(self.share(track)) << 20, &weights));
         }
 

@@ -63,6 +63,14 @@ pub fn check_rules_5(seed: u64) -> Result<(), String> {
     Run::new(seed, Rules::V5, 1 + (seed % 2) as usize)?.check()
 }
 
+/// Like [`check_rules_4`], with heats, of which some are too crowded for one epoch.
+///
+/// # Errors
+/// Describes the first invariant that is broken.
+pub fn check_rules_6(seed: u64) -> Result<(), String> {
+    Run::new(seed, Rules::V6, 1 + (seed % 2) as usize)?.check()
+}
+
 impl Run {
     fn new(seed: u64, rules: Rules, tracks: usize) -> Result<Self, String> {
         let mut random = Random::new(seed);
@@ -81,7 +89,8 @@ impl Run {
         };
         let count = [1, 2, 4][random.index(3)];
         let mut entries = vec![Entry::honest(500_000); tracks];
-        entries.extend((0..TRICKSTERS * tracks).map(|_| Entry::trickster(&mut random)));
+        let crowd = if rules >= Rules::V6 { random.between(1, 3) as usize } else { 1 };
+        entries.extend((0..TRICKSTERS * crowd * tracks).map(|_| Entry::trickster(&mut random)));
         entries.extend((0..tracks).map(|_| Entry::honest([550_000, 900_000][random.index(2)])));
         let table = [("large", 700_000), ("small", 300_000)].map(|(name, share)| Track {
             name: name.into(),
@@ -98,7 +107,7 @@ impl Run {
             entries: (count as u16..).map(Uid::new).zip(entries).collect(),
             content: 0,
             winners: BTreeSet::new(),
-            prizes: (rules >= Rules::V5).then(Prizes::default),
+            prizes: (rules == Rules::V5).then(Prizes::default),
             random,
         })
     }
@@ -116,8 +125,12 @@ impl Run {
         }
 
         tricksters.iter().for_each(|uid| self.submit(*uid));
-        self.epoch()?;
-        if self.prizes.is_some() {
+        // With heats, the better entry joins the tricksters in half of the runs.
+        let is_together = self.subnet.state.has_heats() && self.random.permille(500);
+        if !is_together {
+            self.epoch()?;
+        }
+        if self.subnet.state.hyperparameters().extensions.rules >= Rules::V5 && !is_together {
             for _ in 0..[0, 20, 300][self.random.index(3)] {
                 self.play_tricks(others);
                 self.epoch()?;
@@ -228,6 +241,7 @@ impl Run {
                 prizes.settle(&self.subnet.state)?;
             }
         }
+        self.check_heats(&before)?;
         self.check_releases()
     }
 
@@ -240,6 +254,25 @@ impl Run {
             && self.entries[&winner].best <= self.entries[&loser].best
         {
             return Err(format!("uid {winner} took the lead from {loser}, and was never better"));
+        }
+        Ok(())
+    }
+
+    /// No entry joins a running heat, and all of its entries have played the same rounds.
+    fn check_heats(&self, before: &State) -> Result<(), String> {
+        let state = &self.subnet.state;
+        for track in TrackState::active(state).filter(|track| track.heat_starts().is_some()) {
+            let earlier = TrackState::of(before, track.id).on_trial();
+            let play = track.on_trial().into_iter().map(|uid| {
+                let row = &state.submissions()[&uid];
+                let rounds: Vec<_> =
+                    row.tallies.iter().map(|(by, it)| (*by, it.epochs, it.leader)).collect();
+                (earlier.contains(&uid), row.starts, rounds)
+            });
+            let play: BTreeSet<_> = play.collect();
+            if play.len() > 1 {
+                return Err(format!("the entries of one heat differ: {play:?}"));
+            }
         }
         Ok(())
     }

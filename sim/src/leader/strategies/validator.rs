@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_subnet::{Incident, RoundEnd, Scheduler};
-use ganglion_types::{Epoch, Uid};
+use ganglion_types::{Epoch, TrackId, Uid};
 
 use super::entries::{Action, Entry, Tasks};
 use crate::random::Random;
@@ -16,7 +16,7 @@ const ANSWER: u64 = 4;
 /// The specified number of times that one entry's turn can be repeated in a round.
 const REPEATS_MAX: u64 = 5;
 
-/// The tasks that this validator is working on.
+/// The tasks that this validator is working on in one track.
 struct Draw {
     epoch: Epoch,
     difficulty: usize,
@@ -32,9 +32,9 @@ pub(super) struct Validator {
     restart: u64,
     restarting: u64,
     loaded: Vec<Uid>,
-    open: Option<Draw>,
-    /// The tasks' epoch and difficulty in the last published round.
-    published: (Epoch, usize),
+    open: BTreeMap<TrackId, Draw>,
+    /// The tasks' epoch and difficulty in each track's last published round.
+    published: BTreeMap<TrackId, (Epoch, usize)>,
 }
 
 impl Validator {
@@ -46,8 +46,8 @@ impl Validator {
             restart: random.between(1, 3 * time),
             restarting: 0,
             loaded: Vec::new(),
-            open: None,
-            published: (Epoch::GENESIS, 0),
+            open: BTreeMap::new(),
+            published: BTreeMap::new(),
         }
     }
 
@@ -71,48 +71,76 @@ impl Validator {
         if !self.waits_for_environment(&mut left) || state.contestants().is_empty() {
             return Ok(None);
         }
-        let epoch = self.scheduler.begin(state, String::new());
-        let mut draw =
-            self.open.take().filter(|draw| draw.epoch == epoch).unwrap_or_else(|| Draw {
-                epoch,
-                difficulty: Tasks::draw(self.published.1, random),
-                attempts: BTreeMap::new(),
-            });
+        self.scheduler.begin(state, String::new());
+        self.draw(state, random);
+
         let waiting = self.scheduler.waiting(&self.loaded);
         for (place, uid) in waiting.iter().enumerate() {
+            let track = TrackState::of_miner(state, *uid).id;
+            let difficulty = self.open[&track].difficulty;
             let fellow_waits = waiting[place + 1..].iter().any(|uid| !entries[uid].is_honest());
-            let action = entries[uid].action(draw.difficulty, fellow_waits);
-            let score = tasks.score(&entries[uid], draw.difficulty);
+            let action = entries[uid].action(difficulty, fellow_waits);
+            let saw_tasks =
+                self.turn(*uid, action, tasks.score(&entries[uid], difficulty), &mut left);
+
+            let draw = self.open.get_mut(&track).ok_or("a turn has no tasks")?;
             let attempts =
                 draw.attempts.entry((*uid, state.submissions()[uid].submitted_at)).or_default();
-            *attempts += u64::from(self.turn(*uid, action, score, &mut left));
+            *attempts += u64::from(saw_tasks);
             if *attempts > 1 + REPEATS_MAX {
                 return Err(format!("uid {uid} keeps others waiting with attempt {attempts}"));
             }
         }
-        let expected = |uid: &Uid| tasks.score(&entries[uid], draw.difficulty);
-        let is_wronged = |uid: &Uid| entries[uid].is_honest() && expected(uid) > 0;
-        let length = state.next_epoch().get() - epoch.get();
-        match self.scheduler.close(state) {
-            RoundEnd::Scores(scores) => {
-                self.check_scores(state, &scores, &draw, tasks, entries)?;
-                self.published = (epoch, draw.difficulty);
-                return Ok(Some(scores));
+
+        let end = self.scheduler.close(state);
+        let scores = if let RoundEnd::Scores(scores) = end { Some(scores) } else { None };
+        for track in TrackState::active(state) {
+            if self.scheduler.drawn(track.id).is_some() {
+                self.check_length(state, track.id)?;
+            } else if let Some(draw) = self.open.remove(&track.id) {
+                self.check_scores(
+                    track.id,
+                    state,
+                    &scores.clone().unwrap_or_default(),
+                    &draw,
+                    tasks,
+                    entries,
+                )?;
             }
-            RoundEnd::Void if state.contestants().iter().any(is_wronged) => {
-                return Err("a round is discarded in which an honest entry scores".into());
-            }
-            RoundEnd::Waiting(uids) if length > self.longest_round(draw.attempts.len() as u64) => {
-                return Err(format!("{uids:?} have waited for {length} epochs"));
-            }
-            RoundEnd::Waiting(_) | RoundEnd::Held => self.open = Some(draw),
-            RoundEnd::Void => {}
         }
-        Ok(None)
+        Ok(scores)
     }
 
+    /// Draws the tasks of each round that has just begun.
+    fn draw(&mut self, state: &State, random: &mut Random) {
+        self.open.retain(|track, draw| self.scheduler.drawn(*track) == Some(draw.epoch));
+        for track in TrackState::active(state).map(|track| track.id) {
+            let Some(epoch) = self.scheduler.drawn(track) else { continue };
+            let previous = self.published.get(&track).map_or(0, |(_, difficulty)| *difficulty);
+            self.open.entry(track).or_insert_with(|| Draw {
+                epoch,
+                difficulty: Tasks::draw(previous, random),
+                attempts: BTreeMap::new(),
+            });
+        }
+    }
+
+    fn check_length(&self, state: &State, track: TrackId) -> Result<(), String> {
+        let length = state.next_epoch().get() - self.open[&track].epoch.get();
+        let entries: usize = self.open.values().map(|draw| draw.attempts.len()).sum();
+        // A track with heats may get only one epoch, after each track has had one.
+        let tracks = TrackState::active(state).count();
+        let share = if state.has_heats() && tracks > 1 { tracks + 1 } else { 1 };
+        if length > self.longest_round((entries * share) as u64) {
+            return Err(format!("a round of track {track:?} has lasted for {length} epochs"));
+        }
+        Ok(())
+    }
+
+    /// Checks the round of a track that has ended, with or without `scores`.
     fn check_scores(
-        &self,
+        &mut self,
+        track: TrackId,
         state: &State,
         scores: &BTreeMap<Uid, u32>,
         draw: &Draw,
@@ -121,16 +149,14 @@ impl Validator {
     ) -> Result<(), String> {
         /// What the older rules publish in place of a shared 0.
         const TIE: u32 = 32;
-        if draw.epoch <= self.published.0 {
-            return Err(format!("the tasks of epoch {} count twice", draw.epoch));
-        }
-        for uid in state.contestants() {
+        let contestants = TrackState::of(state, track).contestants();
+        let is_void = !contestants.iter().any(|uid| scores.contains_key(uid));
+        for uid in contestants {
             let best = tasks.score(&entries[&uid], draw.difficulty);
             let least = if entries[&uid].is_honest() { best } else { 0 };
             let score = scores.get(&uid);
             // A whole track may be void, unless an honest entry on it scores.
-            let track = TrackState::of_miner(state, uid);
-            if least == 0 && !scores.keys().any(|other| track.contains(*other)) {
+            if least == 0 && is_void {
                 continue;
             }
             if !score.is_some_and(|score| (least..=best.max(TIE)).contains(score)) {
@@ -138,6 +164,15 @@ impl Validator {
                     "uid {uid} has {score:?} on tasks where its model scores {best}"
                 ));
             }
+        }
+
+        let earlier = if is_void {
+            None
+        } else {
+            self.published.insert(track, (draw.epoch, draw.difficulty))
+        };
+        if earlier.is_some_and(|(epoch, _)| draw.epoch <= epoch) {
+            return Err(format!("the tasks of epoch {} count twice", draw.epoch));
         }
         Ok(())
     }
@@ -151,7 +186,7 @@ impl Validator {
         if !self.waits_for_environment(left) {
             return false;
         }
-        self.scheduler.scorer_is_ready(ganglion_types::TrackId::FIRST);
+        self.scheduler.scorer_is_ready(TrackId::FIRST);
         let [time, entitlement] = [*left, LOAD + ANSWER].map(Duration::from_secs);
         let Some(slot) = self.scheduler.start(uid, time, entitlement) else { return false };
         let loading = if self.loaded.contains(&uid) { 0 } else { LOAD };

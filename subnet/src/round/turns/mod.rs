@@ -1,9 +1,10 @@
 //! Schedules the turns of a competition (`docs/spec/competitions.md`, "A validator's round").
 //!
-//! A *turn* runs one submission and scores its answers. A *round* gives every contestant one turn on
-//! the same tasks. If the time runs out, the round continues in the next epoch with those tasks. So
-//! using up time only delays a round: it changes no score, and avoids no task. All tracks share
-//! the round, and one that cannot be evaluated leaves it.
+//! A *turn* runs one submission and scores its answers. A *round* gives every contestant of a track
+//! one turn on the same tasks. If the time runs out, the round continues in the next epoch with those
+//! tasks. So using up time only delays a round: it changes no score, and avoids no task. With heats,
+//! each track's round ends by itself. Under older rules all tracks begin and end theirs together,
+//! and one that cannot be evaluated drops out.
 //!
 //! ```text
 //! each epoch:  begin ──► for each of waiting: start ──► finish, or an incident that repeats ──► close
@@ -18,10 +19,10 @@ mod record;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ganglion_consensus::ledger::{State, TrackState};
+use ganglion_consensus::ledger::{HeatTerms, State, TrackState};
 use ganglion_types::extensions::Rules;
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{Canonical as _, Epoch, TaskParams, TrackId, Uid, inject};
+use ganglion_types::{Canonical as _, Digest, Epoch, TaskParams, TrackId, Uid, inject};
 use serde::{Deserialize, Serialize};
 
 use self::older_rules::{Alignment, tie_at_zero};
@@ -57,7 +58,8 @@ pub enum Incident {
 /// The state of the round when an epoch's turns are over.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RoundEnd {
-    /// The score of every contestant whose track counts, in millionths, to be published now.
+    /// The score of every contestant whose track's round is complete, in millionths, to be
+    /// published now.
     Scores(BTreeMap<Uid, u32>),
     /// These contestants get their turns in the next epoch.
     Waiting(Vec<Uid>),
@@ -67,33 +69,47 @@ pub enum RoundEnd {
     Void,
 }
 
-#[derive(Clone, Debug)]
+/// One track's round that is not published yet.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct OpenRound {
     /// The epoch whose tasks the round uses.
-    drawn: Epoch,
+    drawn: u64,
     /// The last epoch in which a turn finished, or else `drawn`.
-    advanced: Epoch,
+    advanced: u64,
+    /// The track's task when those tasks were made.
+    task: TrackTask,
+    /// Whether the next epoch keeps those tasks instead of its own.
+    continues: bool,
+    /// Whether a submission may have seen them.
     has_started: bool,
     scores: BTreeMap<String, u32>,
-    /// The tracks that are still in the round, as they were when its tasks were made.
-    tracks: BTreeMap<TrackId, TrackTask>,
-    /// The tracks of which a submission may have seen the tasks.
-    started: BTreeSet<TrackId>,
 }
 
-/// What a track's workers are told. Tasks and processes are outdated once it changes.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Identifies what a track's workers are told. Tasks and processes are outdated once it changes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TrackTask {
     name: Option<String>,
-    params: Option<TaskParams>,
+    params: Option<[u8; 32]>,
 }
 
 impl TrackTask {
     /// The current task of `track`.
     #[must_use]
     pub fn of(track: TrackState<'_>) -> Self {
-        Self { name: track.name().map(String::from), params: track.params() }
+        let params = track.params().map(|params| *params_digest(&params).as_bytes());
+        Self { name: track.name().map(String::from), params }
     }
+}
+
+/// The order in which tracks with heats get their turns. `played` is the last epoch in which one had any.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Precedence {
+    /// The other tracks have left it no time, although each has had an epoch.
+    Starved { played: u64 },
+    /// Its waiting turns fit into its share of an epoch.
+    Usual,
+    /// It gets the time that the others leave.
+    Crowded { played: u64 },
 }
 
 /// What holds for the current epoch only.
@@ -104,15 +120,18 @@ struct Current {
     tracks: BTreeMap<Uid, TrackId>,
     /// Positive scores after which a submission's incidents are forgotten.
     probation: u32,
-    /// Whether a restart of the scorer may have delayed the first turn.
+    /// Whether unpacking, or a restart of the scorer, may have delayed the first turn.
     is_delayed: bool,
     has_started: bool,
     voided: BTreeSet<Uid>,
+    /// With heats, the turns of each track that surely fit into an epoch.
+    turns_per_epoch: Option<usize>,
     /// The tracks that get no more turns.
     down: BTreeSet<TrackId>,
 }
 
-/// A validator's schedule. The records are persisted, so that a restart renews no excuse.
+/// A validator's schedule. It is persisted, so that a restart renews no excuse and repeats no
+/// finished turn.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Scheduler {
@@ -128,8 +147,11 @@ pub struct Scheduler {
     /// The epochs waited for each track since it was last published.
     #[serde(skip)]
     outages: BTreeMap<TrackId, u32>,
+    /// The last epoch in which each track had a turn, or else in which it had its first round.
     #[serde(skip)]
-    round: Option<OpenRound>,
+    played: BTreeMap<TrackId, u64>,
+    /// The open rounds, by the number of their track.
+    rounds: BTreeMap<u8, OpenRound>,
     #[serde(skip)]
     current: Current,
     #[serde(skip)]
@@ -137,8 +159,8 @@ pub struct Scheduler {
 }
 
 impl Scheduler {
-    /// Begins the epoch after `state`. Returns the epoch whose tasks its turns use.
-    pub fn begin(&mut self, state: &State, conditions: String) -> Epoch {
+    /// Begins the epoch after `state`.
+    pub fn begin(&mut self, state: &State, conditions: String) {
         let epoch = state.next_epoch();
         if self.conditions != conditions {
             *self = Self { conditions, ..Self::default() };
@@ -146,7 +168,9 @@ impl Scheduler {
 
         let uids = state.contestants();
         let hold = state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold);
+        let heats = HeatTerms::of(&state.hyperparameters().extensions);
         self.current = Current {
+            turns_per_epoch: heats.as_ref().map(HeatTerms::turns_per_epoch),
             keys: uids.iter().filter_map(|uid| Some((*uid, record_key(state, *uid)?))).collect(),
             tracks: uids.iter().map(|uid| (*uid, TrackState::of_miner(state, *uid).id)).collect(),
             probation: VOID_ROUNDS.max(hold.into()),
@@ -160,28 +184,49 @@ impl Scheduler {
         }
         self.epoch = epoch.get();
 
-        let tracks: BTreeMap<_, _> =
-            TrackState::active(state).map(|track| (track.id, TrackTask::of(track))).collect();
-        if let Some(round) = &mut self.round {
-            round.tracks.retain(|id, task| tracks.get(id) == Some(task));
+        self.drop_outdated_rounds(state);
+        if state.has_heats() || self.rounds.is_empty() {
+            for track in TrackState::active(state) {
+                self.played.entry(track.id).or_insert(epoch.get());
+                self.rounds.entry(track.id.0).or_insert_with(|| OpenRound {
+                    drawn: epoch.get(),
+                    advanced: epoch.get(),
+                    task: TrackTask::of(track),
+                    continues: false,
+                    has_started: false,
+                    scores: BTreeMap::new(),
+                });
+            }
         }
-        let continued = self.round.take().filter(|round| {
-            let idle = epoch.get().saturating_sub(round.advanced.get());
-            round.has_started && idle <= IDLE_EPOCHS_MAX && !round.tracks.is_empty()
+        for round in self.rounds.values_mut() {
+            round.scores.retain(|key, _| self.records.contains_key(key));
+            inject!(Bug::OldScoreMeetsNewTasks, round.drawn = epoch.get());
+        }
+    }
+
+    fn drop_outdated_rounds(&mut self, state: &State) {
+        self.rounds.retain(|id, round| {
+            let track = TrackState::of(state, TrackId(*id));
+            // Samples may have shown older tasks before the heat's entries were sealed.
+            let starts = track.heat_starts().filter(|starts| *starts <= state.next_epoch());
+            let is_older = starts.is_some_and(|starts| round.drawn < starts.get());
+            track.is_active() && round.task == TrackTask::of(track) && !is_older
         });
 
-        let new = OpenRound {
-            drawn: epoch,
-            advanced: epoch,
-            has_started: false,
-            scores: BTreeMap::new(),
-            tracks,
-            started: BTreeSet::new(),
+        let is_alive = |round: &OpenRound| {
+            round.continues && self.epoch.saturating_sub(round.advanced) <= IDLE_EPOCHS_MAX
         };
-        let round = self.round.insert(continued.unwrap_or(new));
-        round.scores.retain(|key, _| self.records.contains_key(key));
-        inject!(Bug::OldScoreMeetsNewTasks, round.drawn = epoch);
-        round.drawn
+        if state.has_heats() {
+            self.rounds.retain(|_, round| is_alive(round));
+        } else if !self.rounds.values().any(is_alive) {
+            self.rounds.clear();
+        }
+    }
+
+    /// The epoch whose tasks a track's turns use; `None` if it has no open round.
+    #[must_use]
+    pub fn drawn(&self, track: TrackId) -> Option<Epoch> {
+        self.rounds.get(&track.0).map(|round| Epoch::new(round.drawn))
     }
 
     /// Records that a track cannot be evaluated in this epoch. If its turns have started, the round
@@ -191,7 +236,7 @@ impl Scheduler {
         self.current.has_started = true;
         self.current.down.insert(track);
 
-        let has_started = self.round.as_ref().is_some_and(|round| round.started.contains(&track));
+        let has_started = self.rounds.get(&track.0).is_some_and(|round| round.has_started);
         let waited = self.outages.entry(track).or_default();
         if has_started && *waited < OUTAGE_EPOCHS_MAX {
             *waited = waited.saturating_add(1);
@@ -206,24 +251,45 @@ impl Scheduler {
         self.current.down.contains(&track)
     }
 
-    /// Takes a track out of the round, which then counts for the others alone.
+    /// Gives up a track's round. The others keep theirs, so that it cannot use up their time again.
     fn skip(&mut self, track: TrackId) {
-        if let Some(round) = &mut self.round {
-            round.tracks.remove(&track);
-            round.has_started = true;
-        }
+        self.abandon(track);
+        self.rounds.values_mut().for_each(|round| round.continues = true);
     }
 
     /// The contestants that still need a turn, in the order in which they run.
     #[must_use]
     pub fn waiting(&self, loaded: &[Uid]) -> Vec<Uid> {
         let mut waiting: Vec<_> =
-            self.playing().filter(|(_, key)| self.score(key).is_none()).collect();
-        waiting.sort_by_key(|(uid, key)| {
+            self.playing().filter(|(uid, key)| self.score(*uid, key).is_none()).collect();
+        let mut turns = BTreeMap::<TrackId, usize>::new();
+        for (uid, _) in &waiting {
+            let count = turns.entry(self.track(*uid)).or_default();
+            *count = count.saturating_add(1);
+        }
+
+        waiting.sort_by_cached_key(|(uid, key)| {
+            let track = self.track(*uid);
+            let precedence = self.precedence(track, turns.get(&track).copied().unwrap_or(0));
             let last_turn = self.records.get(key).map_or_default(|record| record.last_turn);
-            (last_turn == LastTurn::StoppedScorer, !loaded.contains(uid), last_turn)
+            (precedence, last_turn == LastTurn::StoppedScorer, !loaded.contains(uid), last_turn)
         });
         waiting.into_iter().map(|(uid, _)| *uid).collect()
+    }
+
+    /// When a track runs in this epoch, if `turns` of its contestants wait.
+    fn precedence(&self, track: TrackId, turns: usize) -> Precedence {
+        inject!(Bug::CrowdDelaysOtherTracks, return Precedence::Usual);
+        let Some(turns_per_epoch) = self.current.turns_per_epoch else { return Precedence::Usual };
+        let played = self.played.get(&track).copied().unwrap_or(0);
+        let missed = usize::try_from(self.epoch.saturating_sub(played)).unwrap_or(usize::MAX);
+        if missed > self.rounds.len() {
+            Precedence::Starved { played }
+        } else if turns > turns_per_epoch {
+            Precedence::Crowded { played }
+        } else {
+            Precedence::Usual
+        }
     }
 
     /// Whether a contestant scores 0 without being run.
@@ -236,15 +302,20 @@ impl Scheduler {
         *self.record(uid).excuses(Excuse::Void) > 0
     }
 
+    /// Records that this machine's own work has taken time from the epoch's first turn.
+    pub const fn delay(&mut self) {
+        self.current.is_delayed = true;
+    }
+
     /// Whether a turn has started in this epoch.
     #[must_use]
     pub const fn has_started(&self) -> bool {
         self.current.has_started
     }
 
-    /// Starts a turn, which may take `entitlement`, with the time that is `left`. Returns `None` if
-    /// the contestant must wait for the next epoch, which the first never does.
-    pub fn start(&mut self, uid: Uid, left: Duration, entitlement: Duration) -> Option<Slot> {
+    /// The slot that a turn, which may take `entitlement`, would get with the time that is `left`.
+    /// `None` if the contestant must wait for the next epoch, which the first never does.
+    pub fn slot(&mut self, uid: Uid, left: Duration, entitlement: Duration) -> Option<Slot> {
         let slot = if left >= entitlement {
             Slot::Full
         } else if self.current.has_started {
@@ -254,15 +325,17 @@ impl Scheduler {
         } else {
             Slot::Full
         };
-        if !self.record(uid).may_start(slot) {
-            return None;
-        }
+        self.record(uid).may_start(slot).then_some(slot)
+    }
 
+    /// Starts a turn, if it gets a [`Self::slot`].
+    pub fn start(&mut self, uid: Uid, left: Duration, entitlement: Duration) -> Option<Slot> {
+        let slot = self.slot(uid, left, entitlement)?;
         self.current.has_started = true;
-        let track = self.track(uid);
-        let round = self.round.as_mut()?;
+        self.played.insert(self.track(uid), self.epoch);
+        let round = self.rounds.get_mut(&self.track(uid).0)?;
+        round.continues = true;
         round.has_started = true;
-        round.started.insert(track);
         Some(slot)
     }
 
@@ -315,9 +388,9 @@ impl Scheduler {
         } else {
             LastTurn::Clean
         };
-        if let Some(round) = &mut self.round {
+        if let Some(round) = self.rounds.get_mut(&self.track(uid).0) {
             round.scores.insert(key, score);
-            round.advanced = Epoch::new(self.epoch);
+            round.advanced = self.epoch;
         }
     }
 
@@ -336,29 +409,36 @@ impl Scheduler {
         }
     }
 
-    /// Gives up the round, whose tasks this machine has lost.
-    pub fn abandon(&mut self) {
-        self.round = None;
+    /// Gives up a track's round, whose tasks this machine has lost.
+    pub fn abandon(&mut self, track: TrackId) {
+        self.rounds.remove(&track.0);
+    }
+
+    /// Gives up all rounds.
+    pub fn abandon_all(&mut self) {
+        self.rounds.clear();
     }
 
     /// Ends the epoch's turns.
     pub fn close(&mut self, state: &State) -> RoundEnd {
-        let Some(round) = &self.round else { return RoundEnd::Void };
-        let length = round.advanced.next().get().saturating_sub(round.drawn.get());
+        let lengths = self.rounds.values().map(|round| round.advanced.saturating_sub(round.drawn));
+        let length = lengths.max().unwrap_or(0).saturating_add(1);
         for uid in self.current.voided.clone() {
             if self.are_tasks_void(self.track(uid)) {
                 self.skip(self.track(uid));
             }
         }
+
         let waiting = self.waiting(&[]);
-        if !waiting.is_empty() {
+        let unfinished: BTreeSet<TrackId> = waiting.iter().map(|uid| self.track(*uid)).collect();
+        let complete = self.playing().filter(|(uid, _)| !unfinished.contains(&self.track(*uid)));
+        let mut scores: BTreeMap<Uid, u32> =
+            complete.filter_map(|(uid, key)| Some((*uid, self.score(*uid, key)?))).collect();
+        if !waiting.is_empty() && (scores.is_empty() || !state.has_heats()) {
             return RoundEnd::Waiting(waiting);
         }
-
-        let mut scores: BTreeMap<Uid, u32> =
-            self.playing().filter_map(|(uid, key)| Some((*uid, self.score(key)?))).collect();
         if scores.is_empty() && !self.current.keys.is_empty() {
-            self.round = None;
+            self.abandon_all();
             return RoundEnd::Void;
         }
 
@@ -374,14 +454,14 @@ impl Scheduler {
         for uid in scores.keys() {
             self.outages.remove(&self.track(*uid));
         }
-        self.round = None;
+        self.rounds.retain(|id, _| unfinished.contains(&TrackId(*id)));
         RoundEnd::Scores(scores)
     }
 
     /// If anybody on a track has a score, or may still get one, its tasks are not at fault.
     fn are_tasks_void(&self, track: TrackId) -> bool {
         self.playing().filter(|(uid, _)| self.track(*uid) == track).all(|(uid, key)| {
-            self.score(key).map_or(self.current.voided.contains(uid), |score| score == 0)
+            self.score(*uid, key).map_or(self.current.voided.contains(uid), |score| score == 0)
         })
     }
 
@@ -400,19 +480,17 @@ impl Scheduler {
         zeros.len() > 1 && zeros.contains(&leader) && zeros.iter().any(works)
     }
 
-    /// The contestants whose tracks are in the round.
+    /// The contestants whose tracks have an open round.
     fn playing(&self) -> impl Iterator<Item = &(Uid, String)> {
-        self.current.keys.iter().filter(|(uid, _)| {
-            self.round.as_ref().is_none_or(|round| round.tracks.contains_key(&self.track(*uid)))
-        })
+        self.current.keys.iter().filter(|(uid, _)| self.rounds.contains_key(&self.track(*uid).0))
     }
 
     fn track(&self, uid: Uid) -> TrackId {
         self.current.tracks.get(&uid).copied().unwrap_or_default()
     }
 
-    fn score(&self, key: &str) -> Option<u32> {
-        self.round.as_ref()?.scores.get(key).copied()
+    fn score(&self, uid: Uid, key: &str) -> Option<u32> {
+        self.rounds.get(&self.track(uid).0)?.scores.get(key).copied()
     }
 
     fn key(&self, uid: Uid) -> String {
@@ -431,5 +509,9 @@ fn record_key(state: &State, uid: Uid) -> Option<String> {
     let key = format!("{uid}/{}", state.submissions().get(&uid)?.submitted_at);
     let track = TrackState::of_miner(state, uid).track().filter(|track| !track.params.0.is_empty());
     let Some(track) = track else { return Some(key) };
-    Some(format!("{key}/{}", tagged_hash("ganglion/track-params", &[&track.params.to_bytes()])))
+    Some(format!("{key}/{}", params_digest(&track.params)))
+}
+
+fn params_digest(params: &TaskParams) -> Digest {
+    tagged_hash("ganglion/track-params", &[&params.to_bytes()])
 }

@@ -1,16 +1,19 @@
-//! Divides a sponsor's prize as if every epoch were a deadline (`docs/spec/competitions.md`, "A
-//! prize from submission"). The ledger's own pay does not depend on it.
+//! Divides a sponsor's prize under `rules = 5`, as if every epoch were a deadline
+//! (`docs/spec/competitions.md`, "Older rules"). The ledger's own pay does not depend on it.
+//!
+//! Entries that still wait when the rules rise to 6 keep this promise, so the standings carry its
+//! terms until the last of them is decided.
 
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{Coldkey, Epoch, PayoutRules, TrackId, Uid, inject, proto};
 
-use super::super::result::EpochResult;
-use super::super::split::split;
-use super::super::state::State;
-use super::super::tracks::TrackState;
-use super::{Standings, recent};
+use crate::ledger::contest::{Standings, recent};
+use crate::ledger::result::EpochResult;
+use crate::ledger::split::split;
+use crate::ledger::state::State;
+use crate::ledger::tracks::TrackState;
 
 /// What a track's standings add under `rules = 5`, so that results suffice to divide a prize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,25 +25,34 @@ pub(in crate::ledger) struct PrizeTerms {
     has_failed: bool,
     /// The epoch in which the lead was last taken, even if it has ended since; 0 if it never was.
     won_at: Epoch,
-    /// The epoch in which that winner was submitted.
+    /// The epoch in which that winner was submitted, or `won_at` if that was under `rules = 6`.
     submitted_at: Epoch,
 }
 
 impl PrizeTerms {
-    pub(super) fn of(track: TrackState<'_>, rules: &PayoutRules) -> Option<Self> {
+    pub(in crate::ledger::contest) fn of(
+        track: TrackState<'_>,
+        rules: &PayoutRules,
+    ) -> Option<Self> {
         let winner = track.leader().or(track.former_leaders().first());
+        let won_at = winner.map_or(Epoch::GENESIS, |reign| reign.since);
+        // An entry from before rules 3 has no date, but is older than all epochs that count.
         let entry = winner.and_then(|reign| reign.entry);
-        (track.state.rules() >= Rules::V5 && track.state.compares_mean_scores()).then(|| Self {
+        let submitted_at = entry.map_or(Epoch::GENESIS, |entry| entry.submitted_at);
+
+        let state = track.state;
+        let has_terms = state.rules() == Rules::V5 || state.lead.back_pay_through.is_some();
+        inject!(Bug::BackPayOutlastsMove, has_terms = state.rules() >= Rules::V5);
+        (has_terms && state.compares_mean_scores()).then(|| Self {
             burn: rules.burn,
             is_shared: rules.shares != PayoutRules::LEADER.shares,
             has_failed: recent::has_failed(track, rules.hold),
-            won_at: winner.map_or(Epoch::GENESIS, |reign| reign.since),
-            // An entry from before rules 3 has no date, but is older than all epochs that count.
-            submitted_at: entry.map_or(Epoch::GENESIS, |entry| entry.submitted_at),
+            won_at,
+            submitted_at: if has_back_pay(state, submitted_at) { submitted_at } else { won_at },
         })
     }
 
-    pub(super) fn to_proto(self) -> proto::PrizeTerms {
+    pub(in crate::ledger::contest) fn to_proto(self) -> proto::PrizeTerms {
         proto::PrizeTerms {
             burn: self.burn,
             shared: self.is_shared,
@@ -50,7 +62,7 @@ impl PrizeTerms {
         }
     }
 
-    pub(super) const fn from_proto(proto: proto::PrizeTerms) -> Self {
+    pub(in crate::ledger::contest) const fn from_proto(proto: proto::PrizeTerms) -> Self {
         Self {
             burn: proto.burn,
             is_shared: proto.shared,
@@ -58,6 +70,22 @@ impl PrizeTerms {
             won_at: Epoch::new(proto.won_at),
             submitted_at: Epoch::new(proto.submitted_at),
         }
+    }
+}
+
+/// Whether an entry that was submitted in this epoch is paid from then on if it wins.
+fn has_back_pay(state: &State, submitted_at: Epoch) -> bool {
+    !state.has_heats() || Some(submitted_at) <= state.lead.back_pay_through
+}
+
+/// Runs at the end of an epoch, and notes whether any entry from rules 5 is still undecided.
+pub(in crate::ledger::contest) fn follow(state: &mut State, before: &State) {
+    if before.rules() == Rules::V5 && state.has_heats() {
+        inject!(Bug::BackPayEndsAtMove, return);
+        state.lead.back_pay_through = Some(state.next_epoch());
+    }
+    if state.lead.back_pay_through.is_some() && waiting(state).next().is_none() {
+        state.lead.back_pay_through = None;
     }
 }
 
@@ -96,9 +124,12 @@ pub struct Entrant {
     pub submitted_at: Epoch,
 }
 
-/// Returns the entries that are queued or on trial.
+/// Returns the entries that are queued or on trial, and get back pay if they win.
 pub fn waiting(state: &State) -> impl Iterator<Item = Entrant> {
-    let rows = state.submissions.iter().filter(|(_, row)| row.status.is_pending());
+    let rows = state
+        .submissions
+        .iter()
+        .filter(|(_, row)| row.status.is_pending() && has_back_pay(state, row.submitted_at));
     rows.map(|(&uid, row)| Entrant {
         track: state.track_of(uid),
         uid,

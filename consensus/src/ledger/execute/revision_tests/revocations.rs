@@ -221,6 +221,7 @@ fn table(name: &str, share: u32) -> Tracks {
         share: percent * 10_000,
         least_score: 0,
         params,
+        test_size: 0,
     };
     Tracks(vec![track("a", share, model(name)), track("b", 100 - share, TaskParams::default())])
 }

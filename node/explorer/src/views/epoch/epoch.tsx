@@ -54,7 +54,16 @@ function Headline({ detail, signers }: { detail: EpochDetail; signers?: Signers 
         {detail.signers}
         {signers && ` of ${signers.members.length}`}
       </Stat>
-      <Stat label="Certified" hint={<Ago time={detail.time} />}>
+      <Stat
+        label="Closed"
+        hint={
+          <>
+            <Ago time={detail.time} />
+            {detail.latency_ms !== null &&
+              `; certified ${formatDuration(detail.latency_ms)} after its deadline`}
+          </>
+        }
+      >
         {new Date(detail.time).toLocaleTimeString("en-GB")}
       </Stat>
     </Stats>

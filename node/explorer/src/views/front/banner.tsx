@@ -2,7 +2,7 @@
 import { useBoard, useNode, useSubnet } from "../../api/hooks.ts";
 import type { PackageStatus, PrizeEntry } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
-import { Amount, classes, formatCount, None, Stat, sumRao, Text } from "../../ui/index.ts";
+import { Amount, classes, formatCount, None, Sentence, Stat, sumRao, Text } from "../../ui/index.ts";
 import {
   answersTasks,
   formatMetric,
@@ -128,14 +128,20 @@ export function Banner({ current, prize }: BannerProps) {
   const description = current?.description;
   const tracks = board.tracks?.length;
   const track = board.track?.name;
-  const canTry = useNode().playground && !subnet.external_weights && answersTasks(board);
+  const canTry =
+    useNode().playground &&
+    !subnet.external_weights &&
+    answersTasks(board) &&
+    (!takesEntries || board.leader !== null);
   return (
     <section class="hero home-banner inverse">
       <div class="hero-text">
         <h1>
           <Text>{subnet.name}</Text>
         </h1>
-        <p class="home-description">{description ? <Text>{description}</Text> : `${aim(subnet, tracks)}.`}</p>
+        <p class="home-description">
+          {description ? <Sentence>{description}</Sentence> : `${aim(subnet, tracks)}.`}
+        </p>
         {prize && <HeadlinePrize {...prize} />}
         <div class="row">
           <DownloadButton of={offers.archive} what="the package" primary />

@@ -28,12 +28,6 @@ export function useOffers(isWanted = true): Offers {
 
 const BUSY = "This node cannot send it just now. Try again in a minute.";
 const WITHDRAWN = "This node no longer offers it.";
-const REFUSALS = new Map([
-  [403, WITHDRAWN],
-  [404, WITHDRAWN],
-  [429, BUSY],
-  [503, BUSY],
-]);
 
 /** A browser reports a refused download without a reason, so the page asks first. */
 async function refusalOf(url: string): Promise<string | undefined> {
@@ -41,7 +35,8 @@ async function refusalOf(url: string): Promise<string | undefined> {
     await request(url, { method: "HEAD" });
     return undefined;
   } catch (error) {
-    return REFUSALS.get(toApiError(error).status);
+    const { status, transient, message } = toApiError(error);
+    return transient ? BUSY : [403, 404].includes(status) ? WITHDRAWN : message;
   }
 }
 

@@ -16,7 +16,7 @@ import {
   Text,
 } from "../../ui/index.ts";
 import { DownloadButton, useOffers, type Offers } from "../front/downloads.tsx";
-import { formatEpochs, goalOf, rewardPerDay } from "../leaderboard/contest.ts";
+import { formatEpochs, goalOf, hasHeats, rewardPerDay } from "../leaderboard/contest.ts";
 import { hasOpenPrize, headlineOf, payeeFlag } from "../prize/prizes.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
 import { PackageLink } from "./package.tsx";
@@ -33,7 +33,8 @@ export interface EnteringProps {
 }
 
 export function FormatCard({ current, prizes }: EnteringProps) {
-  const { competition: rule, rules } = useBoard();
+  const board = useBoard();
+  const { competition: rule, rules } = board;
   const { epoch_ms, genesis_time } = useSubnet();
   const reward = useLeaderReward();
   const prize = headlineOf(prizes);
@@ -69,7 +70,9 @@ export function FormatCard({ current, prizes }: EnteringProps) {
         <Fact label="Access">
           {rule.private_epochs
             ? `Private. A leader’s entry becomes public when ${rules >= 3 ? "its lead ends" : "it is replaced"}, or after ${formatEpochs(rule.private_epochs, epoch_ms)}`
-            : "Public. Anyone can download an entry"}
+            : hasHeats(board)
+              ? "Private. An entry becomes public if it wins"
+              : "Public. Anyone can download an entry"}
         </Fact>
         <Fact label="Rewards" hint="For the leader, at the current emission.">
           <Amount rao={reward} decimals={0} /> units per day

@@ -11,7 +11,15 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { comparesScores, formatScore, isCompetition, outlook, scaleLimit, luckNote } from "./contest.ts";
+import {
+  comparesScores,
+  formatScore,
+  hasHeats,
+  isCompetition,
+  outlook,
+  scaleLimit,
+  luckNote,
+} from "./contest.ts";
 import { CountedEpochs, HoldGauge, LeadGauge, LeadLegend } from "./gauges.tsx";
 import { Estimate, LabelBadge, Lead, sourceOf, Submission, Who } from "./parts.tsx";
 
@@ -33,7 +41,7 @@ function Challenger({ row, board, limit }: ChallengerProps) {
   const lead = isCompetition(board) && row.epochs === 0 ? null : row.lead_ppm;
   const counted = { epochs: row.epochs, hold: row.hold };
   const hasMeans = board.leader !== null && row.validators.length > 0;
-  const waits = row.epochs >= row.hold && row !== board.challengers[0];
+  const waits = !hasHeats(board) && row.epochs >= row.hold && row !== board.challengers[0];
   return (
     <li class="challenger" data-uid={row.uid}>
       <div class="challenger-about">
@@ -74,7 +82,7 @@ function Challenger({ row, board, limit }: ChallengerProps) {
           <summary>Details</summary>
           {row.commitment !== null && (
             <p class="hint">
-              Commitment <Submission {...row} />, on trial since epoch {row.starts}
+              Commitment <Submission {...row} />. Its rounds count from epoch {row.starts}.
             </p>
           )}
           {hasMeans && (
@@ -99,6 +107,7 @@ function NoChallenger({ board }: { board: Leaderboard }) {
       </Empty>
     );
   }
+  if (hasHeats(board)) return <Empty title="No heat is running">The next entry starts one.</Empty>;
   return <Empty title="No submission is on trial">Trials start in the order of the queue.</Empty>;
 }
 
@@ -106,11 +115,17 @@ export function ChallengersCard({ board }: { board: Leaderboard }) {
   const [shown, paging] = usePage(board.challengers, PAGE_SIZE, "challengers");
   const leads = shown.flatMap((row) => [row, ...row.validators]).map(({ lead_ppm }) => lead_ppm);
   const limit = scaleLimit(leads, board.margin_ppm);
+  const order = hasHeats(board)
+    ? "All entries play the same tasks, and the best is listed first."
+    : "Trials are decided in this order.";
   const hint = isCompetition(board)
-    ? "Trials are decided in this order. A trial’s lead is the highest mean that over half of the stake reaches."
+    ? `${order} A trial’s lead is the highest mean that over half of the stake reaches.`
     : "A streak grows while a miner’s weight exceeds the leader’s by more than the margin, and otherwise returns to 0.";
   return (
-    <Card title="Challengers" hint={comparesScores(board) ? `${hint} ${luckNote(board)}` : hint}>
+    <Card
+      title={hasHeats(board) ? "Heat" : "Challengers"}
+      hint={comparesScores(board) ? `${hint} ${luckNote(board)}` : hint}
+    >
       {shown.length === 0 ? (
         <NoChallenger board={board} />
       ) : (

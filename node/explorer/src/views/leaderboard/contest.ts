@@ -22,6 +22,9 @@ export const comparesScores = (board: Leaderboard): boolean => isCompetition(boa
 /** Whether trials run until the validators are sure. `hold` is then only their limit. */
 export const hasOpenTrials = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 4;
 
+/** Whether all waiting entries play together, and the best wins. */
+export const hasHeats = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 6;
+
 /** A competition has no live miners, so only a node that runs the leader answers tasks. */
 export const answersTasks = (board: Leaderboard): boolean => !isCompetition(board) || board.hosts_leader;
 
@@ -32,7 +35,7 @@ export const luckNote = ({ rules }: Leaderboard): string =>
     : "A lead under 25% must be confirmed by a second trial.";
 
 export const WITHHELD =
-  "Metrics are withheld if a miner left tasks unanswered or unmeasured, because they would flatter it.";
+  "Metrics are withheld if a miner often left tasks unanswered or unmeasured, because they would flatter it.";
 export const INCENTIVE_IS_NOT_PAY = "Incentive is Yuma’s value; the leader rule decides who is paid.";
 
 /** The pay that a board's leaders share. */
@@ -109,9 +112,9 @@ export function formatMargin(board: Leaderboard): string {
 
 /** What an entry must do to win. It completes "it must …". */
 export const goalOf = (board: Leaderboard): string =>
-  board.leader
+  (board.leader
     ? `score more than ${formatMargin(board)} above the leader on the same tasks`
-    : `score ${qualifyingScore(board)}`;
+    : `score ${qualifyingScore(board)}`) + (hasHeats(board) ? ", and be the best of its heat" : "");
 
 /** At least four significant digits, and the unit. */
 export function formatMetric({ value, unit }: { value: number; unit: string }): string {
@@ -172,7 +175,7 @@ export function rewardPerDay(
   return perDay(pay, epoch_ms);
 }
 
-/** A period as a time, with its epochs second: "24 min (12 epochs)". */
+/** A planned period as a time. Past epochs may have been held up, so they have no such time: "24 min (12 epochs)". */
 export const formatEpochs = (epochs: number, epochMs: number): string =>
   `${formatDuration(epochs * epochMs)} (${plural(epochs, "epoch")})`;
 
@@ -218,7 +221,8 @@ function lacksScore({ scores }: Compared, { task, margin_ppm }: Leaderboard): bo
 }
 
 /** Where a challenger stands if nothing changes. */
-export function outlook(row: Pick<ChallengerRow, "epochs"> & Compared, board: Leaderboard): Label {
+export function outlook(row: ChallengerRow, board: Leaderboard): Label {
+  if (row.estimate?.outlook === "outranked") return { text: "behind a rival", tone: "warn" };
   if (row.epochs === 0 && isCompetition(board)) return NO_RESULT;
   if (row.scores && row.scores.score_ppm < (board.track?.least_score_ppm ?? 0))
     return { text: "below the least score", tone: "bad" };

@@ -1,8 +1,8 @@
 // A challenger's lead and progress as pictures.
-import { useBoard, useSubnet } from "../../api/hooks.ts";
+import { useBoard } from "../../api/hooks.ts";
 import type { ValidatorLead } from "../../api/types.ts";
 import { Bar, classes, formatCount, plural } from "../../ui/index.ts";
-import { formatCappedLead, formatEpochs, formatPpm, hasOpenTrials, leadCap } from "./contest.ts";
+import { formatCappedLead, formatPpm, hasHeats, hasOpenTrials, leadCap } from "./contest.ts";
 
 interface LeadGaugeProps {
   /** Null before the first comparison. */
@@ -75,10 +75,10 @@ interface Counted {
 
 /** An open trial usually ends long before `hold`, so that limit is not shown as its goal. */
 export function CountedEpochs({ epochs, hold }: Counted) {
-  const { epoch_ms } = useSubnet();
-  const isOpen = hasOpenTrials(useBoard());
-  if (!isOpen) return <>{`${formatCount(epochs)} of ${plural(hold, "epoch")}`}</>;
-  return <>{epochs > 0 ? formatEpochs(epochs, epoch_ms) : "No epoch yet"}</>;
+  const board = useBoard();
+  if (!hasOpenTrials(board)) return <>{`${formatCount(epochs)} of ${plural(hold, "epoch")}`}</>;
+  const unit = hasHeats(board) ? "round" : "epoch";
+  return <>{epochs > 0 ? plural(epochs, unit) : `No ${unit} yet`}</>;
 }
 
 /** Decorative, because its figures are beside it. An open trial has no known end, and so no gauge. */

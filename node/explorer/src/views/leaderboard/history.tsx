@@ -16,15 +16,7 @@ import {
 } from "../../ui/index.ts";
 import { downloadEntry, folderOf } from "../join/steps.ts";
 import type { OfSubnet } from "../join/text.ts";
-import {
-  formatEpochs,
-  formatPpm,
-  formatScore,
-  isCompetition,
-  periods,
-  poolOf,
-  type Period,
-} from "./contest.ts";
+import { formatPpm, formatScore, isCompetition, periods, poolOf, type Period } from "./contest.ts";
 import { Lead, Submission, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 10;
@@ -33,7 +25,8 @@ const FORMER_SERIES = ["series-3", "series-2", "series-4"];
 
 function caption({ leader }: Period): string {
   if (!leader) return "No leader";
-  return leader.uid === null ? "Left" : `uid ${leader.uid}`;
+  const uid = leader.uid ?? leader.current_uid;
+  return uid == null ? "Left" : `uid ${uid}`;
 }
 
 function Timeline({ board }: { board: Leaderboard }) {
@@ -73,7 +66,7 @@ const SCORE: Column<LeaderRow> = {
   render: ({ scores }) => (scores ? formatScore(scores.score_ppm) : <None />),
 };
 
-const figures = (board: Leaderboard, epochMs: number): Column<LeaderRow>[] => [
+const figures = (board: Leaderboard): Column<LeaderRow>[] => [
   {
     key: "since",
     label: "From",
@@ -92,7 +85,7 @@ const figures = (board: Leaderboard, epochMs: number): Column<LeaderRow>[] => [
     key: "epochs",
     label: "Led for",
     numeric: true,
-    render: ({ epochs }) => <span class="wrap">{formatEpochs(epochs, epochMs)}</span>,
+    render: ({ epochs }) => plural(epochs, "epoch"),
   },
   {
     key: "share",
@@ -116,7 +109,6 @@ const leadersOf = ({ leader, former_leaders }: Leaderboard) => [
 ];
 
 export function HistoryCard({ board }: { board: Leaderboard }) {
-  const { epoch_ms } = useSubnet();
   const [shown, paging] = usePage(leadersOf(board), PAGE_SIZE, "leaders");
   if (shown.length === 0) return null;
   return (
@@ -124,7 +116,7 @@ export function HistoryCard({ board }: { board: Leaderboard }) {
       <Timeline board={board} />
       <Table
         label="Leaders"
-        columns={[MINER, ...(isCompetition(board) ? [SCORE] : []), ...figures(board, epoch_ms)]}
+        columns={[MINER, ...(isCompetition(board) ? [SCORE] : []), ...figures(board)]}
         rows={shown}
         rowKey={(_, index) => index}
         highlight={(row) => row === board.leader}

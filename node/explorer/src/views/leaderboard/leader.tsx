@@ -1,6 +1,7 @@
 // The leader, or why there is none.
-import { useNode, useSubnet } from "../../api/hooks.ts";
-import type { Leaderboard, LeaderRow } from "../../api/types.ts";
+import { nodeNow } from "../../api/client.ts";
+import { useNode, useOptional, useStatus, useSubnet } from "../../api/hooks.ts";
+import type { EpochDetail, Leaderboard, LeaderRow } from "../../api/types.ts";
 import { href } from "../../app/router.ts";
 import { Amount, EpochLink, formatDuration, Hash, plural, Stat, Text, UidLink } from "../../ui/index.ts";
 import { useOffers } from "../front/downloads.tsx";
@@ -9,6 +10,7 @@ import {
   formatEpochs,
   formatPpm,
   formatTarget,
+  hasHeats,
   isCompetition,
   poolOf,
   qualifyingScore,
@@ -26,7 +28,9 @@ function Burned({ board }: { board: Leaderboard }) {
 }
 
 function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
-  const { epoch_ms } = useSubnet();
+  // A halt makes epochs longer than planned, so the time comes from the epoch of the win.
+  const path = leader.since <= useStatus().epoch ? `v1/epochs/${leader.since}` : null;
+  const won = useOptional<EpochDetail>(path, { live: false }).data;
   const target = board.score_to_beat;
   const over =
     leader.scores?.lead_ppm == null ? "Over the last leader" : `In score; ${sourceOf(leader.scores)}`;
@@ -41,7 +45,7 @@ function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
           </>
         }
       >
-        {formatDuration(leader.epochs * epoch_ms)}
+        {won ? formatDuration(nodeNow() - won.time - (won.latency_ms ?? 0)) : plural(leader.epochs, "epoch")}
       </Stat>
       <Stat label="Won by" hint={leader.lead_ppm === 0 ? "It had no leader to beat" : over}>
         {leader.lead_ppm === 0 ? "Unopposed" : <Lead {...leader} />}
@@ -77,7 +81,7 @@ function Vacant({ board }: { board: Leaderboard }) {
         <h2>{board.former_leaders.length > 0 ? "The lead is vacant" : "No leader yet"}</h2>
         <p class="muted">
           {isCompetition(board)
-            ? `The first submission that scores ${qualifyingScore(board)} in a trial of at most ${hold} takes the lead.`
+            ? `The ${hasHeats(board) ? "best entry of a heat" : "first submission"} takes the lead, if it scores ${qualifyingScore(board)}.`
             : `The first miner that has weight for ${hold} in a row takes the lead.`}{" "}
           Until then, {poolOf(board)} is burned.
         </p>

@@ -55,7 +55,7 @@ function Contest({ board }: { board: Board }) {
   return (
     <>
       <LeaderCard board={board} />
-      {board.counted === false && !isEmpty && (
+      {board.counted === false && !isEmpty && !board.heat?.awaits_round && (
         <Notice tone="warn" title={`Epoch ${board.epoch} did not count.`}>
           {NOT_COUNTED}
         </Notice>

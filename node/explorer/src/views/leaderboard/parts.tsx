@@ -17,11 +17,14 @@ import "./leaderboard.css";
 
 export interface Entrant {
   uid: number | null;
+  /** A leader that gave up its lead has no `uid`, but is still registered. */
+  current_uid?: number | null;
   hotkey: string;
   name: string | null;
 }
 
-export function Who({ uid, hotkey, name }: Entrant) {
+export function Who({ hotkey, name, ...row }: Entrant) {
+  const uid = row.uid ?? row.current_uid ?? null;
   return (
     <span class="entrant">
       {uid === null ? <Badge>left</Badge> : <UidLink uid={uid} />}

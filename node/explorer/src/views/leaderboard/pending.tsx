@@ -15,7 +15,7 @@ export function PendingCard({ board }: { board: Leaderboard }) {
   ];
   if (entries.length === 0) return null;
   const hidden = entries.length - ENTRIES_SHOWN;
-  const link = <a href={href("/leaderboard", { track: board.track?.name })}>Trials and queue</a>;
+  const link = <a href={href("/leaderboard", { track: board.track?.name })}>All entries</a>;
   return (
     <Card title="Awaiting a verdict" actions={link}>
       <ol class="pending">

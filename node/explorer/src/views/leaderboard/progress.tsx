@@ -46,7 +46,7 @@ export function ProgressCard({ board }: { board: Leaderboard }) {
   const breaks = taskChanges(history);
   const isOutdated = breaks.some((at) => best && best.epoch < (history[at]?.epoch ?? 0));
   const record = best
-    ? ` The record is ${formatScore(best.score_ppm)}, in epoch ${best.epoch}${isOutdated ? ", on an earlier task" : ""}.`
+    ? ` The stored record is ${formatScore(best.score_ppm)}, in epoch ${best.epoch}${isOutdated ? ", on an earlier task" : ""}.`
     : "";
   const broken = breaks.length > 0 ? " The line breaks where the task changed." : "";
   const label = metric ? clean(metricLabel(metric)) : "Score";

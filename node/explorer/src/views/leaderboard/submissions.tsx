@@ -10,6 +10,7 @@ import {
   formatCount,
   None,
   Pager,
+  Sentence,
   Table,
   Text,
   usePage,
@@ -17,7 +18,7 @@ import {
   type Tone,
 } from "../../ui/index.ts";
 import { submitCommand } from "../join/steps.ts";
-import { formatEpochs, leadEnd } from "./contest.ts";
+import { formatEpochs, hasHeats, leadEnd } from "./contest.ts";
 import { Command, Estimate, Lead, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 10;
@@ -33,21 +34,27 @@ export function QueueCard({ board }: { board: Leaderboard }) {
   const ownUid = useStatus().uid;
   const subnet = useSubnet();
   const [shown, paging] = usePage(board.queue, PAGE_SIZE, "queue");
+  const isHeat = hasHeats(board);
+  const title = isHeat ? "Next heat" : "Queue";
   return (
     <Card
-      title="Queue"
-      hint="Trials hold the first places. Waits assume that every epoch counts and the leader stays."
+      title={title}
+      hint={
+        isHeat
+          ? "These entries form one heat when the running one ends. Until then, not even validators can read them."
+          : "Trials hold the first places. Waits assume that every epoch counts and the leader stays."
+      }
     >
       {shown.length === 0 ? (
-        <Empty title="The queue is empty">
+        <Empty title={isHeat ? "No entry is waiting" : "The queue is empty"}>
           Enter with <Command text={submitCommand(subnet, board, "PATH")} />
         </Empty>
       ) : (
-        <ol class="pending" aria-label="Queue">
+        <ol class="pending" aria-label={title}>
           {shown.map((row) => (
             <li key={row.uid}>
               <div class="row">
-                <strong>{formatCount(row.place)}.</strong> <Who {...row} />
+                {!isHeat && <strong>{formatCount(row.place)}.</strong>} <Who {...row} />
                 <span class="hint">{formatBytes(row.size)}</span>
                 {row.uid === ownUid && <Badge tone="accent">this node</Badge>}
               </div>
@@ -65,6 +72,7 @@ const TONES = new Map<string, Tone>([
   ["leading", "ok"],
   ["on_trial", "accent"],
   ["lost", "bad"],
+  ["cut", "bad"],
 ]);
 
 const IN_SECOND_TRIAL = new Map([
@@ -87,7 +95,18 @@ function wasUnopposed({ commitment }: VerdictRow, { leader, former_leaders }: Le
 
 /** The row's epoch and lead are those of the trial, which a replaced leader won. */
 function Verdict({ row, board }: { row: VerdictRow; board: Leaderboard }) {
-  if (row.status !== "replaced") return <StatusBadge {...row} />;
+  const { status, verdict } = row;
+  if (verdict?.reason) {
+    return (
+      <>
+        <StatusBadge status={verdict.reason === "cut" ? "cut" : status === "replaced" ? "won" : status} />
+        <div class="hint wrap">
+          <Sentence>{`${verdict.text} ${verdict.next ?? ""}`}</Sentence>
+        </div>
+      </>
+    );
+  }
+  if (status !== "replaced") return <StatusBadge {...row} />;
   const end = leadEnd(row, board);
   return (
     <>

@@ -7,6 +7,7 @@ import type { Finding } from "./finding.ts";
 import type { Profile } from "./load.ts";
 import { assessMiner } from "./miner-rules.ts";
 import { assessValidator } from "./validator-rules.ts";
+import { isFault } from "./rounds.tsx";
 
 function Item({ finding: { title, text, urgent }, marker }: { finding: Finding; marker?: number }) {
   return (
@@ -43,8 +44,8 @@ function NodeExplanation({ explanation: { rows, summary }, uid }: { explanation:
 
 /** The latest fault that this node reports about its own work. */
 function roundProblem(rounds?: Rounds): Finding[] {
-  const troubled = rounds?.rounds.find(({ problems }) => problems.length > 0);
-  const problem = rounds?.problem ?? troubled?.problems[0];
+  const troubled = rounds?.rounds.find(({ problems }) => problems.some(isFault));
+  const problem = rounds?.problem ?? troubled?.problems.find(isFault);
   if (!problem) return [];
   const title = rounds?.problem
     ? "Fix the problem that stops this node"

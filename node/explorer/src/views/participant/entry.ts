@@ -1,11 +1,13 @@
 // A contestant's three questions: am I better, when will I know, and what do I do next?
 import type { ChallengerRow, Leaderboard, QueueRow, Subnet, VerdictRow } from "../../api/types.ts";
+import { plural } from "../../ui/format.ts";
 import { rivalOf, submitCommand, testCommand } from "../join/steps.ts";
 import type { OfSubnet } from "../join/text.ts";
 import {
   formatEpochs,
   formatTrueLead,
   goalOf,
+  hasHeats,
   leadCap,
   leadEnd,
   luckNote,
@@ -28,22 +30,29 @@ function testAndSubmit(board: Leaderboard, subnet: OfSubnet): string {
   return `\`${test}\`, then run \`${submitCommand(subnet, board, "PATH")}\``;
 }
 
-const improve = (board: Leaderboard, subnet: OfSubnet): Finding => ({
+const improve = ({ verdict }: VerdictRow, board: Leaderboard, subnet: OfSubnet): Finding => ({
   title: "Submit a better entry",
-  text: `It must ${goalOf(board)}. Test it with ${testAndSubmit(board, subnet)}.`,
+  text: `${verdict?.next ? `${verdict.next} ` : ""}The new entry must ${goalOf(board)}. Test it with ${testAndSubmit(board, subnet)}.`,
 });
+
+const KEEP_RUNNING: Finding = {
+  title: "Keep your node running",
+  text: "Validators fetch the entry from your node once its heat has formed, and one that lacks it scores it 0.",
+};
 
 function queued(row: QueueRow, board: Leaderboard, epochMs: number): Entry {
   return {
     standing: { title: "Not tested yet", text: `To win, it must ${goalOf(board)}.` },
     timing: {
-      title: `It is number ${row.place} in the queue`,
+      title: hasHeats(board) ? "It waits for the next heat" : `It is number ${row.place} in the queue`,
       text: row.estimate?.text ?? `Its trial starts within ${formatEpochs(row.longest_wait, epochMs)}.`,
     },
-    next: {
-      title: "Make sure that validators have it",
-      text: "Keep your node running until they hold all of the entry, because one that lacks it scores it 0. Submitting again moves you to the back of the queue.",
-    },
+    next: hasHeats(board)
+      ? KEEP_RUNNING
+      : {
+          title: "Make sure that validators have it",
+          text: "Keep your node running until they hold all of the entry, because one that lacks it scores it 0. Submitting again moves you to the back of the queue.",
+        },
   };
 }
 
@@ -52,6 +61,7 @@ const OUTLOOKS = new Map([
   ["ahead", "Yes, so far"],
   ["close", "Too close to call"],
   ["behind", "Not so far"],
+  ["outranked", "Yes, but a rival is better"],
 ]);
 
 function headline(row: ChallengerRow, label: string): string {
@@ -73,40 +83,53 @@ function onTrial(row: ChallengerRow, board: Leaderboard): Entry {
       urgent: tone === "bad",
     },
     timing: {
-      title: `It is on ${row.second_trial ? "its second " : ""}trial`,
+      title: hasHeats(board)
+        ? "It is in the running heat"
+        : `It is on ${row.second_trial ? "its second " : ""}trial`,
       text: row.estimate?.text ?? `This node gives no estimate.${luck}`,
     },
-    next: {
-      title: "Wait for the verdict",
-      text: "An entry on trial cannot be replaced. Your `ganglion join` prints the verdict, and so does this page.",
-    },
+    next:
+      board.heat?.rounds === 0
+        ? KEEP_RUNNING
+        : {
+            title: "Wait for the verdict",
+            text: "An entry on trial cannot be replaced. Your `ganglion join` prints the verdict, and so does this page.",
+          },
   };
 }
 
-function decided(row: VerdictRow, board: Leaderboard, subnet: TimedSubnet): Entry {
+function decided(row: VerdictRow, board: Leaderboard, subnet: OfSubnet): Entry {
   const lead = formatTrueLead(row, leadCap(board));
   const age = board.epoch - row.decided_at;
-  const when = age > 0 ? `${formatEpochs(age, subnet.epoch_ms)} ago` : "just now";
+  const when = age > 0 ? `${plural(age, "epoch")} ago` : "just now";
   const timing = {
     title: "It is decided",
     text: `It ${row.status === "lost" ? "lost" : "won"} ${when}, in epoch ${row.decided_at}.`,
   };
   if (row.status === "lost") {
-    const text = board.leader ? `Its lead was ${lead} when its trial ended.` : "It did not win its trial.";
-    return { standing: { title: "No: it lost", text }, timing, next: improve(board, subnet) };
+    const figures = board.leader ? `Its lead was ${lead} when its trial ended.` : "It did not win its trial.";
+    const title = row.verdict?.reason === "cut" ? "No: it was cut" : "No: it lost";
+    const text = row.verdict?.reason ? row.verdict.text : figures;
+    return { standing: { title, text }, timing, next: improve(row, board, subnet) };
   }
   if (row.status !== "leading") {
     const end = leadEnd(row, board);
     const ended = end ? `ended in epoch ${end}` : "has ended";
-    const standing = { title: "No longer", text: `It won its trial, but its lead ${ended}.` };
-    return { standing, timing, next: improve(board, subnet) };
+    const standing = {
+      title: "No longer",
+      text: row.verdict?.text ?? `It won its trial, but its lead ${ended}.`,
+    };
+    return { standing, timing, next: improve(row, board, subnet) };
   }
   const rival = board.challengers.find(({ epochs }) => epochs > 0);
   const threat = rival
     ? `Uid ${rival.uid} is on trial with a lead of ${formatTrueLead(rival, leadCap(board))}. `
     : "";
   return {
-    standing: { title: "Yes: it leads", text: `A challenger must ${goalOf(board)}.` },
+    standing: {
+      title: "Yes: it leads",
+      text: `${row.verdict?.text ?? ""} A challenger must ${goalOf(board)}.`.trimStart(),
+    },
     timing,
     next: {
       title: "Keep the lead",
@@ -126,7 +149,7 @@ export function entryOf(board: Leaderboard, uid: number, subnet: TimedSubnet): E
   if (verdict) return decided(verdict, board, subnet);
   return {
     standing: { title: "It has no entry", text: `To win, an entry must ${goalOf(board)}.` },
-    timing: { title: "After an entry’s trial", text: board.win_time?.text ?? "Trials start in turn." },
+    timing: { title: "After an entry’s trial", text: board.win_time?.text ?? "This node gives no estimate." },
     next: {
       title: "Enter the competition",
       text: `Test an entry with ${testAndSubmit(board, subnet)}.`,

@@ -78,7 +78,9 @@ export function streakAdvice(
 export function zeroScore({ result: { uid, consensus } }: Standing, board: Leaderboard): Finding | undefined {
   const isRun =
     board.leader?.uid === uid || board.challengers.some((row) => row.uid === uid && row.epochs > 0);
-  if (!isRun || consensus > 0) return undefined;
+  // Weights can lapse during a crowded heat's long round, while the certified score stays.
+  const score = board.ranking.miners.find((row) => row.uid === uid)?.score_ppm;
+  if (!isRun || consensus > 0 || (board.heat?.awaits_round && score)) return undefined;
   return {
     title: "Find out why it scores 0",
     text: "The validators’ reports below say whether it did not arrive, failed or exceeded a limit.",

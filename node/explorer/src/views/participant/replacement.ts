@@ -1,7 +1,7 @@
 // Whether a registration could take a participant's uid (docs/spec/operations.md, "Registrations").
 import type { Leaderboard, MetagraphRow } from "../../api/types.ts";
 import { plural } from "../../ui/format.ts";
-import { burnUid } from "../leaderboard/contest.ts";
+import { burnUid, hasHeats } from "../leaderboard/contest.ts";
 import type { Finding } from "./finding.ts";
 import type { Profile } from "./load.ts";
 
@@ -20,10 +20,21 @@ function compare(a: MetagraphRow, b: MetagraphRow, board?: Leaderboard): number 
 
 /** The uids that the leader rule spares, and how far. */
 function spared(board: Leaderboard): (readonly [number | null, Finding])[] {
-  const never = { title: "None", text: "The leader and submissions on trial are never replaced." };
-  const last = { title: "Low", text: "Paid former leaders and then queued submissions are replaced last." };
-  const late = [...board.queue, ...board.former_leaders.filter(({ share_ppm }) => share_ppm > 0)];
-  const safe = [...(board.leader ? [board.leader] : []), ...(board.competition ? board.challengers : [])];
+  const never = {
+    title: "None",
+    text: `The leader and ${hasHeats(board) ? "undecided entries" : "submissions on trial"} are never replaced.`,
+  };
+  const last = {
+    title: "Low",
+    text: `Paid former leaders ${hasHeats(board) ? "" : "and then queued submissions "}are replaced last.`,
+  };
+  const paid = board.former_leaders.filter(({ share_ppm }) => share_ppm > 0);
+  const late = hasHeats(board) ? paid : [...board.queue, ...paid];
+  const safe = [
+    ...(board.leader ? [board.leader] : []),
+    ...(board.competition ? board.challengers : []),
+    ...(hasHeats(board) ? board.queue : []),
+  ];
   return [...late.map(({ uid }) => [uid, last] as const), ...safe.map(({ uid }) => [uid, never] as const)];
 }
 

@@ -1,6 +1,6 @@
 // This node's own report on its recent task rounds.
 import { useNode, useStatus, type Resource } from "../../api/hooks.ts";
-import type { MinerRound, RoundReport, Rounds } from "../../api/types.ts";
+import type { MinerRound, RoundProblem, RoundReport, Rounds } from "../../api/types.ts";
 import {
   Async,
   Badge,
@@ -16,8 +16,12 @@ import {
   type Column,
 } from "../../ui/index.ts";
 
+/** A crowded heat's round takes several epochs, which is no fault. */
+export const isFault = ({ cause }: RoundProblem): boolean => cause !== "continued";
+
 function State({ finished, problems }: RoundReport) {
-  if (problems.length > 0) return <Badge tone="warn">Problem</Badge>;
+  if (problems.some(isFault)) return <Badge tone="warn">Problem</Badge>;
+  if (problems.length > 0) return <Badge tone="accent">Continued</Badge>;
   return finished ? <Badge tone="ok">Complete</Badge> : <Badge tone="accent">Running</Badge>;
 }
 

@@ -25,7 +25,7 @@ import {
 import { useOffers } from "../front/downloads.tsx";
 import { downloadEntry, folderOf } from "../join/steps.ts";
 import { nodeCommand } from "../join/text.ts";
-import { formatEpochs, formatLead, formatMetric, formatScore, WITHHELD } from "../leaderboard/contest.ts";
+import { formatLead, formatMetric, formatScore, hasHeats, WITHHELD } from "../leaderboard/contest.ts";
 import { CountedEpochs } from "../leaderboard/gauges.tsx";
 import { Command, sourceOf, Submission } from "../leaderboard/parts.tsx";
 import { privateUntil } from "../leaderboard/privacy.ts";
@@ -65,7 +65,13 @@ function Held({ report, submission }: { report: ValidatorReport; submission: Sub
   if (report.error !== null) return <Badge tone="warn">no report</Badge>;
   if (report.held_bytes >= submission.size) return <Badge tone="ok">all</Badge>;
   if (!isKept(submission)) return <None />;
-  return <Badge tone="warn">{Math.floor((100 * report.held_bytes) / submission.size)}%</Badge>;
+  // Validators have until the heat's first round to fetch it.
+  const isEarly = submission.heat && submission.epoch < submission.heat.starts;
+  return (
+    <Badge tone={isEarly ? "neutral" : "warn"}>
+      {Math.floor((100 * report.held_bytes) / submission.size)}%
+    </Badge>
+  );
 }
 
 const columns = (submission: SubmissionDetail): Column<ValidatorReport>[] => [
@@ -93,6 +99,8 @@ const columns = (submission: SubmissionDetail): Column<ValidatorReport>[] => [
 function Reports({ submission, validators, holding_stake_rao, total_stake_rao }: SubmissionReports) {
   const [shown, paging] = usePage(validators, PAGE_SIZE, "reports");
   const holding = formatPercent(ratio(holding_stake_rao, total_stake_rao), 1);
+  const status = nodeCommand(useSubnet(), `submission status ${submission.uid}`);
+  if (submission.sealed) return <p>Validators fetch this entry when its heat forms.</p>;
   return (
     <>
       {isKept(submission) && <p>Validators with {holding} of the stake hold all of it.</p>}
@@ -103,11 +111,17 @@ function Reports({ submission, validators, holding_stake_rao, total_stake_rao }:
         rowKey={({ uid }) => uid}
       />
       <Pager {...paging} />
+      {submission.private && validators.some(({ problem }) => problem !== null) && (
+        <p>
+          An error may quote a private entry, so this page has only its code. The author sees all of it with{" "}
+          <Command text={status} />
+        </p>
+      )}
     </>
   );
 }
 
-function Access({ uid, commitment, private: isPrivate, released_at, status }: SubmissionDetail) {
+function Access({ uid, commitment, private: isPrivate, released_at, status, sealed }: SubmissionDetail) {
   const subnet = useSubnet();
   const offer = useOffers(status === "leading").leader;
   if (!isPrivate) {
@@ -118,15 +132,23 @@ function Access({ uid, commitment, private: isPrivate, released_at, status }: Su
     );
   }
   return (
-    <Fact label="Access" hint="Only its author and the committee can get it.">
-      Private{released_at !== null && ` ${privateUntil(released_at, offer)}`}
+    <Fact
+      label="Access"
+      hint={
+        sealed
+          ? "The committee can get it once its heat forms."
+          : "Only its author and the committee can get it."
+      }
+    >
+      {sealed ? "Sealed" : "Private"}
+      {released_at !== null && ` ${privateUntil(released_at, offer)}`}
     </Fact>
   );
 }
 
 function Summary(submission: SubmissionDetail) {
   const { status, size, epochs, hold, scores } = submission;
-  const { epoch_ms } = useSubnet();
+  const unit = hasHeats(useBoard()) ? "round" : "epoch";
   return (
     <Facts>
       <Fact label="Status">
@@ -135,11 +157,7 @@ function Summary(submission: SubmissionDetail) {
       <Fact label="Size">{formatBytes(size)}</Fact>
       {status !== "queued" && (
         <Fact label="Trial">
-          {status === "on_trial" ? (
-            <CountedEpochs epochs={epochs} hold={hold} />
-          ) : (
-            formatEpochs(epochs, epoch_ms)
-          )}{" "}
+          {status === "on_trial" ? <CountedEpochs epochs={epochs} hold={hold} /> : plural(epochs, unit)}{" "}
           counted
         </Fact>
       )}

@@ -1,5 +1,6 @@
 //! `GET /v1/earnings`. `docs/guides/sponsor.md` defines its figures.
 
+mod back_pay;
 mod eras;
 mod period;
 pub(crate) mod slice;
@@ -15,15 +16,15 @@ use ganglion_api::types::Amount;
 use ganglion_api::{
     StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
 };
-use ganglion_consensus::ledger::{
-    EpochResult, PrizeError, Recipient, ResultRow, Settlement, State as Ledger, TrackState,
-};
+use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, TrackState};
 use ganglion_services::Sources;
 use ganglion_storage::Reader;
+use ganglion_types::extensions::Rules;
 use ganglion_types::{Coldkey, Epoch};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
+use self::back_pay::Fallback;
 use super::account_history::paid_to_owner;
 use crate::payments::Payments;
 use crate::{ApiError, Shared};
@@ -51,6 +52,7 @@ pub struct Selection {
     pub eras: Option<bool>,
     /// Gives each epoch's prize to the last winner that had been submitted by then. Needs a
     /// competition under rules 5 with `payout.shares = [1]`, and all results since the period.
+    /// Once the subnet has rules 6, other epochs follow the ledger's pay.
     pub from_submission: Option<bool>,
 }
 
@@ -111,13 +113,17 @@ fn read_page(
     let end = epochs.end.min(next + PAGE_EPOCHS);
     let mut sums = Sums::default();
     let mut rows_read = 0;
-    let mut settlement = Settlement::new(state, |epoch| period::certified_result(reader, epoch));
+    let mut settlement = back_pay::settlement(reader, state);
+    // A prize that began under rules 5 runs on under rules 6, which have no back pay.
+    let rules = state.hyperparameters().extensions.rules;
+    let fallback = if rules >= Rules::V6 { Fallback::LedgerPay } else { Fallback::Refuse };
     while next < end && rows_read < PAGE_ROWS {
         let result = period::certified_result(reader, Epoch::new(next))?;
         if selection.from_submission == Some(true) {
-            sums.add(&result, 0);
-            for (recipient, part) in settlement.divide(&result, prize)? {
-                sums.add_prize(state, next, recipient, part);
+            for (track, part) in
+                sums.add_with_back_pay(&mut settlement, &result, prize, fallback)?
+            {
+                sums.add_unsettled(TrackState::of(state, track), next, part);
             }
         } else {
             sums.add(&result, prize);
@@ -127,12 +133,6 @@ fn read_page(
     }
     let next = (next < epochs.end).then_some(next);
     Ok(sums.into_page(state, period, next))
-}
-
-impl From<PrizeError> for ApiError {
-    fn from(error: PrizeError) -> Self {
-        Self::bad_request(format!("the prize cannot count from submission: {error}"))
-    }
 }
 
 #[derive(Default)]
@@ -172,20 +172,11 @@ impl Sums {
         }
     }
 
-    /// Adds a part of an epoch's prize that counts from submission.
-    fn add_prize(&mut self, state: &Ledger, epoch: u64, recipient: Recipient, part: u64) {
-        match recipient {
-            Recipient::Coldkey(key) => self.rows.entry(key).or_default().pool_rao.0 += part,
-            Recipient::Burned => self.totals.pool_burned_rao.0 += part,
-            Recipient::Unearned => self.totals.pool_unearned_rao.0 += part,
-            Recipient::Unsettled(track) => UnsettledEpochs {
-                track: TrackState::of(state, track).name().map(String::from),
-                first_epoch: epoch,
-                last_epoch: epoch,
-                pool_rao: Amount(part),
-            }
-            .add_to(&mut self.unsettled),
-        }
+    /// Adds a part of an epoch's prize that waiting entries may still claim.
+    fn add_unsettled(&mut self, track: TrackState<'_>, epoch: u64, part: u64) {
+        let track = track.name().map(String::from);
+        UnsettledEpochs { track, first_epoch: epoch, last_epoch: epoch, pool_rao: Amount(part) }
+            .add_to(&mut self.unsettled);
     }
 
     fn into_page(

@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
-use ganglion_consensus::ledger::{Entrant, PrizeError, Recipient, Settlement, State};
+use ganglion_consensus::ledger::{Entrant, Settlement, State};
 use ganglion_storage::Reader;
 use ganglion_types::{Coldkey, Epoch, TrackId};
 
+use super::back_pay::{self, Fallback};
 use super::{Sums, period};
 use crate::ApiError;
 
@@ -18,18 +19,6 @@ pub struct SlicePart {
     pub coldkey: Option<Coldkey>,
     /// Its size.
     pub share: u64,
-}
-
-pub(super) enum Failure {
-    /// The rules of an epoch do not allow counting from submission.
-    Rules,
-    Store(ApiError),
-}
-
-impl From<PrizeError> for Failure {
-    fn from(_: PrizeError) -> Self {
-        Self::Rules
-    }
 }
 
 /// Divides `pool` among the epochs in a span of Unix milliseconds, as `GET /v1/earnings` does. An
@@ -46,31 +35,21 @@ pub fn divide_slice(
 ) -> Result<Vec<SlicePart>, ApiError> {
     let period = period::resolve(reader, state, Some(span.start), Some(span.end))?;
     let prize = pool.checked_div(period.epochs).unwrap_or(0);
-    let read = |epoch| period::certified_result(reader, epoch);
-    let mut settlement = Settlement::new(state, |epoch| read(epoch).map_err(Failure::Store));
+    let mut settlement = back_pay::settlement(reader, state);
 
     let mut sums = Sums::default();
     let mut parts = Vec::new();
     for epoch in (period.first_epoch..period.first_epoch + period.epochs).map(Epoch::new) {
-        let result = read(epoch)?;
-        let divided =
-            if from_submission { settlement.divide(&result, prize) } else { Err(Failure::Rules) };
-        let open = divided.and_then(|divided| {
-            for (recipient, share) in divided {
-                if let Recipient::Unsettled(track) = recipient {
-                    let coldkey = settlement.owner(&result, track)?;
-                    parts.push(SlicePart { unsettled: Some((track, epoch)), coldkey, share });
-                } else {
-                    sums.add_prize(state, epoch.get(), recipient, share);
-                }
-            }
-            Ok(())
-        });
-
-        match open {
-            Ok(()) => {}
-            Err(Failure::Rules) => sums.add(&result, prize),
-            Err(Failure::Store(error)) => return Err(error),
+        let result = period::certified_result(reader, epoch)?;
+        if !from_submission {
+            sums.add(&result, prize);
+            continue;
+        }
+        for (track, share) in
+            sums.add_with_back_pay(&mut settlement, &result, prize, Fallback::LedgerPay)?
+        {
+            let coldkey = settlement.owner(&result, track)?;
+            parts.push(SlicePart { unsettled: Some((track, epoch)), coldkey, share });
         }
     }
 

@@ -1,4 +1,4 @@
-//! Estimates who holds the epochs that waiting entries may still claim.
+//! Estimates who holds the epochs that waiting entries from rules 5 may still claim.
 //!
 //! A full queue can keep a hundred thousand epochs unsettled, and visitors may ask. So this reads
 //! only some results, once an epoch. Little is lost, because the owner changes only when a lead ends
@@ -14,8 +14,8 @@ use ganglion_storage::Reader;
 use ganglion_types::extensions::MILLION;
 use ganglion_types::{CutId, Epoch};
 
+use super::back_pay::{self, Failure};
 use super::period::certified_result;
-use super::slice::Failure;
 use crate::epochs::cut_time;
 
 /// The most runs of epochs. The last result of each stands for all of it.
@@ -41,8 +41,7 @@ fn estimate(reader: &Reader, state: &State) -> Unsettled {
     };
     // An entry of epoch 0 came with a relaunch, and also claims epochs of the parent.
     let mut all = Unsettled { stretches: Vec::new(), unknown_until: (oldest == 0).then_some(0) };
-    let mut settlement =
-        Settlement::new(state, |epoch| certified_result(reader, epoch).map_err(Failure::Store));
+    let mut settlement = back_pay::settlement(reader, state);
 
     let last = state.epoch().get();
     let mut first = oldest.max(1);
@@ -52,7 +51,7 @@ fn estimate(reader: &Reader, state: &State) -> Unsettled {
         match read_run(reader, state, &mut settlement, first..=end) {
             Ok(stretches) => all.stretches.extend(stretches),
             // Such an epoch follows the ledger's pay, so nothing of it waits.
-            Err(Some(Failure::Rules)) => {}
+            Err(Some(Failure::Rules(_))) => {}
             Err(Some(Failure::Store(_)) | None) => all.unknown_until = Some(end),
         }
         first = end + 1;

@@ -124,6 +124,9 @@ impl<'a> Contest<'a> {
             let hold = standings.hold;
             let epochs = challenger.epochs;
             text += &match self.rules.competition {
+                Some(_) if self.rules.has_heats() => {
+                    format!(" It ranks first in its heat, after {}", counted(epochs, "round"))
+                }
                 Some(_) if self.rules.rules >= Rules::V4 => {
                     format!(" As challenger it has been on trial for {}", counted(epochs, "epoch"))
                 }
@@ -137,6 +140,9 @@ impl<'a> Contest<'a> {
                 text += &format!("; its lead is {lead} and must exceed {margin}");
             }
             text.push('.');
+        } else if self.rules.has_heats() && row.consensus == 0 {
+            text += " Validators run only the leader and the entries of the running heat; `ganglion \
+                     leaderboard` shows who waits for the next.";
         } else if self.rules.competition.is_some() && row.consensus == 0 {
             text += " Validators run only the leader and the submissions on trial; `ganglion \
                      leaderboard` shows the queue.";

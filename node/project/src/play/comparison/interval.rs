@@ -29,7 +29,7 @@ const HALVINGS: u32 = 24;
 
 /// When the differences are examined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Look {
+pub(in crate::play) enum Look {
     /// After any round, in order to stop if the result is clear.
     Early,
     /// Once, at a time that did not depend on the scores.
@@ -74,7 +74,7 @@ fn interval_of_rounds(rounds: &[f64], look: Look) -> [f64; 2] {
 
 /// The differences between two entries' scores, one for each task.
 #[derive(Clone, Debug)]
-pub(super) struct Differences {
+pub(in crate::play) struct Differences {
     values: Vec<f64>,
     /// The largest difference that a task is assumed to be able to make.
     range: f64,
@@ -89,7 +89,7 @@ impl Differences {
     /// Takes pairs of scores, of which there must be at least one. Only weighted ones lie outside 0
     /// to 1. `rounds` has each round's mean difference, if scores vary from load to load.
     /// `unfinished` names the entry that held up a dropped round, and that round's number of tasks.
-    pub(super) fn new(
+    pub(in crate::play) fn new(
         pairs: &[[f64; 2]],
         rounds: Option<&[f64]>,
         unfinished: Option<(Side, usize)>,
@@ -118,7 +118,7 @@ impl Differences {
     }
 
     /// Returns the lowest and the highest mean that are not ruled out.
-    pub(super) fn interval(&self) -> [f64; 2] {
+    pub(in crate::play) fn interval(&self) -> [f64; 2] {
         let low = bisect(-self.range, self.range, |mean| self.is_above(mean));
         let high = bisect(-self.range, self.range, |mean| !self.is_below(mean));
         [low.max(-1.0), high.min(1.0)]

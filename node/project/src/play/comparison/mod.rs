@@ -4,7 +4,7 @@
 //! the statistics, and `report` the words. `docs/spec/sandbox.md`, "Comparing two entries",
 //! describes the method.
 
-mod interval;
+pub(super) mod interval;
 mod pairs;
 mod report;
 mod stopping;
@@ -30,6 +30,7 @@ use super::evaluating::{Arena, Loading};
 use super::plan::Plan;
 use super::starting::spawn;
 use super::submission::Contestant;
+use super::test_set::least_gain;
 use crate::disk::scratch;
 use crate::progress::Progress;
 
@@ -289,7 +290,8 @@ impl Contest for Sandboxed<'_> {
 
 /// Returns by how much the ledger requires a challenger to exceed a leader with this score.
 fn margin(plan: &Plan, lead_epochs: u64, score: f64) -> f64 {
+    let provable = least_gain(plan.test_size(), score);
     let score = (score * SCORE_ONE as f64).round() as u32;
     let needed = score_to_exceed(&plan.rules.extensions, plan.task.score_power, lead_epochs, score);
-    f64::from(needed.saturating_sub(score)) / SCORE_ONE as f64
+    provable.max(f64::from(needed.saturating_sub(score)) / SCORE_ONE as f64)
 }

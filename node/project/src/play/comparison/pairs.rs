@@ -26,7 +26,7 @@ pub(super) enum Verdict {
 /// One of the two entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Side {
+pub(in crate::play) enum Side {
     Own,
     Other,
 }

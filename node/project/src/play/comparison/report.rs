@@ -99,7 +99,7 @@ impl Comparison {
     /// Follows every local score of a contestant's entry, with or without a comparison.
     pub const CAVEAT: &str = "\
 An entry that was trained on these tasks, such as a public stand-in, looks better here than it is.
-A local score cannot be compared with the leaderboard's score to beat, which is from other tasks.
+If validators have a private test set, a local score says little about the score to beat.
 ";
 
     /// Formats the result. `metrics` are lines about the other entry.

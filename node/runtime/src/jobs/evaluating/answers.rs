@@ -73,7 +73,7 @@ impl Round<'_> {
         slot: Slot,
     ) -> Result<Bundle, Stop> {
         let spool = &self.context.blobs.bundles.spool;
-        let answers = BundleWriter::new(spool, entry.scores.len(), spool.share(2));
+        let answers = BundleWriter::new(spool, entry.result.scores.len(), spool.share(2));
         let mut exchange = Exchange {
             inputs: &self.made.inputs,
             answers,
@@ -92,7 +92,7 @@ impl Round<'_> {
             Some(why) => Some(format!("it left {} tasks unanswered: {why}", run.unanswered)),
             None => exchange.dropped,
         };
-        entry.problem = problem.map(|text| Problem::new("unanswered", text));
+        entry.result.problem = problem.map(|text| Problem::new("unanswered", text));
 
         let answers = exchange.answers.finish();
         let outputs = self.context.digests(&answers).await;
@@ -102,7 +102,7 @@ impl Round<'_> {
     }
 
     async fn score_batch(&self, entry: &Entry, time: Duration) -> Option<ScoredBatch> {
-        let tasks = (0..entry.scores.len()).collect();
+        let tasks = (0..entry.result.scores.len()).collect();
         let response = std::slice::from_ref(&entry.response);
         self.context.score_batch(self.made, tasks, response, Instant::now() + time).await
     }
@@ -173,27 +173,30 @@ impl Round<'_> {
         }
 
         if let Some(mut batch) = batch {
-            entry.reasons = batch.submission_reasons(&entry.response);
+            entry.result.reasons = batch.submission_reasons(&entry.response);
             // A sampling scorer leaves out tasks of its own choice.
-            let is_clean =
-                entry.problem.is_none() && !has_crashed && !is_slow && batch.tally.errors() == 0;
+            let is_clean = entry.result.problem.is_none()
+                && !has_crashed
+                && !is_slow
+                && batch.tally.errors() == 0;
             let is_sampled = self.scorer.has_feature(SAMPLING) && is_clean;
-            entry.is_measured = is_sampled || batch.measured >= entry.scores.len();
-            entry.metrics = batch.metrics.pop().unwrap_or_default();
-            entry.scores = batch.result().scores().pop().map_or_default(|(_, row)| row);
+            entry.result.is_measured = is_sampled || batch.measured >= entry.result.scores.len();
+            entry.result.metrics = batch.metrics.pop().unwrap_or_default();
+            entry.result.scores = batch.result().scores().pop().map_or_default(|(_, row)| row);
         }
 
         let scored = entry.scored();
-        entry.is_unscored = scored == 0;
-        if has_crashed && scored < entry.scores.len() {
-            entry.problem =
+        entry.result.is_unscored = scored == 0;
+        if has_crashed && scored < entry.result.scores.len() {
+            entry.result.problem =
                 Some(Problem::new("scorer_failed", "the scorer crashed on its answers"));
         } else if is_slow {
             let text = "the scorer did not finish with its answers in time";
             self.context.problem(Cause::ScorerSlow, format!("uid {}: {text}", entry.response.uid));
-            entry.problem = Some(Problem::new("scorer_slow", text));
-        } else if scored == 0 && entry.problem.is_none() {
-            entry.problem = Some(Problem::new("no_score", "the scorer gave its answers no score"));
+            entry.result.problem = Some(Problem::new("scorer_slow", text));
+        } else if scored == 0 && entry.result.problem.is_none() {
+            entry.result.problem =
+                Some(Problem::new("no_score", "the scorer gave its answers no score"));
         }
         Ok(())
     }

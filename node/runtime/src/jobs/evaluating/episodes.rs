@@ -75,11 +75,11 @@ impl Round<'_> {
 
         let finished = played.scores.iter().flatten().count();
         self.context.report(|round| round.miner_answered(&entry.response.hotkey, finished));
-        entry.is_measured = played.measured >= entry.scores.len();
-        entry.scores.splice(..played.scores.len(), played.scores);
-        entry.reasons = played.reasons;
-        entry.metrics = played.metrics;
-        entry.problem = played.problem.map(|(code, text)| Problem::new(code, text));
+        entry.result.is_measured = played.measured >= entry.result.scores.len();
+        entry.result.scores.splice(..played.scores.len(), played.scores);
+        entry.result.reasons = played.reasons;
+        entry.result.metrics = played.metrics;
+        entry.result.problem = played.problem.map(|(code, text)| Problem::new(code, text));
         Ok(())
     }
 

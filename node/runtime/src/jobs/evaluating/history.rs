@@ -2,66 +2,89 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Arc;
-use std::time::Duration;
 
 use ganglion_base::files::{self, Access};
+use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::Scheduler;
-use ganglion_types::package::PackageId;
-use ganglion_types::{Epoch, TrackId, Uid};
+use ganglion_types::TrackId;
 
-use super::Entry;
-use crate::jobs::validating::RoundTasks;
+use super::open_round::OpenRound;
+use crate::jobs::JobContext;
+use crate::submissions::blocking;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::submissions";
-const FILE_BYTES: u64 = 1 << 20;
-
-/// The tasks and results of a round that is not published yet.
-#[derive(Debug)]
-pub(super) struct OpenRound {
-    pub(super) drawn: Epoch,
-    /// A track whose `make_task` failed has no tasks.
-    pub(super) tasks: BTreeMap<TrackId, Arc<RoundTasks>>,
-    pub(super) package: Option<PackageId>,
-    /// The time limit for scoring one submission. All get the same, or a copy of the leader that
-    /// runs last could have more tasks scored than the leader.
-    pub(super) scoring_limit: Duration,
-    pub(super) finished: BTreeMap<Uid, Entry>,
-}
+const FILE: &str = "turns.json";
+/// Room for the records of a heat with the most uids that a subnet can have.
+const FILE_BYTES: u64 = 4 << 20;
 
 #[derive(Debug, Default)]
 pub(in crate::jobs) struct History {
     pub(super) scheduler: Scheduler,
-    pub(super) round: Option<OpenRound>,
+    pub(super) rounds: BTreeMap<TrackId, OpenRound>,
+}
+
+/// Returns an empty schedule if the file is missing or damaged. Blocks on disk I/O.
+fn read_scheduler(dir: &Path) -> Scheduler {
+    let bytes = files::read_bytes(&dir.join(FILE), FILE_BYTES).unwrap_or_default();
+    serde_json::from_slice(&bytes).unwrap_or_default()
 }
 
 impl History {
-    /// Reads the history from `path`. Returns an empty history if the file is missing or damaged.
-    /// Blocks on disk I/O.
-    pub(super) fn load(path: &Path) -> Self {
-        let bytes = files::read_bytes(path, FILE_BYTES).unwrap_or_default();
-        Self { scheduler: serde_json::from_slice(&bytes).unwrap_or_default(), round: None }
+    /// Reads the history from `dir`. A round whose files are missing or damaged starts again.
+    pub(super) async fn load(context: &JobContext, dir: &Path) -> Self {
+        let path = dir.to_owned();
+        let mut scheduler = blocking(move || read_scheduler(&path)).await;
+
+        let mut rounds = BTreeMap::new();
+        for track in TrackState::all(&context.state).map(|track| track.id) {
+            let writer = |count| context.task_writer(count, context.track_count());
+            match OpenRound::load(&context.state, dir, track, writer).await {
+                Ok(round) if scheduler.drawn(track) == Some(round.tasks.epoch) => {
+                    rounds.insert(track, round);
+                }
+                _ => {
+                    scheduler.abandon(track);
+                    OpenRound::remove(dir, track).await;
+                }
+            }
+        }
+        Self { scheduler, rounds }
     }
 
-    /// Writes the scheduler's records to `path` atomically. Blocks on disk I/O.
-    pub(super) fn save(&self, path: &Path) {
+    /// Writes the history to `dir`. The rounds come first, so that the schedule never counts a turn
+    /// whose results are lost.
+    pub(super) async fn save(&mut self, dir: &Path, tracks: &[TrackId]) {
+        for &track in tracks {
+            let open = self.rounds.get_mut(&track).filter(|round| !round.finished.is_empty());
+            let Some(round) = open else {
+                OpenRound::remove(dir, track).await;
+                continue;
+            };
+            if let Err(error) = round.save(dir).await {
+                tracing::warn!(target: LOG, %error, "cannot store an unfinished round");
+                OpenRound::remove(dir, track).await;
+            }
+        }
+
+        let path = dir.join(FILE);
         let bytes = serde_json::to_vec(&self.scheduler).unwrap_or_default();
-        if let Err(error) = files::write_atomic(path, &bytes, Access::Private, true) {
+        let written = blocking(move || files::write_atomic(&path, &bytes, Access::Private, true));
+        if let Err(error) = written.await {
             tracing::warn!(target: LOG, %error, "cannot store the results of submissions");
         }
     }
 
-    /// Gives up the open round, and frees the disk space of its tasks.
+    /// Gives up the open rounds, and frees the disk space of their tasks.
     pub(in crate::jobs) fn abandon(&mut self) {
-        self.scheduler.abandon();
-        self.round = None;
+        self.scheduler.abandon_all();
+        self.rounds.clear();
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
 
@@ -77,8 +100,7 @@ mod tests {
         });
         let file = json!({"conditions": "c", "epoch": 9, "records": {"4/2": record}});
         std::fs::write(&path, file.to_string()).unwrap();
-        History::load(&path).save(&path);
-        let saved: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        let saved = serde_json::to_value(read_scheduler(dir.path())).unwrap();
         for field in ["clean", "suspended", "incidents"] {
             assert_eq!(saved["records"]["4/2"][field], record[field]);
         }

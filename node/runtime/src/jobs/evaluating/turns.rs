@@ -9,13 +9,16 @@ use ganglion_consensus::ledger::TrackState;
 use ganglion_sandbox::{Batch, Evaluation, Sandbox};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::scores::VOID_ROUNDS;
-use ganglion_subnet::{Excuse, Incident, Response, Scheduler, Slot};
+use ganglion_subnet::{Excuse, Incident, Scheduler, Slot};
 use ganglion_types::Uid;
 use tokio::time::{Instant, timeout_at};
 
-use super::{Entry, JobContext, Round, RoundTasks, Stop, VoidRound};
+use super::{Entry, JobContext, Round, RoundTasks, Stop, TurnResult, VoidRound};
 use crate::submissions::{Unavailable, Unpacked};
 use crate::workers::conditions;
+
+/// The time for unpacking from which a turn counts as delayed.
+const NOTICEABLE: Duration = Duration::from_millis(100);
 
 impl<'a> Round<'a> {
     pub(super) fn new(
@@ -53,6 +56,7 @@ impl<'a> Round<'a> {
             is_runner_tested: false,
             needs_check: rules.max_steps > 0,
             has_run: false,
+            unpacking: Duration::ZERO,
         })
     }
 
@@ -60,22 +64,24 @@ impl<'a> Round<'a> {
     pub(super) async fn play(
         &mut self,
         uids: &[Uid],
-        contestants: &[Response],
         scoring_limit: Duration,
         finished: &mut BTreeMap<Uid, Entry>,
     ) -> Result<(), VoidRound> {
         for &uid in uids {
-            let response = contestants.iter().find(|response| response.uid == uid).cloned();
-            let submission = self.context.state.submissions().get(&uid).cloned();
-            let (submission, response) = submission.zip(response).ok_or(VoidRound(None))?;
-            let mut entry = Entry::new(submission, response, self.made.inputs.index.count());
+            let scores = vec![None; self.made.inputs.index.count()];
+            let entry = Entry::new(
+                &self.context.state,
+                uid,
+                TurnResult { scores, ..TurnResult::default() },
+            );
+            let mut entry = entry.ok_or(VoidRound(None))?;
             match self.turn(&mut entry, scoring_limit.max(self.scoring_time)).await {
                 Ok(()) => {}
-                Err(Stop::Failed(problem)) => entry.problem = Some(problem),
+                Err(Stop::Failed(problem)) => entry.result.problem = Some(problem),
                 Err(Stop::Void(void)) => return Err(void),
                 Err(Stop::Postponed) => continue,
             }
-            self.scheduler.finish(uid, entry.mean(), entry.problem.is_some());
+            self.scheduler.finish(uid, entry.mean(), entry.result.problem.is_some());
             self.context.report_problem(&entry);
             finished.insert(uid, entry);
         }
@@ -140,7 +146,25 @@ impl<'a> Round<'a> {
             return Err(Stop::failed("scorer_failed", text));
         }
 
-        let files = self.files(entry).await?;
+        // The load time counts even for a loaded submission, because its process may have died. It
+        // is then reloaded without penalty.
+        let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
+        let entitlement = running * 11 / 10 + self.scoring_time;
+        // Most entries of a crowded heat get no turn in this epoch, and must not be unpacked for it.
+        let left = self.left();
+        let has_slot = self.scheduler.slot(entry.uid(), left, entitlement).is_some();
+        if !has_slot || Instant::now() >= self.answers_due {
+            return Err(Stop::Postponed);
+        }
+
+        let files = self.files(entry).await;
+        // Otherwise archives that prove invalid at their end could make the next entry overrun.
+        self.unpacking += left.saturating_sub(self.left());
+        if self.unpacking > NOTICEABLE && self.context.state.has_heats() {
+            self.scheduler.delay();
+        }
+        let files = files?;
+
         // A scorer that is loading would take CPU time from the submission.
         self.wait_for_scorer().await?;
         if self.sandbox.is_custom() {
@@ -150,10 +174,6 @@ impl<'a> Round<'a> {
             return Err(Stop::Postponed);
         }
 
-        // The load time counts even for a loaded submission, because its process may have died. It
-        // is then reloaded without penalty.
-        let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
-        let entitlement = running * 11 / 10 + self.scoring_time;
         let slot = self.scheduler.start(entry.uid(), self.left(), entitlement);
         let slot = slot.ok_or(Stop::Postponed)?;
 
@@ -174,7 +194,8 @@ impl<'a> Round<'a> {
     /// void, because other validators have them. After `hold` such rounds the leader scores 0
     /// instead, so that it can be replaced if all nodes have lost its files.
     async fn files(&mut self, entry: &Entry) -> Result<Arc<Unpacked>, Stop> {
-        let unpacked = timeout_at(self.answers_due, self.submissions.unpacked(&entry.submission));
+        let unpacked =
+            timeout_at(self.answers_due, self.submissions.unpacked_for_turn(&entry.submission));
         let unpacked = unpacked.await.map_err(|_| Stop::Postponed)?;
         if matches!(unpacked, Err(Unavailable::Missing(_)))
             && let Some(why) = self.submissions.excuse_for(&self.context.state, &entry.submission)
@@ -182,13 +203,19 @@ impl<'a> Round<'a> {
             return Err(Stop::Void(VoidRound::new(Cause::InputUnavailable, why.into())));
         }
 
+        // In a heat, its rivals' size must not cost an entry its score. Other failures to unpack it
+        // are excused only a few times, in case its archive causes them.
+        let is_crowded_out =
+            self.context.state.has_heats() && self.submissions.lacks_room(&entry.submission);
         let mut is_excused = |limit| self.scheduler.excuse(entry.uid(), Excuse::Files, limit);
         unpacked.map_err(|unavailable| match unavailable {
             Unavailable::Missing(why) if entry.is_leader() && is_excused(self.context.hold()) => {
                 let reason = format!("the leader's submission is not here yet: {why}");
                 Stop::Void(VoidRound::new(Cause::InputUnavailable, reason))
             }
-            Unavailable::Machine(why) if entry.is_leader() || is_excused(VOID_ROUNDS) => {
+            Unavailable::Machine(why)
+                if is_crowded_out || entry.is_leader() || is_excused(VOID_ROUNDS) =>
+            {
                 Stop::Void(VoidRound::new(Cause::Storage, why))
             }
             Unavailable::Machine(why) => {

@@ -61,7 +61,8 @@ impl Subnet {
 
     fn next_epoch(&mut self, scheduler: &mut Scheduler) -> Epoch {
         self.close(Vec::new());
-        scheduler.begin(&self.state, String::new())
+        scheduler.begin(&self.state, String::new());
+        scheduler.drawn(B).or(scheduler.drawn(A)).unwrap()
     }
 }
 

@@ -1,6 +1,8 @@
 use std::sync::Arc;
 
 use ganglion_api::condition::MissingValidator;
+use ganglion_consensus::ledger::RoundScores;
+use ganglion_types::extensions::Rules;
 use ganglion_types::weights::score_root;
 use ganglion_types::{
     Competition, Digest, Manifest, Operation, PayoutRules, RegistryOp, TrackFlags, TrackId,
@@ -37,17 +39,20 @@ impl Subnet {
     }
 
     fn reveal(&self, number: u8, is_new: bool) -> Item {
+        // With heats, new scores come without weights.
+        let has_sheet = is_new && self.state.has_heats();
+        let scores = RoundScores { leaves: Digest::ZERO, means: [(Uid::new(2), 1)].into() };
         let reveal = WeightReveal {
             signer: hotkey(number),
             mechid: 0,
             epoch: self.state.epoch(),
             seq: 1,
             committer: hotkey(number),
-            entries: vec![(2, u16::MAX)],
+            entries: if has_sheet { Vec::new() } else { vec![(2, u16::MAX)] },
             score_root: if is_new { Digest::new([1; 32]) } else { score_root(Vec::new()) },
             salt: Digest::ZERO,
             task_preimage: Digest::ZERO,
-            sheet: Vec::new(),
+            sheet: if has_sheet { scores.to_bytes() } else { Vec::new() },
         };
         Item::sign(*self.state.subnet(), Body::WeightReveal(reveal), &key(number))
     }
@@ -142,32 +147,48 @@ fn submission(state: &State, miner: u8) -> Item {
     Item::sign(*state.subnet(), Body::RegistryOp(op), &key(miner))
 }
 
+/// A competition in which both validators have just scored `contestants` entries.
+fn contest(contestants: u8, version: Rules) -> Subnet {
+    let miners = MINER..MINER + contestants;
+    let mut subnet = Subnet::new(|manifest| {
+        let mut miner = manifest.participants.pop().unwrap();
+        for number in miners.clone() {
+            miner.hotkey = hotkey(number);
+            manifest.participants.push(miner.clone());
+        }
+        let rules = &mut manifest.hyperparameters;
+        rules.commit_reveal_weights_enabled = true;
+        rules.extensions.rules = version;
+        rules.extensions.committee.approval = version >= Rules::V6;
+        rules.extensions.payout = Some(PayoutRules::LEADER);
+        let competition = rules.extensions.competition.insert(Competition::DEFAULT);
+        competition.work = 1;
+        competition.trials = 4;
+        competition.time_limit_ms = 500;
+    });
+    subnet.run(10, &[]);
+    assert!(subnet.tracker.scoring(&subnet.state).is_none());
+
+    let entries = miners.map(|miner| submission(&subnet.state, miner)).collect();
+    subnet.state = State::clone(&close(&subnet.state, entries).state);
+    subnet.run(10, &[1, 2]);
+    assert_eq!(subnet.state.contestants().len(), usize::from(contestants));
+    subnet
+}
+
+#[test]
+fn a_round_that_began_with_a_crowd_keeps_its_time_after_a_cut() {
+    let mut subnet = Subnet { tracker: contest(4, Rules::V6).tracker, ..contest(1, Rules::V6) };
+    subnet.run(9, &[]);
+    assert_eq!(subnet.notice(MINER, None), None);
+    subnet.run(1, &[]);
+    assert_eq!(subnet.notice(MINER, None).unwrap().0, Level::Warning);
+}
+
 #[test]
 fn a_competition_allows_two_epochs_for_each_contestant_and_needs_none_without_entries() {
     for (contestants, limit) in [(1, 6), (4, 10)] {
-        let miners = MINER..MINER + contestants;
-        let mut subnet = Subnet::new(|manifest| {
-            let mut miner = manifest.participants.pop().unwrap();
-            for number in miners.clone() {
-                miner.hotkey = hotkey(number);
-                manifest.participants.push(miner.clone());
-            }
-            let rules = &mut manifest.hyperparameters;
-            rules.commit_reveal_weights_enabled = true;
-            rules.extensions.payout = Some(PayoutRules::LEADER);
-            let competition = rules.extensions.competition.insert(Competition::DEFAULT);
-            competition.work = 1;
-            competition.trials = 4;
-            competition.time_limit_ms = 500;
-        });
-        subnet.run(10, &[]);
-        assert!(subnet.tracker.scoring(&subnet.state).is_none());
-
-        let entries = miners.map(|miner| submission(&subnet.state, miner)).collect();
-        subnet.state = State::clone(&close(&subnet.state, entries).state);
-        subnet.run(10, &[1, 2]);
-        assert_eq!(subnet.state.contestants().len(), usize::from(contestants));
-
+        let mut subnet = contest(contestants, Rules::V1);
         subnet.run(limit - 1, &[]);
         assert_eq!(subnet.notice(MINER, None), None);
         subnet.run(1, &[]);

@@ -18,6 +18,6 @@ const METRICS: &[Metric] = &[
 
 pub(super) const PRIZES: Section = Section {
     title: "Prizes",
-    text: "Only a [referee](spec/prizes.md) has these. `held` is released and unpaid, `owed` is earned and unpaid, and `unsettled` waits for trials. It stops reading its chain once no accepted prize is open or awaits a refund. Its balance is then absent, and the other figures are final. Its alerts are the notices `prize_*`.",
+    text: "Only a [referee](spec/prizes.md) has these. `held` is released and unpaid, `owed` is earned and unpaid, and `unsettled` waits for entries that were submitted under rules 5. It stops reading its chain once no accepted prize is open or awaits a refund. Its balance is then absent, and the other figures are final. Its alerts are the notices `prize_*`.",
     metrics: METRICS,
 };

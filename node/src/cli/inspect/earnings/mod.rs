@@ -25,10 +25,10 @@ An epoch counts if its certified time is at or after --from, and before --to. St
 the end of the last, and every epoch counts once. The node must have all of the period's results.
 With --eras it needs none of them, and an era counts in full if its last epoch is in the period.
 
-With --from-submission, an entry that is submitted on Monday and wins on Thursday gets the prize
-from Monday on. An epoch's prize is therefore unsettled, and listed apart, until every entry
-submitted by then has won, lost or left. It goes to the last of them that took the lead, or else to
-whoever the ledger paid. If you repeat the command with the same two times, totals never fall.
+--from-submission is for a prize that began under rules 5. There, an entry that is submitted on
+Monday and wins on Thursday gets the prize from Monday on. An epoch's prize is therefore unsettled,
+and listed apart, until every entry submitted by then has won, lost or left. If you repeat the
+command with the same two times, totals never fall. Entries under rules 6 are paid from their win.
 
 TIME is a date, which means 00:00, a date and time, a Unix time, or an age such as 7d or 12h.
 It is in UTC unless it has an offset.
@@ -36,7 +36,7 @@ It is in UTC unless it has an offset.
 Examples:
   ganglion earnings --from 24h
   ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000 --eras
-  ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000 --from-submission --payees
+  ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000 --payees
   ganglion earnings --from genesis --dir ~/.ganglion/nodes/default/parent-386d1aa7f029
   ganglion earnings --from 2026-01-05T09:00+01:00 --to 2026-01-12T09:00+01:00 --csv")]
 pub(crate) struct EarningsArgs {
@@ -49,8 +49,8 @@ pub(crate) struct EarningsArgs {
     /// Prize to divide, in any currency: an equal part per epoch, split by the miners' pay
     #[arg(long, value_name = "AMOUNT")]
     pool: Option<Rao>,
-    /// Count the prize from each winner's submission, and not from the end of its trial. Needs a
-    /// competition under rules 5 that pays only the leader
+    /// Pay each winner that entered under rules 5 from its submission, and not from its win. Needs
+    /// a competition that pays only the leader
     #[arg(long, requires = "pool", conflicts_with = "eras")]
     from_submission: bool,
     /// Round the period to whole eras (up to 4,096 epochs each), whose totals no node deletes.

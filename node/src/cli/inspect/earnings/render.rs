@@ -66,15 +66,30 @@ pub(super) fn summary(
             [totals.pool_burned_rao, totals.pool_unearned_rao, pool.rounding_rao].map(units);
         lines.push(format!("pool       {amount}, of which {paid} to miners"));
         if let Some(unsettled) = unsettled {
-            lines.push("counted    from each winner's submission".into());
-            lines.extend(unsettled.iter().map(unsettled_line));
-            lines.extend(unsettled.is_empty().then(|| "unsettled  nothing".into()));
+            lines.extend(back_pay_lines(unsettled, totals.epochs_without_back_pay, period.epochs));
         }
         lines.push(format!(
             "left over  {left}: {burned} burned shares, {unearned} unearned, {rounding} rounding"
         ));
     }
     lines.join("\n")
+}
+
+/// Describes a prize from submission, of whose `epochs` some follow the ledger's pay.
+fn back_pay_lines(unsettled: &[UnsettledEpochs], by_ledger: u64, epochs: u64) -> Vec<String> {
+    let exception = match by_ledger {
+        0 => String::new(),
+        _ if by_ledger == epochs => {
+            return vec![
+                "counted    by the ledger's pay; only rules 5 count from submission".into(),
+            ];
+        }
+        _ => format!(", but by the ledger's pay in {by_ledger} of {epochs} epochs"),
+    };
+    let mut lines = vec![format!("counted    from each winner's submission{exception}")];
+    lines.extend(unsettled.iter().map(unsettled_line));
+    lines.extend(unsettled.is_empty().then(|| "unsettled  nothing".into()));
+    lines
 }
 
 fn unsettled_line(epochs: &UnsettledEpochs) -> String {

@@ -131,6 +131,7 @@ impl Sums {
         add(&mut sum.pool_unearned_rao.0, part.pool_unearned_rao.0)?;
         add(&mut sum.epochs_without_leader_rule, part.epochs_without_leader_rule)?;
         add(&mut sum.estimated_payments, part.estimated_payments)?;
+        add(&mut sum.epochs_without_back_pay, part.epochs_without_back_pay)?;
         for row in &page.rows {
             let coldkey: Coldkey =
                 row.coldkey.parse().map_err(|_| invalid("a malformed coldkey"))?;
@@ -176,7 +177,7 @@ pub(super) fn statement_error(error: ApiError, args: &EarningsArgs) -> Failure {
         Some(400) if args.from_submission => Failure::input(Code::USAGE, error.to_string())
             .with_hint(
                 "--from-submission needs a node of this version, and a period in which the subnet \
-                 was a competition under rules 5 with payout.shares = [1].",
+                 was a competition under rules 5 with payout.shares = [1]. Otherwise leave it out.",
             ),
         Some(409) => Failure::input(Code::PERIOD_OPEN, error.to_string()),
         Some(410) if !args.eras && !args.from_submission => {

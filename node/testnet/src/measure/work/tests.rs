@@ -360,3 +360,17 @@ fn anchors_are_counted_by_epoch_and_by_payer() {
         assert_eq!(["anchored", "anchored_twice", "payers"].map(measure), counts);
     }
 }
+
+#[test]
+fn an_epoch_that_continues_a_heats_round_is_neither_unscored_nor_a_problem() {
+    let mut run = Fixture::new();
+    for epoch in 1..=9 {
+        let problems = vec![RoundProblem { cause: "continued".into(), message: "more".into() }];
+        run.report("v1", RoundReport { problems, ..without_tasks(epoch) });
+    }
+    run.report("v1", round(10, &[(8, 1.0)]));
+
+    let work = Work::new(&run.seen, &run.history, &run.timeline, 10);
+    assert_eq!((work.count_rounds(1..=10).total, work.unscored(1..=10)), (1, None));
+    assert!(work.listed.is_empty(), "{:?}", work.listed);
+}

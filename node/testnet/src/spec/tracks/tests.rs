@@ -45,7 +45,7 @@ fn mistakes_are_refused_at_their_line_before_anything_starts() {
         ("rules = 4", "\nrules = 3", "t:2: rules = 3: must be 4"),
         ("share = 0.3", "share = 0.4", "manifest.tracks: must have shares that add up to 1"),
         ("a.share = 0,", "a.share = 0.1,", "t:3: event[0]: tracks must have shares"),
-        ("a.share", "a.shares", "takes share, least_score and params"),
+        ("a.share", "a.shares", "takes share, least_score, test_size and params"),
         ("{ tracks.a", "{ kappa = 1, tracks.a", "cannot change anything else"),
         ("epoch = 5", "epoch = 4", "t:4: event[1]: there is no track \"c\" in epoch 4"),
         ("track = 'c' }", "track = 'a' }", "there is no track \"a\" in epoch 5"),
