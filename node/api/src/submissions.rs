@@ -294,7 +294,7 @@ impl SubmissionDetail {
         let ahead =
             track.queue().iter().position(|other| Some(*other) == holder).map(|at| at as u64);
         let miner = holder.and_then(|uid| state.participant(uid));
-        let wait = ahead.filter(|_| row.status == SubmissionStatus::Queued);
+        let wait = if row.status == SubmissionStatus::Queued { ahead } else { None };
         let wait = wait.map(|ahead| longest_wait(track)(ahead as usize));
         let privacy = Privacy::of(state, row);
         Self {

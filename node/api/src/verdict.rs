@@ -27,7 +27,7 @@ impl EntryVerdict {
         };
 
         let state = track.state;
-        let holder = holder.filter(|_| row.status != SubmissionStatus::Leading);
+        let holder = if row.status == SubmissionStatus::Leading { None } else { holder };
         let submit_from = holder.and_then(|uid| state.paused_until(uid)).map(|epoch| epoch.get());
         let when = submit_from.map_or_else(
             || "now".into(),

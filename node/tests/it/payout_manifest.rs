@@ -131,6 +131,7 @@ fn raising_a_competition_to_heats_adds_a_stake_threshold_and_says_what_changes()
         manifest.epoch_ms = 120_000;
         let rules = &mut manifest.hyperparameters;
         rules.revision_delay = 2;
+        rules.commit_reveal_weights_enabled = true;
         rules.extensions.rules = ganglion_types::extensions::Rules::V5;
         rules.extensions.payout = Some(PayoutRules::LEADER);
         rules.extensions.competition = Some(ganglion_types::Competition::DEFAULT);

@@ -93,7 +93,8 @@ fn checked_shares(world: &World) -> (Shares, u64) {
 
         let mut divided = Shares::new();
         for part in divide_slice(&world.reader(), &state, (from..to, pool), true).unwrap() {
-            let owner = part.coldkey.filter(|_| part.unsettled.is_none()).map(|it| it.to_string());
+            let owner = if part.unsettled.is_none() { part.coldkey } else { None };
+            let owner = owner.map(|it| it.to_string());
             *divided.entry(owner.clone()).or_default() += part.share;
             *all.entry(owner).or_default() += part.share;
         }

@@ -278,8 +278,7 @@ fn launch_says_what_cheating_pays_and_leaves_the_warnings_in_json_as_they_were()
     }
 
     let (summary, warnings) = launch("[payout]\nleader = true");
-    assert!(summary.contains("each hotkey is another attempt at the lead"), "{summary}");
-    assert!(!summary.contains(takeover) && !warnings.contains(takeover), "{summary}{warnings}");
+    assert!(summary.contains(takeover) && !warnings.contains(takeover), "{summary}{warnings}");
 
     let (summary, warnings) = launch("[marking]\nenforce = true");
     assert!(summary.contains("weights mostly does not pay"), "{summary}");

@@ -116,15 +116,15 @@ fn a_long_outage_of_the_sandbox_is_excused_and_one_in_every_turn_is_not() {
     home.ok(&["submit", "health.sh", "--node", "m"]);
     until_scoring(&validator, "scoring_uids");
 
-    let rounds = |node: &Node| node.text("/v1/rounds?limit=32").unwrap_or_default();
-    let is_blamed = |node: &Node| rounds(node).contains("too many of its turns");
+    // Entries are private, so these texts need the API token, which the command sends.
+    let rounds = || home.ok(&["rounds", "--node", "v", "--limit", "32", "--json"]);
+    let is_blamed = |_: &Node| rounds().contains("too many of its turns");
     home.file("cut", "", 0o600);
-    validator.until("four void epochs", |node| {
-        rounds(node).matches("even without a submission").count() >= 4
-    });
+    validator
+        .until("four void epochs", |_| rounds().matches("even without a submission").count() >= 4);
     assert!(!is_blamed(&validator));
 
     home.file("reboots", "", 0o600);
     validator.until("the last excuse", is_blamed);
-    assert!(!rounds(&validator).contains("gpu.example.org"));
+    assert!(!validator.text("/v1/rounds?limit=32").unwrap().contains("gpu.example.org"));
 }

@@ -101,7 +101,7 @@ fn submission_stays_downloadable_after_miner_stops() {
     drop(miner);
     assert_fails(&home, &["submit", "model.bin"], "api-unreachable");
     let status = home.ok(&["submission", "status", "new", "--node", "v"]);
-    assert!(status.contains("number 1 in the queue") && status.contains("1 of 1"), "{status}");
+    assert!(status.contains("Its heat starts by") && status.contains("1 of 1"), "{status}");
     let download = |output| ["submission", "download", "new", "--node", "v", "--output", output];
     for (output, file) in [("copy.bin", "copy.bin"), ("copy", "copy/model.bin")] {
         assert_eq!(home.json(&download(output))["path"], output);

@@ -96,6 +96,8 @@ impl Opening {
                 self.opened += u64::from(known && is_fault_free);
             }
         }
+        // A signer that leaves or becomes a miner loses its commits, even if it returns.
+        self.open.retain(|(_, signer)| ledger.is_validator(signer));
         // A commit of epoch `c` must be revealed by cut `c + 1 + reveal_grace`.
         let grace = ledger.reveal_grace();
         let expired: Vec<(u64, Key)> =
@@ -108,8 +110,7 @@ impl Opening {
         }
         for (of, signer) in expired {
             self.open.remove(&(of, signer));
-            // A signer that left or became a miner has no reason to reveal.
-            if is_fault_free && ledger.is_validator(&signer) {
+            if is_fault_free {
                 let name = wire::short(&signer);
                 facts.push(format!("{name} never revealed its weights of epoch {of}"));
             }

@@ -268,6 +268,7 @@ fn a_leader_that_switches_invalidates_no_reveal_and_one_below_the_least_score_is
 fn a_competition_without_tracks_applies_its_least_score_from_the_revision_on() {
     let mut contest = Contest::of_submissions(4, |manifest| {
         manifest.hyperparameters.extensions.rules = Rules::V6;
+        manifest.hyperparameters.stake_threshold = manifest.private_stake_threshold();
         payout(manifest).shares = [500_000, 0, 0, 0];
     });
     let low = [(A, 100)];

@@ -129,6 +129,11 @@ impl<'a> Forecast<'a> {
         forecast
     }
 
+    /// The judge of an entry's trial, once it has rounds to project from.
+    fn judge(&self, row: &Submission) -> Option<Judge> {
+        if row.epochs > 0 { Judge::of(self.track, row) } else { None }
+    }
+
     fn leader_score(&self) -> Option<f64> {
         self.track.leader().map(|_| f64::from(self.track.leader_score().unwrap_or(0)) / 1e6)
     }
@@ -147,7 +152,7 @@ impl<'a> Forecast<'a> {
         let unscored =
             Verdict { rounds: self.rules.clear_trial(self.leader_score()), passes: true };
         let runner = |(at, (uid, row)): (usize, (Uid, &'a Submission))| {
-            let judge = Judge::of(self.track, row).filter(|_| row.epochs > 0);
+            let judge = self.judge(row);
             let alone = judge.map_or(unscored, |judge| projection::as_so_far(&judge, row));
             let mut coming = (1..alone.rounds).map(|more| (more, row.epochs.saturating_add(more)));
             let cut = coming.find(|(_, round)| row.epochs > 0 && self.terms.room(*round) <= at);
@@ -180,7 +185,7 @@ impl<'a> Forecast<'a> {
         let entries = self.runners.len();
         let start = self.times[0];
         let likely = self.times[usize::from(runner.rounds)];
-        let shortest = match Judge::of(self.track, row).filter(|_| row.epochs > 0) {
+        let shortest = match self.judge(row) {
             Some(judge) => projection::best_case(&judge, row).rounds,
             None => self.rules.shortest_trial(self.leader_score()),
         };

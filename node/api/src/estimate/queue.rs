@@ -176,7 +176,8 @@ impl<'a> Walk<'a> {
         let has_leader = self.track.leader().is_some();
         let lead_ppm = has_leader.then_some(row.lead);
         let winner = self.track.leader().filter(|it| row.starts.is_some_and(|at| at < it.since));
-        let restarted_by = winner.filter(|_| !row.is_second_trial).and_then(|reign| reign.uid);
+        let restarted_by =
+            if row.is_second_trial { None } else { winner.and_then(|reign| reign.uid) };
         estimate.text =
             text::entry(&estimate, Situation { outlook, lead_ppm, delay, restarted_by });
         self.record(row, start, earliest, end);

@@ -212,7 +212,7 @@ impl Standings {
 
     /// Returns the best score, if a fixed test set limits the gains over it that can win.
     fn score_on_fixed_set(&self) -> Option<f64> {
-        self.rows.first().filter(|_| self.test_size > 0).map(|best| best.score)
+        (self.test_size > 0).then_some(self.rows.first()?.score)
     }
 
     /// Returns the first problem that would keep the subnet from working. A deliberately weak miner

@@ -64,7 +64,7 @@ impl ScoringTracker {
         let last = members.map(|(uid, _)| {
             let now =
                 LastScores { epoch: state.epoch(), is_seen: scorers.contains(&uid), idle_epochs };
-            let last = self.0.get(&uid).copied().filter(|_| !now.is_seen).unwrap_or(now);
+            let last = if now.is_seen { now } else { self.0.get(&uid).copied().unwrap_or(now) };
             let before = if state.has_heats() { last.idle_epochs } else { 0 };
             (uid, LastScores { idle_epochs: idle_epochs.max(before), ..last })
         });

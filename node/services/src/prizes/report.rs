@@ -124,7 +124,10 @@ pub fn has_back_pay(state: &State) -> bool {
 /// Returns the epochs that the last entry of a full queue waits under rules 1 to 5, with one change
 /// of the lead and its own trial.
 fn queue_wait(rules: &Hyperparameters) -> Option<u64> {
-    let table = rules.extensions.competition.filter(|_| !rules.extensions.has_heats())?;
+    if rules.extensions.has_heats() {
+        return None;
+    }
+    let table = rules.extensions.competition?;
     let hold = rules.extensions.leader_rule()?.hold;
     let trial = u64::from(longest_sequential_trial(hold).max(table.fetch_epochs)) + 1;
     let turns = u64::from(rules.max_allowed_uids / table.trials.max(1)) + 2;

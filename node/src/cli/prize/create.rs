@@ -64,8 +64,8 @@ pub(crate) struct CreateArgs {
     /// whole period, so that the prize cannot be stopped; otherwise 2d]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     notice: Option<u64>,
-    /// Time from the end to the refund, in which miners can still name an address; at least 7d
-    /// [default: 30d; under rules 1 to 5 at least a week and a full queue's wait]
+    /// Time from the end to the refund, for late payments; at least 7d
+    /// [default: 30d, or more if a queue of rules 1 to 5 needs it]
     #[arg(long, value_name = "DURATION", value_parser = grace)]
     grace: Option<u64>,
     /// Smallest payment while the prize runs, in whole tokens; smaller amounts add up [default: a

@@ -86,7 +86,7 @@ pub(super) struct End {
 }
 
 fn successes(random: &mut Random, tries: u64, chance: u64) -> u64 {
-    (0..tries).filter(|_| random.below(1_000_000) < chance).count() as u64
+    (0..tries).map(|_| u64::from(random.below(1_000_000) < chance)).sum()
 }
 
 impl Heat {

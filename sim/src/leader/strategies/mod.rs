@@ -267,7 +267,9 @@ impl Run {
                 let row = &state.submissions()[&uid];
                 let rounds: Vec<_> =
                     row.tallies.iter().map(|(by, it)| (*by, it.epochs, it.leader)).collect();
-                (earlier.contains(&uid), row.starts, rounds)
+                // A winner can submit again at once, and so be in the next heat too.
+                let has_stayed = earlier.contains(&uid) && row.submitted_at < state.epoch();
+                (has_stayed, row.starts, rounds)
             });
             let play: BTreeSet<_> = play.collect();
             if play.len() > 1 {

@@ -199,6 +199,9 @@ area! { RULES "Ledger rules"
         "The miner cannot replace a submission that leads or is on trial, nor change its track during a \
          trial."
         "Wait for the verdict, which `ganglion submission status` shows, or submit with a second hotkey.";
+    RULE_PAUSED "rule-paused"
+        "The miner's last submission has only just left its heat without winning."
+        "Wait for the epoch that `ganglion submission status` shows; `ganglion submit` does so by itself.";
     RULE_NO_LINKS "rule-no-links"
         "The subnet does not allow links, which let a node's key act for a Bittensor hotkey."
         "Ask the committee to enable them with `ganglion subnet revise links.enabled=true`.";
