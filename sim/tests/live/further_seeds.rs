@@ -22,3 +22,8 @@ fn answers_that_break_make_task_or_silently_zero_scores_break_no_invariant() {
         assert_eq!(scoring::check(seed), Ok(()), "{}", scoring::trace(seed));
     }
 }
+
+#[test]
+fn a_canary_that_poisons_the_scorer_gets_no_other_miner_suspended() {
+    assert_eq!(scoring::check(4_231), Ok(()), "{}", scoring::trace(4_231));
+}

@@ -211,7 +211,12 @@ impl Queue {
         if failures >= CANARY_TRIES {
             return self.fail(Failure::Damage);
         }
-        if turn.isolation == Isolation::Forking || tries > failures || turn.replies == 0 {
+        if tries > failures {
+            // The canary may be a rival's answer, so a later failure need not be this miner's own.
+            self.health.contact = Contact::Several;
+            return self.end(id);
+        }
+        if turn.isolation == Isolation::Forking || turn.replies == 0 {
             return self.end(id);
         }
 
