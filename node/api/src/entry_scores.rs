@@ -132,7 +132,10 @@ pub(crate) fn score_to_beat(
     let leader = track.leader()?;
     let medians = reported.entries.get(&EntryId::Won(leader.since, leader.submission?));
     let leader_score_ppm = track.leader_score().or(medians.map(|medians| medians.recent))?;
-    let score_ppm = track.least_score().max(with_margin(state, track, leader_score_ppm));
+    let gain = crate::fixed_set::least_gain(track.test_size(), f64::from(leader_score_ppm) / 1e6);
+    let provable = leader_score_ppm + (gain * 1e6).round() as u32;
+    let score_ppm =
+        track.least_score().max(with_margin(state, track, leader_score_ppm)).max(provable);
     Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: track.leader_score().is_some() })
 }
 

@@ -16,6 +16,7 @@ mod downloads;
 mod entry_scores;
 pub mod estimate;
 mod explanation;
+pub mod fixed_set;
 pub mod gateways;
 pub mod heat;
 pub mod history;

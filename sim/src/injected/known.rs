@@ -195,7 +195,7 @@ pub(super) const fn of_bug(bug: Bug) -> u64 {
         Bug::LagCharged => 0,
         Bug::WindowOpensLate => 1,
         Bug::TimeoutsIgnoreDisk => 1,
-        Bug::ErrorsNeverRestart => 4,
+        Bug::ErrorsNeverRestart => 15943,
         Bug::BlamedAfterRival => 43,
         Bug::UnmeasuredScoresZero => 6,
         Bug::LeaderFailureIsNoise => 8,

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ganglion_api::MetricColumns;
+use ganglion_api::fixed_set::least_gain;
 use ganglion_api::scoreboard::MetricValue;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
@@ -23,7 +24,7 @@ use super::repeating::Obstacle;
 use super::report::{Outcome, Problem, ms, time};
 use super::sample::Sample;
 use super::target::{Attempt, Target};
-use super::test_set::{gain_text, least_gain};
+use super::test_set::gain_text;
 use super::{advice, least_score, metric_advice};
 
 /// The name, or its beginning, of a miner that answers without a model.

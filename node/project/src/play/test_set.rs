@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use ganglion_api::fixed_set::least_gain;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::counted;
@@ -32,6 +33,8 @@ pub struct TestSet {
     pub track: Option<String>,
     /// The estimated number of distinct tasks; 0 if none repeated.
     pub size: u32,
+    /// Whether the time ran out before any task repeated, so that the set may still be fixed.
+    pub is_unknown: bool,
 }
 
 impl TestSet {
@@ -49,13 +52,16 @@ impl TestSet {
         let mut plan = Plan::of(manifest, track.as_deref());
         plan.use_package(installed, &state, data);
         if plan.validator.command.is_empty() {
-            return Ok(Self { track, size: 0 });
+            return Ok(Self { track, size: 0, is_unknown: false });
         }
 
         let validator = spawn(&plan, Role::Validator, &plan.validator)?;
         let draws = draw(&plan, &validator, time).await;
         validator.stop().await;
-        Ok(Self { track, size: estimate(draws?.into_values()) })
+        let draws = draws?;
+        let drawn: u64 = draws.values().sum();
+        let size = estimate(draws.into_values());
+        Ok(Self { track, size, is_unknown: size == 0 && (1..TASKS).contains(&drawn) })
     }
 
     /// Names the set in a message.
@@ -68,8 +74,15 @@ impl TestSet {
     /// Checks that the estimate can be used without its author's word.
     ///
     /// # Errors
-    /// If the set seems to be very small.
+    /// If the set seems to be very small, or could not be counted.
     pub fn require_trusted(&self) -> Result<(), Failure> {
+        if self.is_unknown {
+            let message = "make_task is too slow to tell whether its tasks come from a fixed set";
+            return Err(Failure::check(Code::LAUNCH_CONFLICT, message).with_hint(
+                "Set test_size under [competition] in testnet.toml to the number of test tasks, or \
+                 to 0 if tasks are always fresh.",
+            ));
+        }
         if self.size == 0 || self.size >= TRUSTED_SIZE {
             return Ok(());
         }
@@ -125,18 +138,6 @@ fn highest_beatable(size: u32) -> f64 {
     ((f64::from(size) - 4.5) / (f64::from(size) + 4.5)).max(0.0)
 }
 
-/// Returns the least gain over `score` that a set of `size` tasks can prove; 0 for fresh tasks. It
-/// solves the ledger's `2 · size · gain² = 9 · sum · (2 − sum)`, where `sum` adds both scores.
-pub(super) fn least_gain(size: u32, score: f64) -> f64 {
-    if size == 0 {
-        return 0.0;
-    }
-    let square = 2.0 * f64::from(size) + 9.0;
-    let linear = 9.0 * (1.0 - 2.0 * score);
-    let constant = 36.0 * score * (1.0 - score);
-    (linear + (linear.powi(2) + square * constant).sqrt()) / square
-}
-
 /// Says which gain over `score` a fixed set of `size` tasks can prove.
 pub(super) fn gain_text(size: u32, score: f64) -> String {
     let set = format!("A fixed test set of {}", counted(size as usize, "task"));
@@ -164,7 +165,8 @@ mod tests {
 
     #[test]
     fn a_small_set_needs_its_authors_word() {
-        let check = |size| TestSet { track: None, size }.require_trusted();
+        let check = |size| TestSet { track: None, size, is_unknown: false }.require_trusted();
+        assert!(TestSet { track: None, size: 0, is_unknown: true }.require_trusted().is_err());
         assert!(check(0).is_ok() && check(1_000).is_ok());
         assert!(check(100).unwrap_err().render().contains("a score above 0.914"));
     }

@@ -134,7 +134,7 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
 
 /// Sets the counted sizes of the test sets, and warns if entries could wait for long.
 fn fit_heats(manifest: &mut Manifest, sets: &[TestSet]) -> Result<(), Failure> {
-    for set in sets.iter().filter(|set| set.size > 0) {
+    for set in sets.iter().filter(|set| set.size > 0 || set.is_unknown) {
         set.require_trusted()?;
         set_test_size(manifest, set);
         output::note(&format!(

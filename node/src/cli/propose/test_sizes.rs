@@ -39,7 +39,7 @@ pub(super) fn take_stated(
     if decided.hyperparameters.extensions.has_heats()
         && merge.takes_own(&name_of(None), sizes.map(|size| Some(size.to_string())))
     {
-        set_test_size(decided, &TestSet { track: None, size: sizes.own });
+        set_test_size(decided, &TestSet { track: None, size: sizes.own, is_unknown: false });
     }
 }
 
@@ -62,7 +62,7 @@ pub(super) fn take_counted(
         };
         let texts = sizes.map(|size| Some(size.to_string()));
         let is_inherited = track.is_some() && current == 0 && size_in(decided, None) > 0;
-        if is_similar(set.size, current) || is_inherited {
+        if set.is_unknown || is_similar(set.size, current) || is_inherited {
             continue;
         }
 
@@ -106,7 +106,7 @@ mod tests {
         ] {
             let mut merge = Merge::begin("/missing".as_ref());
             let mut decided = manifest(current);
-            let sets = [TestSet { track: None, size }];
+            let sets = [TestSet { track: None, size, is_unknown: false }];
             let taken = take_counted(&mut merge, &sets, Some(&manifest(5_000)), &mut decided);
             assert_eq!(taken.ok().map(|()| size_in(&decided, None)), proposed, "{current} {size}");
         }

@@ -440,10 +440,15 @@ fn enter(
 
     let newcomer = owner.map(|owner| {
         let coldkey = owner.obtain(args, sender, payee)?;
-        waiting::for_uid(&sender.client)?;
         NewMiner::check(global, sender, hotkey, &coldkey, args.confirm)
     });
     let newcomer = newcomer.transpose()?;
+    let mut track = args.track.as_ref();
+    if newcomer.is_some() {
+        waiting::for_uid(&sender.client)?;
+        // A miner that was pruned in its pause returns to its own track.
+        track = track.or(sender.status.track.as_ref().map(|own| &own.name));
+    }
     note_replacement(sender, index)?;
     upload::upload(&sender.client, &args.path, index)?;
     if let Some(newcomer) = newcomer {
@@ -455,7 +460,7 @@ fn enter(
             waiting::for_uid(&sender.client)?;
         }
     }
-    if let Some(wanted) = &args.track {
+    if let Some(wanted) = track {
         set_track::ensure(sender, &sender.hotkey(name)?.0, wanted)?;
     }
 

@@ -205,11 +205,17 @@ impl NewMiner {
         confirm: ConfirmArgs,
     ) -> Result<Self, Failure> {
         let registration: Registration = sender.client.get("/v1/registration")?;
-        require_capacity(&registration)?;
+        // A full competition frees a uid only later, and its questions must not come after that wait.
+        let must_wait = crate::cli::submit::waiting::lacks_uid(&sender.client)?;
+        if !must_wait {
+            require_capacity(&registration)?;
+        }
         let coldkey = coldkey(global, coldkey_name)?;
         let receiver = Receiver::check(global, (&sender.client, sender.args), "coldkey", coldkey)?;
         let draft = Draft { hotkey, coldkey, role: Role::Miner, seed_tail: None };
-        require_admissible(&sender.client, &registration, &draft, false)?;
+        if !must_wait {
+            require_admissible(&sender.client, &registration, &draft, false)?;
+        }
         output::note(&format!(
             "{hotkey} is not registered; registering it as a miner first. Its rewards go to the coldkey {}.",
             line(coldkey_name)

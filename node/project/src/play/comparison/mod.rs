@@ -15,6 +15,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ganglion_api::fixed_set::least_gain;
 use ganglion_base::exit::Failure;
 use ganglion_consensus::ledger::score_to_exceed;
 use ganglion_sandbox::archive::list_submission;
@@ -30,7 +31,6 @@ use super::evaluating::{Arena, Loading};
 use super::plan::Plan;
 use super::starting::spawn;
 use super::submission::Contestant;
-use super::test_set::least_gain;
 use crate::disk::scratch;
 use crate::progress::Progress;
 
