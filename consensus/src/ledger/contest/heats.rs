@@ -124,7 +124,9 @@ pub(super) fn advance(state: &mut State, track: TrackId, evaluations: &Evaluatio
 
     for (uid, exit) in exits(state.track(track), &terms) {
         let Some(row) = state.submissions.get(&uid) else { continue };
-        let row = Submission { exit: Some(exit), ..row.clone() };
+        // Without a leader, a loser's lead would be one over a score of 0.
+        let lead = if state.track(track).leader().is_some() { row.lead } else { 0 };
+        let row = Submission { exit: Some(exit), lead, ..row.clone() };
         if exit.reason == ExitReason::Won {
             let averages = recent::of_winner(&row);
             decide(state, uid, row, true);

@@ -40,8 +40,8 @@ pub(super) fn starting(
     let heat = if entries > 1 { format!("heat of {entries} entries") } else { "heat".into() };
     let stage = match start {
         Some(start) => format!(
-            "Its {heat} starts by {}, in {start}. Validators are fetching it, so keep its miner's \
-             node running.",
+            "Its {heat} starts by {}, in {start}. Keep its miner's node running until validators \
+             hold it.",
             clock_time(track.state, start)
         ),
         None => format!("Its {heat} has started, and no round has counted yet."),

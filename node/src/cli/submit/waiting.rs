@@ -35,7 +35,7 @@ pub(super) fn for_pause(client: &Client, hotkey: &Hotkey) -> Result<(), Failure>
         // The time is given once, because each new text is printed as a line of its own.
         let text = text.get_or_insert_with(|| {
             let from = EpochClock::of(&status).from(until);
-            format!("Your last entry lost its heat, so you may submit again {from}. Waiting.")
+            format!("Your last entry lost its heat, so you may submit again from {from}. Waiting.")
         });
         Ok(Step::Waiting(text.clone()))
     })

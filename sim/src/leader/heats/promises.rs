@@ -139,7 +139,8 @@ fn a_crowd_plays_for_hold_rounds() -> Checked {
         ..20 => 400_000,
         _ => 900_000,
     })?;
-    field.expect(slow_start, Won)
+    field.expect(slow_start, Won)?;
+    require(field.row(steady).lead == 0, || "a loser has a lead over nobody".into())
 }
 
 fn entries_that_give_up_crowd_out_nobody() -> Checked {

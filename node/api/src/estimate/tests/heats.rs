@@ -30,7 +30,7 @@ fn a_lone_entry_is_told_when_its_heat_starts_and_ends() {
     subnet.submit(&[FIRST]);
     let estimate = entry_estimate(&subnet.state, FIRST).unwrap();
     assert_says(&estimate.text, "Its heat starts by ");
-    assert_says(&estimate.text, "keep its miner's node running");
+    assert_says(&estimate.text, "Keep its miner's node running");
     assert!(detail(&subnet, FIRST).heat.unwrap().awaits_round);
     assert_eq!(subnet.until_decided(FIRST, steady([0.6, 0.7])), estimate.likely.epochs);
     assert_says(&verdict(&subnet, LEADER).text, "when uid 1 beat it by 17 %");
