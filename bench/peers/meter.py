@@ -1,9 +1,11 @@
 """Measures the CPU time of processes."""
 
+import os
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from bench.gateway.processes import process_tree
@@ -38,6 +40,14 @@ def minus(after: Times, before: Times, factor: float = 1) -> Times:
     return {name: ms - factor * before[name] for name, ms in after.items()}
 
 
+def cpu_seconds(pid: int) -> float:
+    """Returns the CPU time of a process and of its ended children, such as a scorer's forks."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    of_children = sum(map(int, fields[13:15])) / os.sysconf("SC_CLK_TCK")
+    # Linux's clock id for a process. The times in /proc have steps of 10 ms.
+    return time.clock_gettime(~pid << 3 | 2) + of_children
+
+
 class Meter:
     """Reads the CPU clocks of running processes, and of their descendants as `NAME-worker`."""
 
@@ -52,8 +62,7 @@ class Meter:
         times: Times = {}
         for name, pids in self._pids.items():
             with suppress(OSError):
-                # Linux's clock id for a process. The times in /proc have steps of 10 ms.
-                times[name] = 1000 * sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
+                times[name] = 1000 * sum(map(cpu_seconds, pids))
             require(name in times, f"{name} exited during the measurement")
         return times
 

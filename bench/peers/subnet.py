@@ -27,7 +27,7 @@ def running(
     task = {"type": "peers", "batch_size": batch, "max_output_bytes": 2 << 20}
     text = toml(
         [
-            ("", {"rules": 4}),
+            ("", {"rules": 6}),
             ("[testnet]", times),
             ("[manifest.task]", task),
             ("[manifest.task.params]", {"samples": samples}),
