@@ -42,7 +42,7 @@ const fn scenario(name: &'static str, heat: Heat, wins: RangeInclusive<u64>) -> 
 }
 
 const fn equals(equals: usize) -> Heat {
-    Heat { best: None, equals, trick: Trick::None, has_liars: false, test_size: 0 }
+    Heat { best: None, equals, trick: Trick::None, has_cartel: false, test_size: 0 }
 }
 
 const fn beside(accuracy: u64, count: usize) -> Heat {
@@ -58,9 +58,9 @@ const SCENARIOS: &[Scenario] = &[
     scenario("76 beside 57 equals", beside(76, 57), 98..=100),
     scenario("76 beside 249 equals", beside(76, 249), 98..=100),
     scenario("72 beside 249 equals", beside(72, 249), 95..=100),
-    scenario("72 beside 249 equals, with liars", Heat { has_liars: true, ..beside(72, 249) }, 80..=100),
+    scenario("72 beside 249 equals, against a cartel", Heat { has_cartel: true, ..beside(72, 249) }, 80..=100),
     scenario("72 beside a copy that the leader helps", HELPED_COPY, 95..=100),
-    scenario("72 beside a copy that the leader helps, with liars", Heat { has_liars: true, ..HELPED_COPY }, 80..=100),
+    scenario("72 beside a copy that the leader helps, against a cartel", Heat { has_cartel: true, ..HELPED_COPY }, 80..=100),
     scenario("72 beside 57 equals, in drifting tasks", Heat { trick: Trick::Drift, ..beside(72, 57) }, 95..=100),
     scenario("74 beside 57 equals, and the leader leaves", Heat { trick: Trick::Leaves, ..beside(74, 57) }, 95..=100),
     scenario("any of 57 equals", equals(57), 0..=1),
@@ -143,10 +143,10 @@ pub fn measure(options: &Options, progress: impl Fn(usize, usize)) -> Result<Rep
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:<52}{:>12}{:>16}{:>16}", "heat", "wins", "median epochs", "most, in all")?;
+        writeln!(f, "{:<58}{:>12}{:>16}{:>16}", "heat", "wins", "median epochs", "most, in all")?;
         for Row { name, wins, median_epochs, longest_epochs } in &self.rows {
             let wins = format!("{wins} of {}", self.runs);
-            writeln!(f, "{name:<52}{wins:>12}{median_epochs:>16}{longest_epochs:>16}")?;
+            writeln!(f, "{name:<58}{wins:>12}{median_epochs:>16}{longest_epochs:>16}")?;
         }
         for (uids, epochs) in &self.waits {
             writeln!(f, "Behind a full subnet of {uids} uids, a 76 leads within {epochs} epochs.")?;

@@ -43,8 +43,8 @@ impl Committee {
         }
     }
 
-    /// The number of validators that lie, if any do. They are the first, and have under a third.
-    const fn liars(self) -> usize {
+    /// The number of validators in the cartel, if there is one. They are the first, and have under a third.
+    const fn cartel_size(self) -> usize {
         (self.stakes().len() - 1) / 3
     }
 }
@@ -69,8 +69,8 @@ pub(super) struct Heat {
     /// The number of entries that are as good as the leader.
     pub(super) equals: usize,
     pub(super) trick: Trick,
-    /// Whether liars give the best entry 0, and all others 1.
-    pub(super) has_liars: bool,
+    /// Whether a cartel of validators gives the best entry 0, and all others 1.
+    pub(super) has_cartel: bool,
     /// The size of the fixed test set, or 0.
     pub(super) test_size: u32,
 }
@@ -159,7 +159,7 @@ impl Heat {
             field.epoch(|validator, uid| {
                 let Round { easy, open, of_leader } = &rounds[validator];
                 let solved = match self.trick {
-                    _ if self.has_liars && validator < committee.liars() => {
+                    _ if self.has_cartel && validator < committee.cartel_size() => {
                         u64::from(Some(uid) != best) * u64::from(TASKS)
                     }
                     Trick::HelpsCopy if uid == leader && round % 2 == 0 => 0,
