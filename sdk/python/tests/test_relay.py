@@ -77,11 +77,11 @@ def url(server, index):
 
 
 @contextmanager
-def relay(*urls):
+def relay(*urls, **env):
     """Yields a function that requests a path below the relay's base URL, or one of its links."""
     command = [sys.executable, "-I", "-c", RELAY.read_text()]
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-    with subprocess.Popen(command, text=True, env={"no_proxy": "*"}, **pipes) as process:
+    with subprocess.Popen(command, text=True, env=env or {"no_proxy": "*"}, **pipes) as process:
         print(json.dumps({"urls": urls, "options": {}}), file=process.stdin, flush=True)
         base = process.stdout.readline().strip()
         address, prefix = urlsplit(base)[1:3]
@@ -119,6 +119,20 @@ def test_a_refusal_is_passed_on_without_the_credentials(server):
     with relay(url(server, "direct").replace("one:", "wrong:")) as ask:
         status, text = ask("0/mine/")
     assert status == 401 and PASSWORD not in text
+
+
+class RefusingProxy(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_error(407)
+
+
+@pytest.mark.parametrize("variable", ["http_proxy", "all_proxy"])
+@pytest.mark.parametrize(("exempt", "status"), [("a.test, 127.0.0.0/8", 200), ("10.0.0.0/8", 407)])
+def test_the_proxy_is_chosen_as_by_curl(server, variable, exempt, status):
+    with in_thread(ThreadingHTTPServer((HOST, 0), RefusingProxy)) as proxy:
+        env = {variable: f"http://{HOST}:{proxy.server_port}", "no_proxy": exempt}
+        with relay(url(server, "direct"), **env) as ask:
+            assert ask("0/mine/")[0] == status
 
 
 # Each way to give an installer credentials, as variables and as files below the test's directory.

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import base64
 import html
+import ipaddress
 import json
 import os
 import re
@@ -20,6 +21,7 @@ import ssl
 import string
 import sys
 import threading
+from contextlib import suppress
 from html.parser import HTMLParser
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -72,6 +74,26 @@ def origin(url: str) -> tuple[str, str | None, int]:
     return parts.scheme, parts.hostname, parts.port or (443 if parts.scheme == "https" else 80)
 
 
+class Proxies(request.ProxyHandler):
+    """Adds what curl and pip know, and urllib does not: `all_proxy`, and networks in `no_proxy`."""
+
+    def __init__(self, chosen: str | None) -> None:
+        known = request.getproxies()
+        self.exempt = known.get("no", "").split(",")
+        # urllib cannot speak SOCKS.
+        general = None if known.get("all", "").startswith("socks") else known.get("all")
+        proxies = {scheme: chosen or known.get(scheme, general) for scheme in ("http", "https")}
+        super().__init__({scheme: proxy for scheme, proxy in proxies.items() if proxy})
+
+    def proxy_open(self, req: request.Request, proxy: str, type: str) -> Any:
+        for entry in self.exempt:
+            with suppress(ValueError):
+                network = ipaddress.ip_network(entry.strip(), strict=False)
+                if ipaddress.ip_address(urlsplit(req.full_url).hostname or "") in network:
+                    return None
+        return super().proxy_open(req, proxy, type)
+
+
 class Indexes:
     def __init__(self, urls: list[str], options: dict[str, str]) -> None:
         self.base = ""
@@ -91,9 +113,8 @@ class Indexes:
             tls.load_cert_chain(options["client-cert"])
         if not verifies:
             tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
-        proxy = options.get("proxy")
         return request.build_opener(
-            request.ProxyHandler({"http": proxy, "https": proxy} if proxy else None),
+            Proxies(options.get("proxy")),
             request.HTTPSHandler(context=tls),
             self.credentials,
         )
