@@ -191,7 +191,7 @@ impl Cluster {
     ) -> anyhow::Result<Self> {
         let mut cluster = Self::empty(options, name, spec.epoch_ms)?;
         let layout = &cluster.layout;
-        let mut base = setup::base_manifest(spec)?;
+        let mut base = ganglion_testnet::genesis::base_manifest(spec)?;
         let mut ports = Ports::default();
         let made = spec.nodes.iter().map(|node| setup::make_node(layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;

@@ -143,6 +143,9 @@ pub struct Status {
     /// This miner's track; omitted on other nodes, and without tracks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub track: Option<OwnTrack>,
+    /// The first epoch in which this miner may submit again; omitted unless it pauses after a lost heat.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub submit_from: Option<u64>,
     /// The role that this node is meant to have, and when its work last counted; omitted while it
     /// joins from a snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]

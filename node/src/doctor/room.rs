@@ -97,7 +97,7 @@ mod tests {
         ] {
             let text = format!("rules = {rules}\nrunner = 'r'\n[competition]\nmax_bytes = '64KiB'");
             let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
-            let manifest = ganglion_testnet::setup::base_manifest(&spec).unwrap();
+            let manifest = ganglion_testnet::genesis::base_manifest(&spec).unwrap();
             let args = ConfigArgs {
                 data_dir: Some(dir.path().join("node")),
                 listen: vec![format!("/ip4/{host}/tcp/7800")],

@@ -147,7 +147,7 @@ pub fn write(bundle: &DeploymentBundle) -> Result<Handed, DeploymentError> {
             behaviour: node.behaviour,
         });
     }
-    let mut manifest = setup::base_manifest(spec)?;
+    let mut manifest = crate::genesis::base_manifest(spec)?;
 
     let dir = empty_dir(dir)?;
     let home = Home::new(Some(dir.clone()));
@@ -166,7 +166,7 @@ pub fn write(bundle: &DeploymentBundle) -> Result<Handed, DeploymentError> {
         spec.tracks.place(&mut manifest, &node.name, keys.hotkey);
         manifest.participants.extend(keys.participant);
     }
-    manifest.participants = setup::arrange_by_uid(spec, manifest.participants)?;
+    manifest.participants = crate::genesis::arrange_by_uid(spec, manifest.participants)?;
     manifest.genesis_time = *genesis_ms;
 
     let uid = owner(&dir, *uid)?;

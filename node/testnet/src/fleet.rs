@@ -576,7 +576,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(dir.path()).unwrap();
         let spec = spec::Spec::parse("t.toml", "", &spec::Flags::default()).unwrap();
-        let manifest = ganglion_config::manifest::render(&setup::base_manifest(&spec).unwrap());
+        let manifest =
+            ganglion_config::manifest::render(&crate::genesis::base_manifest(&spec).unwrap());
         let mut fleet = Fleet::new(layout, PathBuf::new(), manifest, false, Observation::default());
         fleet.settings = vec![("api_hosts", "{name}.example".into())];
         fleet.add_node("late", Model::Command(vec!["model".into()])).unwrap();

@@ -27,6 +27,7 @@ mod excuses;
 mod export;
 pub mod fleet;
 mod folded;
+pub mod genesis;
 mod history;
 mod launched;
 pub mod layout;

@@ -92,14 +92,19 @@ pub(crate) struct MinerNode {
 
 impl MinerNode {
     pub(crate) fn new(world: &Arc<World>, on_upload: fn(&World)) -> Self {
+        Self::numbered(world, 2, on_upload)
+    }
+
+    /// Like [`Self::new`], for the hotkey `number`, which need not be registered.
+    pub(crate) fn numbered(world: &Arc<World>, number: u8, on_upload: fn(&World)) -> Self {
         let holding = || Holding::new(&Digest::ZERO, SIZE, SIZE, None);
         let [for_status, for_upload, for_reports] = [world; 3].map(Arc::clone);
         let status = move || async move {
             let mut status =
                 block_in_place(|| for_status.client().get_value("/v1/status").unwrap());
-            status["uid"] = 2.into();
+            status["uid"] = for_status.view.state().uid_of(&hotkey(number)).map(Uid::get).into();
             status["role"] = "miner".into();
-            status["hotkey"] = hotkey(2).to_string().into();
+            status["hotkey"] = hotkey(number).to_string().into();
             Json(status)
         };
         let upload = move |_: axum::body::Bytes| async move {
@@ -119,7 +124,7 @@ impl MinerNode {
         let api = runtime.block_on(async {
             listen(router.fallback_service(ganglion::http::router(world.context()))).await
         });
-        let seed = home.file("seed", &secret(&hot(2)), 0o600);
+        let seed = home.file("seed", &secret(&hot(number)), 0o600);
         home.ok(&["keys", "import", "--mnemonic-file", &seed, "--name", "m", "--no-password"]);
         home.file("new.py", "pass", 0o600);
         Self { home, api, _runtime: runtime }

@@ -17,6 +17,7 @@ mod errors;
 mod explanations;
 mod explorer;
 mod external_weights;
+mod heats;
 mod hotkey_votes;
 mod http;
 mod join;

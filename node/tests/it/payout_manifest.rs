@@ -167,7 +167,7 @@ fn new_launches_what_a_testnet_file_tested() {
     };
     let file = ganglion.path("demo/testnet.toml");
     let spec = ganglion_testnet::spec::Spec::load(Some(&file), &Default::default()).unwrap();
-    let tested = ganglion_testnet::setup::base_manifest(&spec).unwrap();
+    let tested = ganglion_testnet::genesis::base_manifest(&spec).unwrap();
     let taken = |manifest: &Manifest| {
         let Extensions { rules, payout, competition, .. } = manifest.hyperparameters.extensions;
         let params = manifest.task.params.as_ref().map(ganglion_api::worker_params);

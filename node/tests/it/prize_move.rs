@@ -55,7 +55,7 @@ fn raise_rules(world: &World) {
 }
 
 /// Plays until no entry waits, and returns that epoch. Uid 2 scores 0.4.
-fn finish_heat(world: &World, rival: u32) -> u64 {
+pub(crate) fn finish_heat(world: &World, rival: u32) -> u64 {
     let means = [(Uid::new(2), 400_000), (Uid::new(3), rival)].into();
     let sheet = RoundScores { leaves: Digest::ZERO, means }.to_bytes();
     let mut reveals = Vec::new();

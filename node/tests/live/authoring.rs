@@ -308,6 +308,10 @@ fn the_summary_names_the_test_data_of_the_founders_node() {
         home.file(&format!("{dir}/rows.csv"), dir, 0o600);
     }
     assert_fails(&home, &format!("{launch} --test-data private"), "private, which stays on this");
+
+    fs::remove_dir_all(home.path("home/keys")).unwrap();
+    assert_fails(&home, &launch, "--test-data");
+    assert!(!home.path("home/keys").exists(), "a refused launch makes no keys");
 }
 
 #[test]

@@ -110,13 +110,15 @@ pub(super) fn verdict(outlook: Outlook, Estimate { earliest, likely, .. }: &Esti
 }
 
 /// Formats the minute by which `period` has passed since the last cut: `14:10 UTC`, with the date if
-/// it could be taken for another day's.
+/// that is on another day.
 pub(crate) fn clock_time(state: &State, period: &Period) -> String {
     const MINUTE_MS: u64 = 60_000;
-    let end = state.chain().time.saturating_add(period.ms);
+    let now = state.chain().time;
+    let end = now.saturating_add(period.ms);
     let time = show_time(end.div_ceil(MINUTE_MS).saturating_mul(MINUTE_MS));
     let Some((date, clock)) = time.trim_end_matches(":00Z").split_once('T') else { return time };
-    if period.ms < 720 * MINUTE_MS { format!("{clock} UTC") } else { format!("{date} {clock} UTC") }
+    let is_today = show_time(now).starts_with(date);
+    if is_today { format!("{clock} UTC") } else { format!("{date} {clock} UTC") }
 }
 
 fn wait(estimate: &Estimate) -> String {

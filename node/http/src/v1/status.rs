@@ -78,6 +78,7 @@ fn node(app: &App, now: &Snapshot, worker: WorkerHealth, worker_log: Option<Stri
         hotkey: now.hotkey.to_string(),
         role: now.role().into(),
         uid: now.uid().map(|uid| uid.get()),
+        submit_from: now.uid().and_then(|uid| now.state.paused_until(uid)).map(|epoch| epoch.get()),
         listen: network.listen().iter().map(|at| format!("{at}/p2p/{peer_id}")).collect(),
         reach: network.reach().into(),
         peer_id,

@@ -258,7 +258,8 @@ impl LargerBatch {
             |it: &TimeUse| format!("{} = \"{}\"", it.setting, as_setting(advised_limit(it.used)));
         let needs: Vec<String> = self.short_times().map(needs).collect();
         let seconds = self.round_time().as_secs_f64().max(0.1);
-        let round = format!("The entry would then take about {seconds:.1} s a round");
+        let round =
+            format!("An entry as fast as this one would then take about {seconds:.1} s a round");
         let cost = if needs.is_empty() {
             format!("{round}, which still fits time_limit.")
         } else {

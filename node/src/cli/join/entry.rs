@@ -9,8 +9,9 @@ use super::enroll::Enrollment;
 use super::once::Flag;
 use crate::api::Client;
 use crate::cli::exit::Failure;
+use crate::cli::output;
 use crate::cli::submit::preflight::Preflight;
-use crate::cli::{output, submit};
+use crate::cli::submit::record;
 
 impl Enrollment {
     /// Runs a test round, unless [`Self::submit_entry`] will sign nothing.
@@ -44,22 +45,22 @@ impl Enrollment {
             return Ok(false);
         }
         if let Some(digest) = self.applied().get(Flag::Submit)
-            && digest == submit::digest_of(client, path)?
+            && digest == record::digest_of(client, path)?
         {
             return Ok(false);
         }
-        submit::is_new_entry(client, &self.hotkey, path)
+        record::is_new_entry(client, &self.hotkey, path)
     }
 
     pub(super) fn submit_entry(&self, client: &Client) -> Result<(), Failure> {
         let Some(path) = &self.args.submit else { return Ok(()) };
         let step = || {
-            if !submit::was_tried(client, &self.hotkey, path)? {
+            if !record::was_tried(client, &self.hotkey, path)? {
                 return self.send_submission(client, path);
             }
             output::note("These files have had their trial. `ganglion submit` enters them again.");
             Ok(())
         };
-        self.applied().if_changed(Flag::Submit, submit::digest_of(client, path)?, step).map(drop)
+        self.applied().if_changed(Flag::Submit, record::digest_of(client, path)?, step).map(drop)
     }
 }

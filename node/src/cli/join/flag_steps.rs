@@ -13,10 +13,11 @@ use crate::api::types::MetagraphRow;
 use crate::cli::common::key_cache;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
+use crate::cli::output;
+use crate::cli::submit::record;
 use crate::cli::wallet::payee;
 use crate::cli::wallet::receiver::account;
 use crate::cli::wallet::sending::unless_busy;
-use crate::cli::{output, submit};
 
 impl Enrollment {
     pub(super) fn enter_track(&self, client: &Client) -> Result<(), Failure> {
@@ -47,8 +48,8 @@ impl Enrollment {
             assumed.push((Flag::Stake, of_registration(&stake.to_string(), Some(&row)), "stake"));
         }
         if let Some(path) = &self.args.submit
-            && submit::latest(client, &self.hotkey)?.is_some()
-            && let Ok(digest) = submit::digest_of(client, path)
+            && record::latest(client, &self.hotkey)?.is_some()
+            && let Ok(digest) = record::digest_of(client, path)
         {
             assumed.push((Flag::Submit, digest, "submit"));
         }

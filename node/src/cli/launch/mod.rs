@@ -83,6 +83,7 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
 
     let manifest = match (&project, earlier) {
         (Some((project, tested)), _) => {
+            let host = host_of(global, &join, project, &tested.manifest)?;
             let mut founders = vec![crate::cli::founder::own_keys(global, &mut join)?];
             founders.extend(others);
             require_distinct(&founders)?;
@@ -90,7 +91,6 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
             let time = args.genesis_time.unwrap_or_else(units::now_ms);
             let mut manifest =
                 public::manifest(global, (project, tested), (&name, time), founders)?;
-            let host = host_of(global, &join, project, &manifest)?;
             let sets = project.check(&host, (&mut manifest, tested::author()), true)?;
             fit_heats(&mut manifest, &sets)?;
             let about = project.packed.project.description.as_deref().unwrap_or_default();

@@ -95,7 +95,7 @@ mod tests {
         let manifest = |size: u32| {
             let text = format!("runner = 'r'\n[competition]\ntest_size = {size}");
             let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
-            ganglion_testnet::setup::base_manifest(&spec).unwrap()
+            ganglion_testnet::genesis::base_manifest(&spec).unwrap()
         };
         for (current, size, proposed) in [
             (5_000, 5_400, Some(5_000)),

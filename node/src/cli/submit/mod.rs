@@ -1,60 +1,49 @@
 //! `ganglion submit`: enters a file or directory into a competition.
 
+mod fetching;
 pub(crate) mod preflight;
+pub(crate) mod record;
 pub(crate) mod recording;
 mod rewards;
 pub(crate) mod upload;
 pub(crate) mod waiting;
 
 use std::num::NonZeroUsize;
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_api::submissions::{SubmissionDetail, SubmissionReports};
+use ganglion_api::submissions::SubmissionDetail;
+use ganglion_base::Listing;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
-use ganglion_base::text::line;
-use ganglion_base::{Listing, pause};
-use ganglion_consensus::ledger::Refusal;
 use ganglion_sandbox::archive::list_submission;
-use ganglion_services::quorum::stake_to_certify;
-use ganglion_types::extensions::Rules;
-use ganglion_types::parameters::Declaration;
+use ganglion_types::Hotkey;
 use ganglion_types::submission::{SubmissionIndex, commitment};
-use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
 
 use self::preflight::Preflight;
+use self::record::{current, has_heats, note_replacement, own_hotkey, warn_of_lead};
 use self::recording::Recorder;
 use self::rewards::Owner;
-use crate::api::Client;
-use crate::api::types::InForce;
 use crate::cli::common::address::{coldkey, local_key};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
-use crate::cli::common::clock::EpochClock;
-use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::{key_cache, node_choice};
 use crate::cli::keys::PasswordArgs;
-use crate::cli::submission::{archive_failure, is_recorded, status, submission_error, terms};
+use crate::cli::submission::{archive_failure, terms};
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::payee::{self, Payee};
 use crate::cli::wallet::receiver::{ConfirmArgs, Receiver};
 use crate::cli::wallet::register::{NewMiner, uid_of};
-use crate::cli::wallet::sending::{SendArgs, Sender, unless_busy};
+use crate::cli::wallet::sending::{SendArgs, Sender};
 use crate::cli::wallet::set_track;
-use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
 use crate::keys::KeyKind;
 use crate::units::show_bytes;
 
 /// Maximum attempts to record a submission while the nonce or the difficulty keeps changing.
 const ATTEMPTS_MAX: u32 = 16;
-/// How long the node may be unreachable, such as during a restart, while validators fetch the
-/// submission.
-const UNREACHABLE_MAX: Duration = Duration::from_secs(60);
 
 /// Enter a model or a program into a competition.
 #[derive(Clone, Debug, Args)]
@@ -207,28 +196,10 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
         rewards::publish_payee(args, &sender, payee)?;
     }
     if !args.no_wait {
-        note_record(client, &row)?;
+        fetching::note_record(client, &row)?;
     }
-    let reports = wait(client, &row, args.no_wait)?;
-    report(global, args, client, &reports)
-}
-
-/// Says what the command now waits for.
-fn note_record(client: &Client, row: &SubmissionDetail) -> Result<(), Failure> {
-    let epoch = row.submitted_at;
-    if has_heats(client)? {
-        output::note(&format!(
-            "Recorded in epoch {epoch}. {}\nKeep the node running until validators have fetched it. \
-             This command waits for that; Ctrl-C loses nothing.",
-            line(&status::status_text(row, EpochClock::now(client)?))
-        ));
-    } else {
-        let place = row.place.map_or_default(|place| format!(" as number {place} in the queue"));
-        output::note(&format!(
-            "Recorded in epoch {epoch}{place}; waiting for validators to fetch it."
-        ));
-    }
-    Ok(())
+    let reports = fetching::wait(client, &row, args.no_wait)?;
+    fetching::report(global, args, client, &reports)
 }
 
 /// Runs a test round, unless `--skip-test` is given.
@@ -245,132 +216,6 @@ fn test(args: &SubmitArgs, sender: &Sender<'_>) -> Result<(), Failure> {
         is_confirmed: args.confirm.yes || args.dry_run,
     };
     preflight.run()
-}
-
-/// Returns the content digest that these files have as a submission.
-pub(crate) fn digest_of(client: &Client, path: &Path) -> Result<String, Failure> {
-    Ok(upload::index_of(path, terms(client)?.max_bytes)?.digest().to_hex())
-}
-
-/// Returns whether the hotkey's latest submission has these files, and no longer competes or leads.
-pub(crate) fn was_tried(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
-    let Some(row) = latest(client, hotkey)? else { return Ok(false) };
-    let is_over = !matches!(row.status.as_str(), "queued" | "on_trial" | "leading");
-    Ok(is_over && is_recorded(&upload::index_of(path, terms(client)?.max_bytes)?, &row))
-}
-
-/// Returns whether these files differ from the hotkey's latest submission, and may replace it.
-pub(crate) fn is_new_entry(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
-    let index = upload::index_of(path, terms(client)?.max_bytes)?;
-    Ok(latest(client, hotkey)?.is_none_or(|row| {
-        !matches!(row.status.as_str(), "on_trial" | "leading") && !is_recorded(&index, &row)
-    }))
-}
-
-/// Returns the node's latest submission, if it has one.
-fn recorded(sender: &Sender<'_>) -> Result<Option<SubmissionDetail>, Failure> {
-    latest(&sender.client, &own_hotkey(sender)?)
-}
-
-/// Returns a hotkey's latest submission, if it has one.
-pub(crate) fn latest(
-    client: &Client,
-    hotkey: &Hotkey,
-) -> Result<Option<SubmissionDetail>, Failure> {
-    let route = format!("/v1/submissions/{hotkey}");
-    match unless_busy(|| client.get(&route)) {
-        Err(error) if error.status() == Some(404) => Ok(None),
-        row => Ok(Some(row?)),
-    }
-}
-
-/// Returns the ledger record of these files if they are queued, on trial or leading. Fails if the
-/// miner has a different submission that cannot be replaced.
-fn current(
-    sender: &Sender<'_>,
-    index: &SubmissionIndex,
-    args: &SubmitArgs,
-) -> Result<Option<SubmissionDetail>, Failure> {
-    let Some(row) = recorded(sender)? else { return Ok(None) };
-    let stays = args.track.is_none() || args.track == row.track;
-    match (row.status.as_str(), stays && is_recorded(index, &row)) {
-        ("queued" | "on_trial" | "leading", true) => Ok(Some(row)),
-        ("leading", false) if rules_in_force(&sender.client)? >= 2 => {
-            if args.give_up_lead {
-                return Ok(None);
-            }
-            let also = if row.private {
-                " and, if it was made under rules 3 or later, publish it"
-            } else {
-                ""
-            };
-            let message = format!(
-                "cannot submit: this miner's submission leads, and replacing it would end its pay{also}"
-            );
-            let mut hint = String::from(
-                "Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.",
-            );
-            if rules_in_force(&sender.client)? == 5 {
-                hint += " That also risks a sponsor's prize for the epochs in which others have waited.";
-            }
-            Err(Failure::check(Code::RULE_FROZEN, message).with_hint(hint))
-        }
-        (status @ ("on_trial" | "leading"), false) => {
-            let refusal = Refusal::Frozen { is_leading: status == "leading" };
-            Err(Failure::check(Code::RULE_FROZEN, format!("cannot submit: {refusal}")))
-        }
-        _ => Ok(None),
-    }
-}
-
-fn rules_in_force(client: &Client) -> Result<u64, Failure> {
-    let now: InForce = unless_busy(|| client.get("/v1/parameters"))?;
-    let rules = Declaration::known("rules").number;
-    Ok(now.parameters.iter().find(|row| row.number == rules).map_or(1, |row| row.value.0))
-}
-
-/// Returns whether the competition has heats.
-fn has_heats(client: &Client) -> Result<bool, Failure> {
-    Ok(rules_in_force(client)? >= Rules::V6.number().into())
-}
-
-fn own_hotkey(sender: &Sender<'_>) -> Result<Hotkey, Failure> {
-    let invalid = |_| Failure::environment(Code::NODE_ANSWER, "the node sent an invalid hotkey");
-    sender.status.hotkey.parse().map_err(invalid)
-}
-
-/// Prints how submitting these files affects the node's previous submission.
-fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), Failure> {
-    let Some(old) = recorded(sender)? else { return Ok(()) };
-    let goal = if has_heats(&sender.client)? { "the next heat" } else { "the back of the queue" };
-    output::note(&match old.status.as_str() {
-        "queued" => format!("This replaces your queued submission, and goes to {goal}."),
-        "leading" if old.private => format!(
-            "This ends your lead, which publishes a winner made under rules 3 or later. The new files go to {goal}."
-        ),
-        "leading" => format!("This ends your lead, and goes to {goal}."),
-        _ if is_recorded(index, &old) => {
-            "These files have had their trial; entering them again.".into()
-        }
-        _ => return Ok(()),
-    });
-
-    if old.status == "queued" && rules_in_force(&sender.client)? == 5 {
-        output::note(&format!(
-            "warning: if a sponsor's prize counts from submission, it will count from now, not from \
-             epoch {}.",
-            old.submitted_at
-        ));
-    }
-    warn_of_lead(sender, index)
-}
-
-/// Warns, and asks on a terminal, if recording these files would end the miner's lead.
-fn warn_of_lead(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), Failure> {
-    let hotkey = own_hotkey(sender)?;
-    let commitment = commitment(&hotkey, &index.digest());
-    let draft = Operation::Submit { commitment, size: index.size(), pow_nonce: 0 };
-    sender.warn_of(*hotkey.as_bytes(), draft)
 }
 
 /// Prints what would stop `enter` for want of a key. A dry run also serves to list files on a
@@ -433,7 +278,7 @@ fn enter(
     key_cache::keep(pair.clone());
     if owner.is_none() {
         let coldkey = Owner::find(args, sender)?;
-        waiting::for_pause(&sender.client, &hotkey)?;
+        waiting::for_pause(&sender.client)?;
         // A newcomer may take the uid of a miner that is paused.
         owner = uid_of(&sender.client, &hotkey.to_string())?.is_none().then_some(coldkey);
     }
@@ -534,112 +379,5 @@ fn show_plan(
         "would sign   {operation}\nas           {hotkey}\nsize         {}\n\
          work         about {difficulty} hashes\nNothing was sent or signed.\n",
         show_bytes(index.size())
-    ))
-}
-
-fn is_fetched(reports: &SubmissionReports) -> bool {
-    reports.holding_stake_rao.0 >= stake_to_certify(reports.total_stake_rao.0)
-}
-
-/// Polls the validators' reports until a quorum has fetched the submission.
-fn wait(
-    client: &Client,
-    row: &SubmissionDetail,
-    no_wait: bool,
-) -> Result<SubmissionReports, Failure> {
-    let route = format!("/v1/submissions/{}/reports", row.uid);
-    let has_heats = has_heats(client)?;
-    let mut line = ProgressLine::new();
-    let mut answered = Instant::now();
-
-    loop {
-        match client.get::<SubmissionReports>(&route) {
-            Ok(reports) if reports.submission.commitment != row.commitment => {
-                let message = "the submission was replaced by another one before it was fetched";
-                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, message));
-            }
-            Ok(reports) if no_wait || is_fetched(&reports) => return Ok(reports),
-            Ok(reports) if reports.submission.decided_at.is_some() => {
-                if reports.submission.status != "lost" {
-                    return Ok(reports);
-                }
-                let message =
-                    "the submission lost its trial before enough validators said that they held it";
-                return Err(Failure::check(Code::SUBMISSION_UNFETCHED, message));
-            }
-            Ok(reports) => {
-                let is_sealed = has_heats && reports.submission.status == "queued";
-                line.show(&if is_sealed {
-                    "waiting for the running heat to end".into()
-                } else {
-                    progress(&reports)
-                });
-                answered = Instant::now();
-            }
-            Err(error) if error.is_transient() && answered.elapsed() < UNREACHABLE_MAX => {
-                line.show("the node is not responding; waiting for it");
-            }
-            Err(error) if error.is_transient() => {
-                let hint =
-                    "The submission keeps its place. Start the node and repeat this command.";
-                return Err(Failure::from(error).with_hint(hint));
-            }
-            Err(error) => return Err(submission_error(error)),
-        }
-        pause(PAUSE);
-    }
-}
-
-fn progress(reports: &SubmissionReports) -> String {
-    let all = &reports.validators;
-    let size = reports.submission.size;
-    let fetched: u64 = all.iter().map(|report| report.held_bytes).sum();
-    let mut lacking = all.iter().filter(|report| report.held_bytes < size);
-    let problem = lacking.find_map(|report| {
-        Some(format!(
-            "; uid {}: {}",
-            report.uid,
-            report.transfer_problem.as_ref().or(report.error.as_ref())?
-        ))
-    });
-    let fetched = show_bytes(fetched);
-    let needed = show_bytes(size.saturating_mul(all.len() as u64));
-    format!(
-        "validators are fetching: {fetched} of {needed}, {}{}",
-        status::holders(reports),
-        problem.unwrap_or_default()
-    )
-}
-
-fn report(
-    global: &Global,
-    args: &SubmitArgs,
-    client: &Client,
-    reports: &SubmissionReports,
-) -> Result<(), Failure> {
-    let row = &reports.submission;
-    let may_go_offline = is_fetched(reports);
-    if global.json {
-        let mut record = status::to_json(reports);
-        record["may_go_offline"] = may_go_offline.into();
-        return output::print_json(&record);
-    }
-
-    let clock = EpochClock::now(client)?;
-    let access = status::access(row, clock).map_or_default(|text| format!("It is {text}.\n"));
-    let advice = if may_go_offline {
-        "The node may go offline now."
-    } else {
-        "Keep the node online until over 2/3 of the stake holds it."
-    };
-    output::print(&format!(
-        "Submitted {} ({}) as uid {}{}: {}. {advice}\n{}\n{access}Follow it with `ganglion submission status{}`.\n",
-        line(&args.path.display().to_string()),
-        show_bytes(row.size),
-        row.uid,
-        status::on_track(row),
-        status::holders(reports),
-        line(&status::status_text(row, clock)),
-        args.api.flags(global),
     ))
 }

@@ -4,7 +4,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::Hotkey;
 
-use super::{SubmitArgs, own_hotkey};
+use super::SubmitArgs;
+use super::record::own_hotkey;
 use crate::cli::common::address::{coldkey, local_key, local_name};
 use crate::cli::join::keys;
 use crate::cli::wallet::payee::{self, Payee};

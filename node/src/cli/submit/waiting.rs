@@ -2,9 +2,8 @@
 //! Nothing has been signed yet, so an interruption loses nothing.
 
 use ganglion_base::exit::Failure;
-use ganglion_types::Hotkey;
 
-use super::{has_heats, latest};
+use super::record::has_heats;
 use crate::api::Client;
 use crate::api::types::Registration;
 use crate::cli::common::clock::EpochClock;
@@ -25,13 +24,12 @@ pub(crate) fn for_uid(client: &Client) -> Result<(), Failure> {
     })
 }
 
-/// Waits until a hotkey whose entry has lost its heat may submit again.
-pub(super) fn for_pause(client: &Client, hotkey: &Hotkey) -> Result<(), Failure> {
+/// Waits until a node whose entry has lost its heat may submit again. The entry's row cannot say
+/// when that is, because a change of tracks removes it.
+pub(super) fn for_pause(client: &Client) -> Result<(), Failure> {
     let mut text = None;
     poll(client, |status| {
-        let Some(until) = latest(client, hotkey)?.and_then(|row| row.verdict?.submit_from) else {
-            return Ok(Step::Done(()));
-        };
+        let Some(until) = status.submit_from else { return Ok(Step::Done(())) };
         // The time is given once, because each new text is printed as a line of its own.
         let text = text.get_or_insert_with(|| {
             let from = EpochClock::of(&status).from(until);

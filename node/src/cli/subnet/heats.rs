@@ -150,7 +150,7 @@ mod tests {
         let text = "runner = 'r'\n[competition]\ntrials = 2";
         let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
         let mut manifest =
-            Manifest { epoch_ms, ..ganglion_testnet::setup::base_manifest(&spec).unwrap() };
+            Manifest { epoch_ms, ..ganglion_testnet::genesis::base_manifest(&spec).unwrap() };
         limit_uids(&mut manifest);
         manifest
     }

@@ -8,7 +8,7 @@ use ganglion_base::files::{self, Access};
 use ganglion_config::settings::HostArgs;
 use ganglion_project::{Host, Lineup, Packed, Reader, Workspace};
 use ganglion_testnet::behaviour::Behaviour;
-use ganglion_testnet::setup::noted_manifest;
+use ganglion_testnet::genesis::noted_manifest;
 use ganglion_testnet::spec::{Flags, Model, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
 

@@ -3,7 +3,7 @@ use std::path::Path;
 use ganglion_base::diagnostics::Diagnose;
 
 use super::*;
-use crate::setup::base_manifest;
+use crate::genesis::base_manifest;
 use crate::spec::{Flags, Spec};
 
 const HALF: &str = "['validator-1', 'validator-2']";

@@ -37,7 +37,6 @@ use self::nodes::Nodes;
 use self::output::Output;
 use self::project::Project;
 use crate::behaviour::Behaviour;
-use crate::setup;
 use crate::spec::Spec;
 
 /// The container orchestrator to export for.
@@ -111,7 +110,7 @@ impl Export {
     /// exported.
     pub fn write(&self) -> Result<Exported, Failure> {
         self.check()?;
-        let mut manifest = setup::base_manifest(&self.spec)?;
+        let mut manifest = crate::genesis::base_manifest(&self.spec)?;
         let package =
             self.spec.package.as_ref().map(|source| Packed::of(&source.dir)).transpose()?;
         if let Some(packed) = &package {
@@ -121,7 +120,7 @@ impl Export {
 
         let out = Output::begin(&self.dir, self.target)?;
         let nodes = Nodes::with_new_keys(self, &out)?;
-        manifest.participants = setup::arrange_by_uid(&self.spec, nodes.participants())?;
+        manifest.participants = crate::genesis::arrange_by_uid(&self.spec, nodes.participants())?;
         for (node, keys) in self.spec.participants().zip(nodes.participants()) {
             self.spec.tracks.place(&mut manifest, &node.name, keys.hotkey);
         }

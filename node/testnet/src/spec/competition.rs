@@ -217,7 +217,7 @@ pub(super) fn read_runner(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::setup::base_manifest;
+    use crate::genesis::base_manifest;
     use crate::spec::{Flags, Spec};
 
     const FILE: &str = "runner = 'python3 runner.py'\n[competition]\ntime_limit = '2s'\n\

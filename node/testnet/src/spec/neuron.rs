@@ -210,7 +210,7 @@ impl Spec {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::setup::base_manifest;
+    use crate::genesis::base_manifest;
     use crate::spec::Flags;
 
     const FILE: &str = "[[node]]\nname = 'v'\nrole = 'validator'\ncount = 2\nneuron = 'v.py'\n\

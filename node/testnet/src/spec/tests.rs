@@ -183,7 +183,7 @@ fn examples_parse_and_have_assertions() {
         let spec = read(file, text);
         assert!(spec.assertions.len() > 4, "{file}");
         assert!(spec.fits(30).is_ok(), "{file}");
-        super::super::setup::base_manifest(&spec).unwrap();
+        super::super::genesis::base_manifest(&spec).unwrap();
     }
     let spec = read("adversaries.toml", adversaries);
     // Behaviours that cheat users need model servers, so `examples/chat/cheats.py` covers them.
@@ -223,7 +223,7 @@ fn published_testnet_files_use_the_newest_rules() {
 fn the_marking_example_enforces_factors_on_every_validator() {
     let text = include_str!("../../../../examples/marking.toml");
     let spec = Spec::parse("marking.toml", text, &Flags::default()).unwrap();
-    let manifest = crate::setup::base_manifest(&spec).unwrap();
+    let manifest = crate::genesis::base_manifest(&spec).unwrap();
     assert!(manifest.hyperparameters.active_marking().unwrap().enforce);
     let stakes = || spec.nodes.iter().map(|node| node.stake.get());
     assert!(3 * stakes().max().unwrap() < stakes().sum(), "no validator may be exempt");
@@ -293,7 +293,7 @@ fn answer_time_and_scoring_time_determine_the_schedule_in_either_round_format() 
     let times = "[testnet]\nanswer_time = '45s'\nscoring_time = '1m'\n[manifest.task]\n";
     for task in ["", "max_output_bytes = 100", "type = 'echo'"] {
         let spec = Spec::parse("t.toml", &format!("{times}{task}"), &Flags::default()).unwrap();
-        let manifest = crate::setup::base_manifest(&spec).unwrap();
+        let manifest = crate::genesis::base_manifest(&spec).unwrap();
         let given = ganglion_config::manifest::round::RoundTimes::of(
             manifest.epoch_ms,
             &manifest.phases,

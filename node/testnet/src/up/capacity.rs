@@ -123,7 +123,7 @@ impl Size {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::setup::base_manifest;
+    use crate::genesis::base_manifest;
     use crate::spec::Flags;
 
     const FORMAT_2: &str = "batch_size = 16\nmax_input_bytes = 4096";

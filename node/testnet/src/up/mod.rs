@@ -101,7 +101,7 @@ pub async fn run(
     stop: impl Future<Output = &'static str>,
 ) -> Result<Option<Report>, UpError> {
     options.spec.check_workers()?;
-    let mut base = setup::base_manifest(&options.spec)?;
+    let mut base = crate::genesis::base_manifest(&options.spec)?;
     if options.spec.prize.is_some() {
         // Notes and referees are records.
         let per_uid = &mut base.hyperparameters.extensions.records_per_uid;

@@ -214,7 +214,7 @@ async fn start_all(
         trials.push((model.to_string(), trial.map_err(|error| failed(node, error))?));
     }
 
-    let rules = &crate::setup::base_manifest(spec)?.hyperparameters;
+    let rules = &crate::genesis::base_manifest(spec)?.hyperparameters;
     let ready = trials.iter().zip(nodes).map(|((_, trial), node)| async move {
         let time = trial.ready().await.map_err(|error| failed(node, error))?;
         if node.role == Role::Validator

@@ -244,7 +244,7 @@ fn make_nodes(
     }
 
     let of_nodes = made.iter().filter_map(|node| node.participant.clone());
-    base.participants = setup::arrange_by_uid(spec, of_nodes)?;
+    base.participants = crate::genesis::arrange_by_uid(spec, of_nodes)?;
     Ok(made)
 }
 

@@ -515,3 +515,18 @@ fn record_key(state: &State, uid: Uid) -> Option<String> {
 fn params_digest(params: &TaskParams) -> Digest {
     tagged_hash("ganglion/track-params", &[&params.to_bytes()])
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_first_turn_that_unpacking_has_shortened_is_not_the_entrys_fault() {
+        let mut scheduler = Scheduler::default();
+        let [left, entitlement] = [1, 2].map(Duration::from_secs);
+        assert_eq!(scheduler.slot(Uid::new(1), left, entitlement), Some(Slot::Full));
+        scheduler.delay();
+        assert_eq!(scheduler.slot(Uid::new(1), left, entitlement), Some(Slot::Delayed));
+        assert_eq!(scheduler.slot(Uid::new(1), entitlement, entitlement), Some(Slot::Full));
+    }
+}

@@ -112,3 +112,12 @@ fn an_executed_epoch_has_the_weights_that_the_ledger_derived() {
     assert_eq!(weights.len(), 4);
     assert!(weights.iter().all(|(_, row)| row.len() == 1 && row[0].0 == LEADER.get()));
 }
+
+#[test]
+fn a_time_after_midnight_has_its_date() {
+    // The last cut is at about 14:14 on 21 September 2026.
+    let state = heats(MINERS).state;
+    let after = |hours| super::super::text::clock_time(&state, &Period::new(hours, 3_600_000));
+    assert!(after(9).starts_with("23:"), "{}", after(9));
+    assert!(after(10).starts_with("2026-09-22 00:"), "{}", after(10));
+}

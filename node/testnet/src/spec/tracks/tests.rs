@@ -1,5 +1,5 @@
 use super::*;
-use crate::setup::base_manifest;
+use crate::genesis::base_manifest;
 use crate::spec::Flags;
 
 const FILE: &str = "rules = 4

@@ -7,7 +7,6 @@ use super::*;
 use crate::observe::{Life, Observation};
 use crate::problems;
 use crate::screen::Show;
-use crate::setup;
 use crate::spec::{Flags, Spec};
 
 const ALICE: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
@@ -23,8 +22,8 @@ fn prepare(more: &str) -> (TempDir, Layout, Vec<NodeNeurons>) {
     }
     let text = format!("{NODES}{more}");
     let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
-    let keys = spec.participants().map(|_| setup::keyless_miner().unwrap());
-    let participants = setup::arrange_by_uid(&spec, keys).unwrap();
+    let keys = spec.participants().map(|_| crate::genesis::keyless_miner().unwrap());
+    let participants = crate::genesis::arrange_by_uid(&spec, keys).unwrap();
     let mut preparation = Preparation {
         spec: &spec,
         layout: &layout,
