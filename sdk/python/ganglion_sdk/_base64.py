@@ -5,6 +5,7 @@ import functools
 import importlib
 import string
 import sys
+from collections.abc import Callable
 from typing import Any
 
 _ALPHABET = (string.ascii_uppercase + string.ascii_lowercase + string.digits + "+/").encode()
@@ -13,25 +14,25 @@ _BLOCK = 64 << 10
 _PAIR_MAX = 0xFFF
 
 
-def decode(text: Any) -> bytes:
-    """Returns what `binascii.a2b_base64` returns, and raises what it raises."""
+def decode(text: Any, plain: Callable[[Any], bytes] = binascii.a2b_base64) -> bytes:
+    """Returns what the decoder `plain` returns, and raises what it raises."""
     # Importing numpy would cost more than it saves.
     has_numpy = sys.modules.get("numpy") is not None
     if not (has_numpy and type(text) is str and len(text) > _BLOCK and text.isascii()):
-        return binascii.a2b_base64(text)
+        return plain(text)
 
     # Another thread may still be importing it, and this waits for that thread.
     numpy = importlib.import_module("numpy")
 
-    # The last block is left to `binascii`, because it may have padding.
+    # The last block is left to `plain`, because it may have padding.
     end = (len(text) - 1) // _BLOCK * _BLOCK
     blocks = []
     for start in range(0, end, _BLOCK):
         block = _decode_block(numpy, text[start : start + _BLOCK].encode())
         if block is None:
-            return binascii.a2b_base64(text)
+            return plain(text)
         blocks.append(block)
-    return b"".join([*blocks, binascii.a2b_base64(text[end:])])
+    return b"".join([*blocks, plain(text[end:])])
 
 
 def _decode_block(numpy: Any, text: bytes) -> Any:

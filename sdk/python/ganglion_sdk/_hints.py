@@ -12,7 +12,7 @@ from collections import abc
 from collections.abc import Callable
 from typing import Annotated, Any, Literal, get_args, get_origin, get_type_hints
 
-from . import _pydantic
+from . import _base64, _pydantic
 from ._json import UNREADABLE
 from ._text import printable
 from .errors import DefinitionError
@@ -105,7 +105,7 @@ def _bytes(value: Any) -> bytes:
     if type(value) is not str:
         raise _expected("a base64 string", value)
     try:
-        return base64.b64decode(value, validate=True)
+        return _base64.decode(value, lambda text: base64.b64decode(text, validate=True))
     except ValueError:
         raise Mismatch("invalid base64") from None
 
@@ -360,7 +360,13 @@ class Compiler:
         def convert(value: Any) -> Any:
             if missing := required - _exactly(dict, value).keys():
                 raise Mismatch("missing", f".{min(missing)}")
-            present = (name for name in fields if name in value)
-            return cls(**{name: _at(f".{name}", fields[name], value[name]) for name in present})
+            arguments = {}
+            for name, read in fields.items():
+                try:
+                    if name in value:
+                        arguments[name] = read(value[name])
+                except Mismatch as mismatch:
+                    raise mismatch.within(f".{name}") from None
+            return cls(**arguments)
 
         return _guarded(convert)

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import marshal
 import os
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -150,6 +151,8 @@ class Client:
         Raises ApiError if no miner answers, and ReceiptError if a receipt is invalid.
         """
         result = self._submit(input, track, miners, timeout, verify)
+        answers = [replace(it, raw={**it.raw, "output": _copy(it.output)}) for it in result.answers]
+        result = replace(result, answers=answers)
         return _unpacked(result) if self._codec is PACKED else result
 
     def _submit(
@@ -187,15 +190,15 @@ class Client:
         Raises ValueError if the output does not fit that type.
         """
         convert = converter(output_type, "output", self._codec.values)
-        if self._codec is PACKED:
-            return convert(self._submit(input, track, 1, timeout, True).answers[0].output)
-        output = self.submit(input, track=track, timeout=timeout).answers[0].output
+        answer = self._submit(input, track, 1, timeout, True).answers[0]
+        if output_type is Any and not _may_have_arrays(answer):
+            return answer.output
         try:
-            return convert(output)
+            return convert(answer.output)
         except Mismatch:
-            if not contains_packed(output):
+            if self._codec is PACKED or not contains_packed(answer.output):
                 raise
-        return converter(output_type, "output", PACKED.values)(output)
+        return converter(output_type, "output", PACKED.values)(answer.output)
 
     def get(self, path: str, **query: str | int | None) -> Any:
         """Returns the JSON response of any GET route, asked with the token if there is one."""
@@ -222,10 +225,10 @@ class Client:
             receipt = verify_receipt(
                 raw, input_json=input_json, task=self._task, subnet=self._subnet
             )
-        if "output" not in raw:  # A node that knows `omit_output` sends only the text.
-            parsed = _copy(receipt.output) if receipt else json.loads(raw["output_json"])
-            raw = {"output": parsed, **raw}
-        output = receipt.output if receipt else raw["output"]
+        if receipt:
+            output = receipt.output
+        else:  # A node that knows `omit_output` sends only the text.
+            output = raw["output"] if "output" in raw else json.loads(raw["output_json"])
         uid, hotkey, submission = raw["uid"], raw["hotkey"], raw.get("submission")
         return Answer(output, uid, hotkey, raw["latency_ms"], receipt, raw, submission)
 
@@ -266,11 +269,13 @@ class Client:
 
 def _copy(value: Any) -> Any:
     """Copies a JSON value, which is cheaper than parsing it again."""
-    if type(value) is dict:
-        return {key: _copy(item) for key, item in value.items()}
-    if type(value) is not list:
-        return value
-    return value.copy() if {list, dict}.isdisjoint(map(type, value)) else list(map(_copy, value))
+    return marshal.loads(marshal.dumps(value)) if type(value) in (list, dict) else value
+
+
+def _may_have_arrays(answer: Answer) -> bool:
+    """Searching the text for the first letter of `$array` is far faster than walking the value."""
+    text = answer.raw.get("output_json", "$")
+    return type(answer.output) in (list, dict) and ("$" in text or "\\u0024" in text)
 
 
 def _unpacked(result: TaskResult) -> TaskResult:
@@ -279,7 +284,8 @@ def _unpacked(result: TaskResult) -> TaskResult:
     answers, failures = [], list(result.failures)
     for answer in result.answers:
         try:
-            answers.append(replace(answer, output=unpack(answer.output)))
+            output = unpack(answer.output) if _may_have_arrays(answer) else answer.output
+            answers.append(replace(answer, output=output))
         except Mismatch as mismatch:
             failures.append(Failure(answer.uid, answer.hotkey, f"invalid {mismatch}"))
     if not answers:

@@ -187,6 +187,14 @@ def test_a_client_packs_and_unpacks_arrays_on_request(server: Any, tmp_path: Pat
         client.submit(pair)
 
 
+def test_an_array_is_unpacked_even_if_its_key_is_escaped(server: Any) -> None:
+    answer_with(server, 1, None)
+    text = json.dumps([PAIR]).replace("$", "\\u0024")
+    answer = {**sign("t", b"1", text.encode()), "output_json": text, "latency_ms": 1.0}
+    server.routes["/v1/tasks"][1]["answers"] = [answer]
+    assert Client(server.address, packed_arrays=True).ask(1)[0].tolist() == [200, 1]
+
+
 def test_without_the_option_only_a_type_unpacks_an_answer(server: Any) -> None:
     client, pair = Client(server.address), np.array([200, 1], np.uint8)
     answer_with(server, [200, 1], PAIR)

@@ -18,7 +18,7 @@ import pytest
 
 from ganglion_sdk import _base64, _stdio
 from ganglion_sdk._arrays import PACKED
-from ganglion_sdk._hints import converter
+from ganglion_sdk._hints import Mismatch, converter
 
 BLOCK = 64 << 10
 
@@ -65,6 +65,16 @@ def test_damaged_base64_is_treated_as_binascii_treats_it(position: int) -> None:
     for damage in [*map(chr, range(129)), "", "==", "====", "\n" * 5, "\ud800"]:
         damaged = text[:position] + damage + text[position:][1:]
         assert outcome(_base64.decode, damaged) == outcome(binascii.a2b_base64, damaged), damage
+
+
+@pytest.mark.parametrize("position", [0, BLOCK, 2 * BLOCK, -1])
+def test_long_bytes_are_read_as_strictly_as_short_ones(position: int) -> None:
+    text = base64.b64encode(random.Random(1).randbytes(100_000)).decode()
+    read, strict = converter(bytes, "input"), partial(base64.b64decode, validate=True)
+    for damage in ["A", "", "=", "====", "\n", "-", "é"]:
+        damaged = text[:position] + damage + text[position:][1:]
+        expected = outcome(strict, damaged)
+        assert outcome(read, damaged) == (expected if type(expected) is bytes else Mismatch)
 
 
 def test_a_union_does_not_keep_its_value_until_a_garbage_collection() -> None:
