@@ -212,6 +212,7 @@ pub(super) const fn of_bug(bug: Bug) -> u64 {
         Bug::PartialRoundCounts => 2,
         Bug::HeatRankedByAge => 3,
         Bug::BestPlaceRanks => 3,
+        Bug::SilentMemberRanks => 19,
         Bug::OnlyPasserWins => 4,
         Bug::CrowdDecidedEarly => 5,
         Bug::CutEarly => 6,

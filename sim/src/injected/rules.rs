@@ -167,6 +167,7 @@ const ENTRIES: &[(Bug, &str, Needs)] = &[
     (Bug::PartialRoundCounts, "consensus/src/ledger/contest/heats.rs", any),
     (Bug::HeatRankedByAge, "consensus/src/ledger/contest/heats.rs", any),
     (Bug::BestPlaceRanks, "consensus/src/ledger/contest/ranking.rs", any),
+    (Bug::SilentMemberRanks, "consensus/src/ledger/contest/ranking.rs", any),
     (Bug::OnlyPasserWins, "consensus/src/ledger/contest/heats.rs", any),
     (Bug::CrowdDecidedEarly, "consensus/src/ledger/contest/heats.rs", any),
     (Bug::CutEarly, "consensus/src/ledger/contest/heat_terms.rs", any),
@@ -218,12 +219,13 @@ pub(super) const OF_PRIZES: [Bug; 3] =
     [Bug::PrizeFromVerdict, Bug::PrizeSettledEarly, Bug::BurnedPrizeNotClaimed];
 
 /// Likewise for `leader::heats::promises`.
-pub(super) const OF_HEATS: [Bug; 22] = [
+pub(super) const OF_HEATS: [Bug; 23] = [
     Bug::HeatAdmitsLatecomer,
     Bug::HeatFetchedAtOnce,
     Bug::PartialRoundCounts,
     Bug::HeatRankedByAge,
     Bug::BestPlaceRanks,
+    Bug::SilentMemberRanks,
     Bug::OnlyPasserWins,
     Bug::CrowdDecidedEarly,
     Bug::CutEarly,

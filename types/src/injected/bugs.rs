@@ -448,6 +448,8 @@ bugs! {
     HeatRankedByAge = "heat-ranked-by-age",
     /// One validator's favourite ranks first.
     BestPlaceRanks = "best-place-ranks",
+    /// A member without sums gives every entry the last place.
+    SilentMemberRanks = "silent-member-ranks",
     /// Only an entry that passes can win its heat.
     OnlyPasserWins = "only-passer-wins",
     /// A heat with several entries ends before `hold` rounds.

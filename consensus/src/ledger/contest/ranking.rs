@@ -9,11 +9,11 @@ use std::cmp::Reverse;
 use ganglion_types::{Uid, inject};
 
 use super::super::state::State;
-use super::stakes::Stakes as _;
 
 /// Sorts `rivals`, best first. Ties keep their order, so the oldest must come first.
 ///
-/// `value` gives a member's figure for a rival. Without one, the member gives it the last place.
+/// `value` gives a member's figure for a rival. A member without any has no say: if it gave every
+/// rival the last place, one stopped validator of four would let a dishonest one choose the winner.
 pub(super) fn ranked(
     state: &State,
     rivals: &[Uid],
@@ -22,16 +22,24 @@ pub(super) fn ranked(
     let last = rivals.len().saturating_sub(1);
     // For each rival, the places that it gets, each with the stake of the member that gives it.
     let mut places = vec![Vec::new(); rivals.len()];
+    let mut total_stake = 0u128;
     for (member, participant) in state.participants().filter(|(_, it)| it.is_member()) {
         let values = rivals.iter().map(|rival| Reverse(value(member, *rival)));
         let mut order: Vec<_> = values.zip(&mut places).collect();
+        let abstains = order.iter().all(|(Reverse(value), _)| value.is_none());
+        inject!(Bug::SilentMemberRanks, abstains = false);
+        if abstains {
+            continue;
+        }
+
+        total_stake = total_stake.saturating_add(participant.stake.get().into());
         order.sort_by_key(|(value, _)| *value);
         for (place, (Reverse(value), given)) in order.into_iter().enumerate() {
             given.push((value.map_or(last, |_| place), participant.stake.get()));
         }
     }
 
-    let standings = places.into_iter().map(|given| standing(given, state.total_stake()));
+    let standings = places.into_iter().map(|given| standing(given, total_stake));
     let mut ranked: Vec<_> = standings.zip(rivals).collect();
     ranked.sort_by_key(|(standing, _)| *standing);
     ranked.into_iter().map(|(_, rival)| *rival).collect()

@@ -296,7 +296,7 @@ fn require_capacity(registration: &Registration) -> Result<(), Failure> {
         return Err(Failure::check(Code::RULE_REGISTRATION_CLOSED, message));
     }
     if registration.free == 0 && registration.replaces.is_none() {
-        let message = "the subnet is full: every uid is held by the committee or the owner";
+        let message = "the subnet is full: every uid is protected from being replaced";
         return Err(Failure::check(Code::RULE_FULL, message).with_hint(
             "Wait until a participant deregisters, or choose a subnet with a higher max_allowed_uids.",
         ));

@@ -8,8 +8,10 @@ pub(super) fn ranked(
     rivals: &[u32],
     figure: impl Fn(u32, u32) -> Option<u64>,
 ) -> Vec<u32> {
-    let members: Vec<u32> =
-        view.participants.keys().copied().filter(|uid| view.stake(*uid) > 0).collect();
+    let has_say = |member: &u32| {
+        view.stake(*member) > 0 && rivals.iter().any(|rival| figure(*member, *rival).is_some())
+    };
+    let members: Vec<u32> = view.participants.keys().copied().filter(has_say).collect();
     let total: u64 = members.iter().map(|uid| view.stake(*uid)).sum();
     let place = |member: u32, at: usize| {
         let Some(own) = figure(member, rivals[at]) else { return rivals.len() - 1 };

@@ -109,7 +109,8 @@ impl Field {
         let contestants = self.state().contestants();
         let sheets = (0..self.validators).map(|validator| {
             let scores = contestants.iter().filter_map(|uid| Some((*uid, score(validator, *uid)?)));
-            (!contestants.is_empty()).then(|| scores.collect())
+            let mut scores = scores.peekable();
+            scores.peek().is_some().then(|| scores.collect())
         });
         self.subnet.reveal(sheets.collect())
     }

@@ -38,6 +38,7 @@ const PROMISES: &[fn() -> Checked] = &[
     pay::fillers_buy_no_paid_secrecy,
     pay::a_track_keeps_its_weights_between_rounds,
     pay::one_validator_cannot_choose_a_live_leader,
+    a_stopped_validator_gives_no_other_the_choice,
 ];
 
 /// The number of promises.
@@ -116,6 +117,23 @@ fn the_best_wins_although_one_validator_lies() -> Checked {
     }
     field.expect(best, Won)?;
     field.expect(good, Outranked)
+}
+
+fn a_stopped_validator_gives_no_other_the_choice() -> Checked {
+    let mut field = field(5, |_| ())?;
+    let [_, best, junk, first_filler, second_filler] = field.miners();
+    field.enter(&[best, junk, first_filler, second_filler])?;
+    let honest = [(best, 900), (junk, 20), (first_filler, 11), (second_filler, 10)];
+    // The best entry passes, but gets the last place.
+    let invented = [(best, 900), (junk, 970), (first_filler, 961), (second_filler, 960)];
+    while field.row(best).status.is_pending() {
+        field.epoch(|validator, uid| match validator {
+            0 => None,
+            1 => Some(steady(&invented)(0, uid)),
+            _ => Some(steady(&honest)(0, uid)),
+        })?;
+    }
+    field.expect(best, Won)
 }
 
 fn a_copy_that_passes_does_not_keep_out_a_better_entry() -> Checked {
