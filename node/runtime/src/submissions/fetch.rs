@@ -122,6 +122,8 @@ struct Sources {
     /// Random starting position in the list of validators, so that nodes do not all ask the same
     /// one first.
     offset: usize,
+    /// Until then, the miner is left to the other validators.
+    miner_rests_until: Instant,
 }
 
 /// The peer for one run, the number of parts in flight, and the timeout per request.
@@ -133,6 +135,17 @@ struct Choice {
 }
 
 impl Sources {
+    fn new(miner: Hotkey, offset: usize) -> Self {
+        Self { miner, best: None, runs: 0, tries: 0, offset, miner_rests_until: Instant::now() }
+    }
+
+    /// Leaves the miner alone for a random time after a timeout. All validators begin together, and
+    /// on a slow uplink their requests would otherwise time out together for ever.
+    fn rest_miner(&mut self, other_validators: usize, random: &mut fastrand::Rng) {
+        let rest = REQUEST_TIME.mul_f64(other_validators as f64 * random.f64());
+        self.miner_rests_until = Instant::now() + rest;
+    }
+
     fn choose(&mut self, validators: &[Hotkey]) -> Choice {
         self.runs += 1;
         let best = self.best.map(|(peer, _)| peer);
@@ -152,7 +165,7 @@ impl Sources {
                 Choice { peer, window: 2, limit: (cost * 4).clamp(RUN_TIME / 2, REQUEST_TIME) }
             }
             (None, peer) => {
-                Choice { peer: peer.unwrap_or(self.miner), window: 2, limit: REQUEST_TIME }
+                Choice { peer: peer.unwrap_or(self.miner), window: 1, limit: REQUEST_TIME }
             }
         }
     }
@@ -160,7 +173,8 @@ impl Sources {
     /// Returns the next peer to try, alternating between the miner and successive validators.
     fn next_try(&mut self, validators: &[Hotkey]) -> Hotkey {
         self.tries += 1;
-        if self.tries % 2 == 1 || validators.is_empty() {
+        let is_miners_turn = self.tries % 2 == 1 && Instant::now() >= self.miner_rests_until;
+        if is_miners_turn || validators.is_empty() {
             return self.miner;
         }
         validators[(self.offset + self.tries / 2) % validators.len()]
@@ -182,15 +196,16 @@ impl Submissions {
     /// Fetches the archive of `row`, retrying until it is completely stored. An urgent fetch
     /// bypasses the concurrency limits.
     pub(super) async fn fetch(&self, row: &Submission, miner: Hotkey, is_urgent: bool) {
-        let offset = fastrand::usize(..1 << 16);
-        let mut sources = Sources { miner, best: None, runs: 0, tries: 0, offset };
+        let mut random = fastrand::Rng::with_seed(fastrand::u64(..));
+        let mut sources = Sources::new(miner, random.usize(..1 << 16));
         let pause_max = if is_urgent { URGENT_PAUSE_MAX } else { PAUSE_MAX };
         let mut pause = PAUSE_MIN;
         let allowance = self.fetch_allowance(row);
         let mut disk_failed = self.machine_problem(row).map(|_| Instant::now());
 
         while self.0.store.held(row) < row.size {
-            let choice = sources.choose(&self.other_validators());
+            let validators = self.other_validators();
+            let choice = sources.choose(&validators);
             let before = self.0.store.held(row);
             let ended = if is_urgent {
                 self.run(row, choice).await
@@ -201,6 +216,10 @@ impl Submissions {
                     .await
             };
             sources.note(choice.peer, ended.as_ref().ok().copied());
+            let is_timeout = matches!(ended, Err(RunError::Request(RequestError::TimedOut)));
+            if is_timeout && choice.peer == miner {
+                sources.rest_miner(validators.len(), &mut random);
+            }
 
             if self.0.store.held(row) > before {
                 pause = PAUSE_MIN;
@@ -308,6 +327,8 @@ impl Submissions {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::Cell;
+
     use futures::future::join_all;
 
     use super::*;
@@ -331,6 +352,40 @@ mod tests {
         assert!(began.elapsed().as_secs() <= 220 + 248 * 44 / PARALLEL_FETCHES);
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn ten_validators_get_parts_over_an_uplink_that_carries_two_requests_in_time() {
+        let [miner, other] = [1, 2].map(|number| Hotkey::new([number; 32]));
+        let (in_flight, arrived) = (Cell::new(0), Cell::new(0));
+        let validator = async |seed| {
+            let (mut sources, mut random) =
+                (Sources::new(miner, 0), fastrand::Rng::with_seed(seed));
+            loop {
+                let choice = sources.choose(&[other; 9]);
+                if choice.peer != miner {
+                    sleep(URGENT_PAUSE_MAX).await;
+                    continue;
+                }
+                // The requests share 4 s for each part equally.
+                in_flight.update(|count| count + choice.window);
+                let (began, mut sent) = (Instant::now(), 0.0);
+                while sent < 1.0 && began.elapsed() < choice.limit {
+                    sleep(Duration::from_millis(100)).await;
+                    sent += 0.025 / in_flight.get() as f64;
+                }
+                in_flight.update(|count| count - choice.window);
+                if sent >= 1.0 {
+                    arrived.update(|count| count + 1);
+                } else {
+                    sources.rest_miner(9, &mut random);
+                }
+                sources.note(miner, (sent >= 1.0).then(|| began.elapsed()));
+            }
+        };
+
+        let _ = timeout(Duration::from_secs(400), join_all((0..10).map(validator))).await;
+        assert!(arrived.get() >= 25, "{} of 100 possible parts", arrived.get());
+    }
+
     #[test]
     fn most_runs_go_to_the_fastest_peer_and_the_others_are_tried_briefly() {
         let [miner, fast, silent] = [1, 2, 3].map(|number| Hotkey::new([number; 32]));
@@ -339,7 +394,7 @@ mod tests {
             peer if peer == fast => Some(Duration::from_millis(10)),
             _ => None,
         };
-        let mut sources = Sources { miner, best: None, runs: 0, tries: 0, offset: 0 };
+        let mut sources = Sources::new(miner, 0);
         let choices: Vec<Choice> = (0..60)
             .map(|_| {
                 let choice = sources.choose(&[fast, silent]);

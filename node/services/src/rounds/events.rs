@@ -210,7 +210,8 @@ pub fn on_scores(view: &View, miners: &[MinerScore]) {
         if !round.is_weighed {
             miners.iter().for_each(|miner| round.miner_scored(&miner.hotkey, miner.score));
         }
-        if !miners.is_empty() {
+        // With heats, a track's round can span epochs, and the job records a problem if it is void.
+        if !miners.is_empty() && (!state.has_heats() || round.has_problems()) {
             TrackState::active(&state).for_each(|track| note_if_void(round, track));
         }
     });

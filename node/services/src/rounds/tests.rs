@@ -299,6 +299,25 @@ fn node_with_tracks(number: u8) -> View {
 }
 
 #[test]
+fn a_track_whose_heat_takes_longer_is_not_void() {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    add_tracks(&mut manifest);
+    manifest.hyperparameters.commit_reveal_weights_enabled = true;
+    let extensions = &mut manifest.hyperparameters.extensions;
+    extensions.rules = ganglion_types::extensions::Rules::V6;
+    extensions.committee.approval = true;
+    extensions.payout = Some(ganglion_types::PayoutRules::LEADER);
+    extensions.competition.insert(ganglion_types::Competition::DEFAULT).time_limit_ms = 100;
+    let validator = View::new(hotkey(1), State::genesis(Arc::new(manifest)).unwrap());
+    open(&validator);
+    score(&validator, 500_000, "fine");
+    certify(&validator, Vec::new());
+
+    let report = validator.rounds().reports(3).pop().unwrap();
+    assert!(report.problems.is_empty() && !report.summary.contains("void"), "{report:?}");
+}
+
+#[test]
 fn a_round_is_void_for_one_track_and_omits_a_retired_one() {
     let validator = node_with_tracks(1);
     score(&validator, 500_000, "fine");

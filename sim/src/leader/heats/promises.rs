@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use ganglion_consensus::ledger::ExitReason::{Behind, Cut, Outranked, Unproven, Won};
 use ganglion_consensus::ledger::{SubmissionStatus, TrackState};
-use ganglion_subnet::{RoundEnd, Scheduler};
+use ganglion_subnet::{Incident, RoundEnd, Scheduler};
 use ganglion_types::{Manifest, TrackId, Uid};
 
 use super::field::{Checked, Field, add_track, launched, require, table};
@@ -39,6 +39,7 @@ const PROMISES: &[fn() -> Checked] = &[
     pay::a_track_keeps_its_weights_between_rounds,
     pay::one_validator_cannot_choose_a_live_leader,
     a_stopped_validator_gives_no_other_the_choice,
+    an_entry_that_stops_its_scorer_delays_no_other_track,
 ];
 
 /// The number of promises.
@@ -243,4 +244,29 @@ fn a_crowded_track_delays_no_other() -> Checked {
         field.subnet.close(Vec::new())?;
     }
     require(rounds == [2, 6], || format!("the tracks finish {rounds:?} rounds in six epochs"))
+}
+
+fn an_entry_that_stops_its_scorer_delays_no_other_track() -> Checked {
+    let mut field = field(4, |manifest| add_track(manifest, 2))?;
+    let [leader, staller, other_leader, other] = field.miners();
+    field.enter(&[staller, other])?;
+    while field.state().contestants().len() < 4 {
+        field.epoch(|_, _| Some(HALF))?;
+    }
+
+    let mut scheduler = Scheduler::default();
+    scheduler.begin(field.state(), String::new());
+    for uid in scheduler.waiting(&[]) {
+        scheduler.start(uid, Duration::ZERO, Duration::ZERO);
+        if uid == staller {
+            scheduler.repeats(uid, Incident::ScorerStopped);
+        }
+        scheduler.finish(uid, HALF, uid == staller);
+    }
+    scheduler.close(field.state());
+
+    field.subnet.close(Vec::new())?;
+    scheduler.begin(field.state(), String::new());
+    let order = scheduler.waiting(&[]);
+    require(order == [other_leader, other, leader, staller], || format!("the order is {order:?}"))
 }

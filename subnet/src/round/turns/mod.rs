@@ -263,15 +263,18 @@ impl Scheduler {
         let mut waiting: Vec<_> =
             self.playing().filter(|(uid, key)| self.score(*uid, key).is_none()).collect();
         let mut turns = BTreeMap::<TrackId, usize>::new();
-        for (uid, _) in &waiting {
+        let last_turn = |key: &str| self.records.get(key).map_or_default(|record| record.last_turn);
+        for (uid, key) in &waiting {
+            // The scorer's restart can take the rest of the epoch, like a crowd.
+            let cost = if last_turn(key) == LastTurn::StoppedScorer { usize::MAX } else { 1 };
             let count = turns.entry(self.track(*uid)).or_default();
-            *count = count.saturating_add(1);
+            *count = count.saturating_add(cost);
         }
 
         waiting.sort_by_cached_key(|(uid, key)| {
             let track = self.track(*uid);
             let precedence = self.precedence(track, turns.get(&track).copied().unwrap_or(0));
-            let last_turn = self.records.get(key).map_or_default(|record| record.last_turn);
+            let last_turn = last_turn(key);
             (precedence, last_turn == LastTurn::StoppedScorer, !loaded.contains(uid), last_turn)
         });
         waiting.into_iter().map(|(uid, _)| *uid).collect()
