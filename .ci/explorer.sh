@@ -42,3 +42,12 @@ browser_tests() {
 
 step_explorer() { browser_tests test:browser:quick; }
 step_explorer_all() { browser_tests test:browser; }
+
+step_explorer_escrow() {
+    need_anvil
+    need_evm_binary
+    need_explorer_packages
+    [[ -n ${CHROMIUM:-} ]] || need chromium chromium
+    limited 1800 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION="$evm_binary" \
+        npm --prefix "$EXPLORER" run test:browser:escrow
+}

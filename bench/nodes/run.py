@@ -9,6 +9,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from bench.nodes import (
+    commands,
     disk,
     earnings,
     histories,
@@ -37,6 +38,7 @@ BENCHMARKS = {
     "migration": migration.migration,
     "explorer": histories.explorer,
     "earnings": earnings.earnings,
+    "commands": commands.commands,
     "steps": steps.steps,
     "idle": testnets.idle,
     "profile": profiles.profile,

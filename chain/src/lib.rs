@@ -28,7 +28,6 @@ mod medium;
 pub mod outbox;
 mod payload;
 pub mod prize;
-mod proxy;
 #[cfg(any(feature = "evm", feature = "substrate"))]
 mod rpc;
 #[cfg(any(feature = "evm", feature = "substrate"))]
@@ -46,4 +45,3 @@ pub use outbox::{Outbox, OutboxError};
 pub use payload::{
     AnchorPayload, CutHead, MAGIC, PAYLOAD_BYTES, PayloadError, VERSION, range_path, range_root,
 };
-pub use proxy::{environment_proxy, proxy_address};

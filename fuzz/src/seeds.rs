@@ -492,6 +492,10 @@ checkpoint = "1:abababababababababababababababababababababababababababababababab
         "{\"id\":1,\"result\":{\"observation\":[0,{\"a\":null}]}}\n{\"id\":2,\"result\":{\"scores\":[0.5],\"reasons\":[\"fell\"]}}\n",
     ),
     (
+        "worker_answer",
+        r#"{"id":1,"result":{"output":{"$serde_json::private::RawValue":"[1e999]"}}}"#,
+    ),
+    (
         "worker_call",
         "{\"jsonrpc\":\"2.0\",\"id\":0,\"method\":\"hello\",\"params\":{\"protocol\":1}}\n{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"forward\",\"params\":{\"input\":[1]}}\n{\"jsonrpc\":\"2.0\",\"id\":2,\"method\":\"health\"}\n",
     ),

@@ -54,8 +54,12 @@ pub fn prizes_and_media(bytes: &[u8]) {
     let _ = serde_json::from_slice::<PayeesReport>(bytes);
     let _ = serde_json::from_slice::<PrizesReport>(bytes);
     let _ = serde_json::from_slice::<PrizePayReport>(bytes);
-    if let Ok(mut answer) = serde_json::from_slice(bytes) {
-        let _ = ganglion_base::describe_media(&mut answer, None);
+    let text = String::from_utf8_lossy(bytes);
+    let (described, _) = ganglion_base::describe_media(&text, None).unwrap_or_default();
+    if ganglion_base::json::check_for_clients(&text).is_ok() {
+        let compact = ganglion_base::json::compact(&described);
+        let attached = ganglion_base::attach(&compact, "0", bytes).unwrap_or(compact);
+        assert!(ganglion_base::json::check(&attached).is_ok());
     }
 }
 

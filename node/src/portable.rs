@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use ganglion_base::exit::Failure;
-use ganglion_base::files;
+use ganglion_base::words;
 use ganglion_config::paths;
 
 use crate::config::{Config, Shown, Worker};
@@ -17,7 +17,7 @@ pub(crate) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Fa
     let is_key_name = |value: &String| !value.contains('/') && !value.ends_with(".json");
     let competition = config.competition();
     let absolute =
-        |words| Ok(vec![command_line(&paths::command::make_absolute(words, Path::new("."))?)]);
+        |words| Ok(vec![words::join(&paths::command::make_absolute(words, Path::new("."))?)]);
     match (shown.key, &shown.path, &config.worker) {
         ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
         (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
@@ -27,7 +27,7 @@ pub(crate) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Fa
         }
         ("worker_command", _, Worker::Command(words)) => {
             let words = paths::command::portable(words, Path::new("."))?;
-            Ok(vec![command_line(&words)])
+            Ok(vec![words::join(&words)])
         }
         ("runner_command", ..) => absolute(&competition.runner_command),
         ("sandbox_command", ..) => absolute(&competition.sandbox_command),
@@ -40,8 +40,4 @@ pub(crate) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Fa
         }
         _ => Ok(shown.values.clone()),
     }
-}
-
-pub(crate) fn command_line(words: &[String]) -> String {
-    words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
 }

@@ -16,7 +16,7 @@ use crate::carriers::{Needs, Neighbours, Position};
 use crate::dial_outcomes::{BootnodeFailure, Mismatch};
 use crate::error::{PublishError, RequestError};
 use crate::faults::NetworkFaults;
-use crate::libp2p_metrics::MetricsReader;
+use crate::libp2p_metrics::{Libp2pMetric, MetricsReader};
 use crate::nat::Reach;
 use crate::request;
 use crate::request_kind::RequestKind;
@@ -564,11 +564,10 @@ impl Handle {
         snapshot.changed().await.is_ok()
     }
 
-    /// Returns libp2p's own metrics in the `OpenMetrics` text format, without the `# EOF` line. The
-    /// caller must bound the label cardinality before exporting them.
+    /// Returns libp2p's own metrics. The caller must bound their labels before exporting them.
     #[must_use]
-    pub fn libp2p_metrics(&self) -> String {
-        self.shared.metrics_reader.text()
+    pub fn libp2p_metrics(&self) -> Vec<Libp2pMetric> {
+        self.shared.metrics_reader.read()
     }
 
     /// Returns the listen addresses followed by the relay addresses, without this node's peer id.

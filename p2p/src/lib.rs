@@ -124,6 +124,7 @@ pub use handle::{
     Verdict,
 };
 pub use identity::peer_id;
+pub use libp2p_metrics::{Libp2pMetric, Sample};
 pub use metrics::begin;
 pub use nat::Reach;
 pub use request::refused;

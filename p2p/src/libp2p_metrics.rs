@@ -1,14 +1,14 @@
 //! The metrics that libp2p collects itself: swarm, Kademlia, identify, ping, gossipsub and traffic.
 //!
-//! libp2p uses its own registry, in a different format from the node's. This module fills it and
-//! renders it as text; the node decides which series to expose and how to bound them.
+//! libp2p can record only in a registry of its own. This module fills it and reads its values; the
+//! node decides which series to expose and how to bound them.
 
 use std::sync::Arc;
 
 use libp2p::gossipsub;
 use libp2p::metrics::{BandwidthTransport, Metrics, Recorder as _, Registry};
 use libp2p::swarm::SwarmEvent;
-use prometheus_client::encoding::text::encode_registry;
+use prometheus_client::encoding::prometheus_protobuf::{self, prometheus_data_model as model};
 
 use crate::behaviour::BehaviourEvent;
 use crate::gossip;
@@ -89,11 +89,60 @@ impl MetricsRecorder {
 pub(crate) struct MetricsReader(Arc<Registry>);
 
 impl MetricsReader {
-    /// Renders the metrics in the `OpenMetrics` text format, without the `# EOF` line.
-    pub(crate) fn text(&self) -> String {
-        let mut text = String::new();
-        // Writing to a string cannot fail. Metrics that libp2p cannot encode are omitted.
-        let _ = encode_registry(&mut text, &self.0);
-        text
+    pub(crate) fn read(&self) -> Vec<Libp2pMetric> {
+        let families = prometheus_protobuf::encode(&self.0).unwrap_or_default();
+        let metric = |family: model::MetricFamily| Libp2pMetric {
+            name: family.name,
+            samples: family.metric.into_iter().flat_map(samples).collect(),
+        };
+        families.into_iter().map(metric).collect()
+    }
+}
+
+/// The current values of one of libp2p's metrics.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Libp2pMetric {
+    /// The name under which it is exported.
+    pub name: String,
+    /// Its series.
+    pub samples: Vec<Sample>,
+}
+
+/// The current value of one series.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Sample {
+    /// `_sum`, `_count` or `_bucket` in a histogram, and otherwise empty.
+    pub suffix: &'static str,
+    /// The labels' names and values. Peers can choose some of the values.
+    pub labels: Vec<(String, String)>,
+    /// The value.
+    pub value: f64,
+}
+
+fn samples(series: model::Metric) -> Vec<Sample> {
+    let labels: Vec<_> = series.label.into_iter().map(label).collect();
+    let sample = |suffix, value| Sample { suffix, labels: labels.clone(), value };
+    let Some(histogram) = series.histogram else {
+        let counted = series.counter.map(|counter| counter.value);
+        let value = counted.or(series.gauge.map(|gauge| gauge.value));
+        return value.map(|value| sample("", value)).into_iter().collect();
+    };
+
+    let mut all =
+        vec![sample("_sum", histogram.sample_sum), sample("_count", histogram.sample_count as f64)];
+    for model::Bucket { upper_bound, cumulative_count, .. } in histogram.bucket {
+        let bound = if upper_bound < f64::MAX { format!("{upper_bound:?}") } else { "+Inf".into() };
+        let mut bucket = sample("_bucket", cumulative_count as f64);
+        bucket.labels.push(("le".into(), bound));
+        all.push(bucket);
+    }
+    all
+}
+
+/// Names a topic by its last segment, as the node's own metrics do.
+fn label(model::LabelPair { name, value }: model::LabelPair) -> (String, String) {
+    match (name.as_str(), value.rsplit_once('/')) {
+        ("hash" | "topic_hash" | "topic", Some((_, topic))) => ("topic".into(), topic.into()),
+        _ => (name, value),
     }
 }

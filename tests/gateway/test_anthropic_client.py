@@ -113,7 +113,7 @@ def test_interleaved_and_cut_off_tool_calls(
         call.finish("length")
 
     message = ask(client, stream, request(server.script(interleave).prompt, tools=TOOLS))
-    assert [one["input"] for one in blocks(message)] == [{"city": "Bern"}, {}]
+    assert [one["input"] for one in blocks(message)] == [{"city": "Bern"}]
     assert message.stop_reason == "max_tokens"
 
 

@@ -174,7 +174,8 @@ def forecast(site: Site) -> None:
         service.install(line, worker)
 
     settings = validator.sh("cat .ganglion/nodes/default/node.toml")
-    expect("join stores the command unchanged", f'worker_command = "{command}"' in settings)
+    listed = 'worker_command = ["python3", "~/forecast/validator.py"]'
+    expect("join stores the command unchanged", listed in settings)
     until("the service publishes weights", lambda: weights(first, owner.hotkey))
     progress(validator.sh("ganglion status"))
     secrets = [owner.home / "keys/hotkeys/h.json", box.login_key]

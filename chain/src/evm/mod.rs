@@ -139,13 +139,9 @@ impl Evm {
     /// down.
     ///
     /// # Errors
-    /// [`AnchorError::Refused`] if the RPC URL is invalid.
+    /// [`AnchorError::Refused`] if the RPC URL or a proxy variable is invalid.
     pub fn new(settings: EvmSettings, key: Option<EvmKey>) -> Result<Self, AnchorError> {
-        if is_open(&settings.rpc).is_none() {
-            let reason = "the address of the chain's node must be like https://host or http://host";
-            return Err(AnchorError::Refused(Reason::new(reason)));
-        }
-        let transport = Transport::new(&settings.rpc);
+        let transport = Transport::new(&settings.rpc)?;
         Self::with_transport(transport, settings, key)
     }
 

@@ -170,7 +170,9 @@ impl EvmEscrows {
     /// # Errors
     /// If that request fails.
     pub fn new(mut evm: Evm) -> Result<Self, AnchorError> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        // Between requests, the worker notices when the endpoint closes a pooled connection.
+        let runtime =
+            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime =
             runtime.map_err(|error| AnchorError::Refused(Reason::new(error.to_string())))?;
         if evm.settings.chain_id == 0 {

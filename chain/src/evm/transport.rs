@@ -1,24 +1,21 @@
 //! JSON-RPC transport over HTTP or HTTPS, with size and time limits.
 //!
-//! alloy's own HTTP transport reads a response of any length into memory. This one uses the node's
-//! HTTP client on tokio's blocking threads and follows no redirects, so it only contacts the
-//! configured endpoint, or the environment's proxy for an endpoint on another machine. It repeats
-//! rate-limited requests at the pace that the endpoint allows.
+//! alloy's own HTTP transport reads a response of any length into memory. This one follows no
+//! redirects, so it only contacts the configured endpoint, or the environment's proxy for an
+//! endpoint on another machine. It repeats rate-limited requests at the pace that the endpoint
+//! allows.
 
 use std::collections::VecDeque;
-use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use alloy::rpc::json_rpc::{RequestPacket, ResponsePacket};
 use alloy::transports::{TransportError, TransportErrorKind, TransportFut, TransportResult};
+use http_body_util::{BodyExt as _, LengthLimitError, Limited};
+use reqwest::{Body, Client};
 use tower_service::Service;
-use ureq::Proxy;
-use ureq::http::Uri;
-use ureq::tls::{RootCerts, TlsConfig};
 
-use crate::proxy::environment_proxy;
 use crate::rpc::{Endpoint, Throttle, is_rate_limit};
 use crate::{AnchorError, Reason, limits};
 
@@ -37,29 +34,8 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(5);
 /// valid HTTP or HTTPS URL.
 #[must_use]
 pub fn is_open(rpc: &str) -> Option<bool> {
-    let uri: Uri = rpc.parse().ok()?;
-    let is_local = is_loopback(uri.host().filter(|host| !host.is_empty())?);
-    match uri.scheme_str()? {
-        "https" => Some(false),
-        "http" => Some(!is_local),
-        _ => None,
-    }
-}
-
-fn is_loopback(host: &str) -> bool {
-    let address = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
-    host.trim_end_matches('.').eq_ignore_ascii_case("localhost")
-        || address.is_ok_and(|address| address.to_canonical().is_loopback())
-}
-
-/// Returns the proxy for `url`. Local endpoints get none, because a proxy could not reach them and
-/// would see the requests.
-fn proxy_for(url: &str, of_environment: Option<Proxy>) -> Option<Proxy> {
-    let is_local = |host: &str| is_loopback(host) || matches!(host, "0.0.0.0" | "[::]");
-    if url.parse::<Uri>().is_ok_and(|uri| uri.host().is_some_and(is_local)) {
-        return None;
-    }
-    of_environment
+    let url = ganglion_outbound::parse_url(rpc)?;
+    Some(url.scheme() == "http" && !ganglion_outbound::is_local(&url))
 }
 
 /// The error for a request that timed out or whose response was too large. A smaller request may
@@ -78,7 +54,7 @@ pub(super) struct Transport {
 #[derive(Debug)]
 enum Node {
     Http {
-        agent: ureq::Agent,
+        client: Client,
         url: Endpoint,
     },
     /// Response bodies to replay in order.
@@ -94,27 +70,17 @@ struct HttpResponse {
 
 impl Transport {
     /// Creates a transport without connecting.
-    pub(super) fn new(url: &str) -> Self {
-        Self::with_timeout(url, TIMEOUT)
-    }
-
-    fn with_timeout(url: &str, timeout: Duration) -> Self {
-        #[allow(deprecated, reason = "see rustls in the workspace's Cargo.toml")]
-        let provider = rustls::crypto::ring::default_provider();
-        // Use the system's trust store, so that an operator's private certificate authority works.
-        let tls = TlsConfig::builder()
-            .unversioned_rustls_crypto_provider(provider.into())
-            .root_certs(RootCerts::PlatformVerifier)
-            .build();
-
-        let config = ureq::Agent::config_builder()
-            .timeout_global(Some(timeout))
-            .proxy(proxy_for(url, url.parse().ok().as_ref().and_then(environment_proxy)))
-            .http_status_as_error(false)
-            .max_redirects(0)
-            .tls_config(tls)
-            .build();
-        Self::from_node(Node::Http { agent: config.into(), url: Endpoint::new(url) })
+    pub(super) fn new(url: &str) -> Result<Self, AnchorError> {
+        let refused = |text: String| AnchorError::Refused(Reason::new(text));
+        let parsed = ganglion_outbound::parse_url(url).ok_or_else(|| {
+            refused(
+                "the address of the chain's node must be like https://host or http://host".into(),
+            )
+        })?;
+        let client = ganglion_outbound::client_for(&parsed)
+            .and_then(|client| Ok(client.timeout(TIMEOUT).build()?))
+            .map_err(|error| refused(error.to_string()))?;
+        Ok(Self::from_node(Node::Http { client, url: Endpoint::new(url) }))
     }
 
     /// Creates a transport that replays one response per request, and then fails.
@@ -131,8 +97,8 @@ impl Transport {
     }
 
     async fn send(self, request: RequestPacket) -> TransportResult<ResponsePacket> {
-        let (agent, url) = match &*self.node {
-            Node::Http { agent, url } => (agent, url),
+        let (client, url) = match &*self.node {
+            Node::Http { client, url } => (client, url),
             Node::Recorded(responses) => {
                 let next = responses.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
                 let body = next.ok_or_else(|| transport_error("no more answers were recorded"))?;
@@ -150,12 +116,7 @@ impl Transport {
                 .await
                 .map_err(|wait| rate_limited("it asked for a pause", Some(wait)))?;
 
-            let agent = agent.clone();
-            let url = url.clone();
-            let body = body.clone();
-            let task = tokio::task::spawn_blocking(move || post(&agent, &url, body.get(), limit));
-            let mut response =
-                task.await.unwrap_or_else(|_| Err(transport_error("the request was cancelled")))?;
+            let mut response = post(client, url, body.get(), limit).await?;
 
             // For `eth_getLogs`, an ambiguous "limit exceeded" is treated as a rate limit the first
             // time, and then as a range limit.
@@ -187,30 +148,30 @@ impl Service<RequestPacket> for Transport {
     }
 }
 
-fn post(
-    agent: &ureq::Agent,
+async fn post(
+    client: &Client,
     url: &Endpoint,
     body: &str,
     limit: u64,
 ) -> TransportResult<HttpResponse> {
-    let transport_error = |error: ureq::Error| {
-        let reason = url.redact(&error.to_string());
-        match error {
-            ureq::Error::Timeout(_) | ureq::Error::BodyExceedsLimit(_) => {
-                TransportErrorKind::custom(TimeoutOrOversize(reason))
-            }
-            _ => transport_error(&reason),
+    let failed = |error: &(dyn std::error::Error + 'static)| {
+        let reason = url.redact(&ganglion_outbound::describe(error));
+        let is_timeout = error.downcast_ref().is_some_and(reqwest::Error::is_timeout);
+        if is_timeout || error.is::<LengthLimitError>() {
+            TransportErrorKind::custom(TimeoutOrOversize(reason))
+        } else {
+            transport_error(&reason)
         }
     };
 
-    let request = agent.post(url.expose()).header("content-type", "application/json");
-    let mut response = request.send(body).map_err(transport_error)?;
+    let request = client.post(url.expose()).header("content-type", "application/json");
+    let response = request.body(body.to_owned()).send().await.map_err(|error| failed(&error))?;
     let wait = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
     let wait = wait.and_then(|text| text.trim().parse().ok()).map(Duration::from_secs);
     let status = response.status().as_u16();
 
-    let mut body =
-        response.body_mut().with_config().limit(limit).read_to_vec().map_err(transport_error)?;
+    let body = Limited::new(Body::from(response), usize::try_from(limit).unwrap_or(usize::MAX));
+    let mut body = Vec::from(body.collect().await.map_err(|error| failed(&*error))?.to_bytes());
     if !matches!(serde_json::from_slice::<ResponsePacket>(&body), Ok(ResponsePacket::Single(single)) if single.is_success())
     {
         body = url.redact(&String::from_utf8_lossy(&body)).into_bytes();
@@ -300,38 +261,24 @@ mod tests {
     use super::super::range;
     use super::*;
 
-    #[test]
-    fn loopback_bypasses_the_proxy() {
-        let is_proxied = |url| proxy_for(url, Proxy::new("http://proxy.invalid:1").ok()).is_some();
-        for host in ["127.0.0.1", "127.8.0.1", "LocalHost", "[::1]", "[::ffff:127.0.0.1]"] {
-            assert!(
-                proxy_for(&format!("http://{host}:1/key"), Proxy::new("http://p:1").ok()).is_none()
-            );
-        }
-        assert!(is_proxied("https://rpc.invalid/key"));
-    }
-
-    #[test]
-    fn recognizes_timeouts_and_oversized_responses() {
+    #[tokio::test]
+    async fn recognizes_timeouts_and_oversized_responses() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        let error = |timeout| {
-            let transport = Transport::with_timeout(&url, timeout);
-            let Node::Http { agent, url } = &*transport.node else { unreachable!() };
-            post(agent, url, "{}", 4).err().unwrap()
+        let url = Endpoint::new(&format!("http://{}", listener.local_addr().unwrap()));
+        let error = async |timeout| {
+            let client = ganglion_outbound::client_for(&url.expose().parse().unwrap()).unwrap();
+            post(&client.timeout(timeout).build().unwrap(), &url, "{}", 4).await.err().unwrap()
         };
-        std::thread::scope(|scope| {
-            let server = scope.spawn(|| {
-                let (mut stream, _) = listener.accept().unwrap();
-                let _ = std::io::Read::read(&mut stream, &mut [0; 1_024]).unwrap();
-                stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n123456789").unwrap();
-                stream
-            });
-            assert!(range::is_timeout_or_oversize(&error(TIMEOUT)));
-            drop(server.join());
+        let server = std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let _ = std::io::Read::read(&mut stream, &mut [0; 1_024]).unwrap();
+            stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n123456789").unwrap();
+            (listener, stream)
         });
+        assert!(range::is_timeout_or_oversize(&error(TIMEOUT).await));
+        let _open = server.join().unwrap();
         // The second connection is never accepted, so the request times out.
-        assert!(range::is_timeout_or_oversize(&error(Duration::from_millis(50))));
+        assert!(range::is_timeout_or_oversize(&error(Duration::from_millis(50)).await));
         assert!(!range::is_timeout_or_oversize(&transport_error("connection refused")));
     }
 }

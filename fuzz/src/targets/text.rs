@@ -189,7 +189,6 @@ pub(super) fn api_answer(bytes: &[u8]) {
     assert!(fuzzing::reported_metrics(bytes).len() <= 8);
     assert!(fuzzing::reported_cards(bytes).len() <= 8 * 256);
     fuzzing::prizes_and_media(bytes);
-    let _ = serde_json::from_slice::<ganglion::api::LeaderAnswer>(bytes);
     let _ = serde_json::from_slice::<Observation>(bytes);
     let _ = serde_json::from_slice::<about::NodeInfo>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::invitation::InvitationReport>(bytes);

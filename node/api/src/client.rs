@@ -7,6 +7,7 @@ use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use url::{Position, Url};
 
 use super::types::ErrorBody;
 use crate::ApiToken;
@@ -146,16 +147,15 @@ impl Client {
     /// [`ApiError::Address`] for any other form, including `https`: the API does not support TLS.
     pub fn new(address: &str) -> Result<Self, ApiError> {
         let invalid = || ApiError::Address { text: address.into() };
-        let rest = match address.split_once("://") {
-            Some(("http", rest)) => rest,
-            Some(_) => return Err(invalid()),
-            None => address,
-        };
-        let host = rest.trim_end_matches('/');
-        let is_host_char = |c: char| c.is_ascii_alphanumeric() || ".:-[]".contains(c);
-        if host.is_empty() || !host.chars().all(is_host_char) {
+        let scheme = if address.contains("://") { "" } else { "http://" };
+        let url = Url::parse(&format!("{scheme}{address}")).map_err(|_| invalid())?;
+        let host = url.host_str().ok_or_else(invalid)?;
+        let has_more = url.authority().contains('@')
+            || !url[Position::AfterPort..].trim_matches('/').is_empty();
+        if url.scheme() != "http" || has_more {
             return Err(invalid());
         }
+        let base = format!("http://{host}:{}", url.port().unwrap_or(80));
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
@@ -164,7 +164,7 @@ impl Client {
             .timeout_connect(Some(Duration::from_secs(5)))
             .user_agent(concat!("ganglion/", env!("CARGO_PKG_VERSION")))
             .build();
-        Ok(Self { agent: config.new_agent(), base: format!("http://{host}"), token: None })
+        Ok(Self { agent: config.new_agent(), base, token: None })
     }
 
     /// Sets the bearer token, which is needed to change the node's state or to read private
@@ -203,7 +203,7 @@ impl Client {
     /// # Errors
     /// See [`ApiError`].
     pub fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ApiError> {
-        self.typed(self.get_value(path)?)
+        self.read(self.get_request(path).config().timeout_global(Some(TIMEOUT)).build().call())
     }
 
     /// Fetches text from a path such as `/metrics`.
@@ -232,7 +232,9 @@ impl Client {
                 let body = response.body_mut().with_config().limit(limit.saturating_add(1));
                 body.read_to_vec().map_err(|error| self.unreachable(error))
             }
-            other => self.read(other).and(Err(self.foreign(format!("{path} returned no bytes")))),
+            other => self
+                .read::<Value>(other)
+                .and(Err(self.foreign(format!("{path} returned no bytes")))),
         }
     }
 
@@ -242,7 +244,7 @@ impl Client {
     /// See [`ApiError`].
     pub fn post_bytes<T: DeserializeOwned>(&self, path: &str, body: &[u8]) -> Result<T, ApiError> {
         let request = self.post_request(path).content_type("application/octet-stream");
-        self.typed(self.read(request.config().timeout_global(Some(TIMEOUT)).build().send(body))?)
+        self.read(request.config().timeout_global(Some(TIMEOUT)).build().send(body))
     }
 
     fn get_request(&self, path: &str) -> ureq::RequestBuilder<ureq::typestate::WithoutBody> {
@@ -287,6 +289,16 @@ impl Client {
         body: &impl Serialize,
         timeout: Option<Duration>,
     ) -> Result<Value, ApiError> {
+        self.send_json(path, headers, body, timeout)
+    }
+
+    fn send_json<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        headers: &[(&str, &str)],
+        body: &impl Serialize,
+        timeout: Option<Duration>,
+    ) -> Result<T, ApiError> {
         let mut request = self.post_request(path);
         for (name, value) in headers {
             request = request.header(*name, *value);
@@ -311,7 +323,7 @@ impl Client {
         body: &impl Serialize,
         timeout: Option<Duration>,
     ) -> Result<T, ApiError> {
-        self.typed(self.post_value(path, body, timeout)?)
+        self.send_json(path, &[], body, timeout)
     }
 
     /// Deserializes a response from [`get_value`](Self::get_value) into `T`.
@@ -328,29 +340,25 @@ impl Client {
     /// See [`ApiError`].
     pub fn readiness(&self) -> Result<super::types::Ready, ApiError> {
         let request = self.get_request("/readyz");
-        let (status, value) =
-            self.response(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
+        let (status, body) =
+            self.body(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
         // A node that is not ready sends the usual body with status 503.
-        serde_json::from_value(value.clone()).map_err(|_| match self.check_status(status, value) {
-            Ok(_) => self.foreign("/readyz returned an unexpected body".into()),
-            Err(error) => error,
-        })
+        self.parse(status, &body).or_else(|_| self.accepted(status, &body))
     }
 
-    fn read(
+    fn read<T: DeserializeOwned>(
         &self,
         response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
-    ) -> Result<Value, ApiError> {
-        let (status, value) = self.response(response)?;
-        self.check_status(status, value)
+    ) -> Result<T, ApiError> {
+        let (status, body) = self.body(response)?;
+        self.accepted(status, &body)
     }
 
-    fn check_status(&self, status: u16, value: Value) -> Result<Value, ApiError> {
+    fn accepted<T: DeserializeOwned>(&self, status: u16, body: &str) -> Result<T, ApiError> {
         if (200..300).contains(&status) {
-            return Ok(value);
+            return self.parse(status, body);
         }
-        let error: ErrorBody = self.typed(value)?;
-        let ErrorBody { code, message, rule, cure: hint } = error;
+        let ErrorBody { code, message, rule, cure: hint } = self.parse(status, body)?;
         Err(ApiError::Refused { status, code, message, rule, cure: hint })
     }
 
@@ -365,14 +373,15 @@ impl Client {
         Ok((status, body.map_err(unreachable)?))
     }
 
-    fn response(
-        &self,
-        response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
-    ) -> Result<(u16, Value), ApiError> {
-        let (status, body) = self.body(response)?;
-        let value: Value = serde_json::from_str(&body)
-            .map_err(|_| self.foreign(format!("status {status} with a body that is not JSON")))?;
-        Ok((status, value))
+    /// Reads `T` straight from the text, because a [`Value`] would round and sort its payloads.
+    fn parse<T: DeserializeOwned>(&self, status: u16, body: &str) -> Result<T, ApiError> {
+        serde_json::from_str(body).map_err(|error| {
+            self.foreign(if error.is_data() {
+                error.to_string()
+            } else {
+                format!("status {status} with a body that is not JSON")
+            })
+        })
     }
 
     fn unreachable(&self, error: ureq::Error) -> ApiError {
@@ -397,11 +406,13 @@ mod tests {
 
     #[test]
     fn addresses_are_read_with_and_without_scheme() {
-        for good in ["http://127.0.0.1:7880", "127.0.0.1:7880", "http://node-1:80/", "[::1]:7880"] {
+        for good in ["http://127.0.0.1:7880", "127.0.0.1:7880", "http://node_1:80/", "[::1]:7880"] {
             assert!(Client::new(good).is_ok(), "{good}");
         }
         assert_eq!(Client::new("localhost:1/").unwrap().base(), "http://localhost:1");
-        for bad in ["", "https://a:1", "http://", "http://a/b", "http://a@b", "ftp://a"] {
+        for bad in
+            ["", "https://a:1", "http://", "http://a/b", "http://a@b", "ftp://a", "a:99999", "a?b"]
+        {
             assert!(Client::new(bad).is_err(), "{bad}");
         }
     }

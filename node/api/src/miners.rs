@@ -9,15 +9,13 @@ use crate::no_answer::NoAnswer;
 use crate::types::{TaskAnswer, TaskAnswers};
 
 /// The answer of a competition's leader, which the answering node ran itself.
-#[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Debug)]
 pub struct LeaderAnswer {
     /// The answer, with the leader's uid and with the node's own hotkey and receipt.
-    #[serde(flatten)]
     pub answer: TaskAnswer,
     /// The submission's commitment in hex. The receipt's request has the task type `TYPE@COMMITMENT`.
     pub submission: String,
     /// In a subnet with episodes, a note on how to interpret the answer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
 }
 

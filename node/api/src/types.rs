@@ -4,6 +4,7 @@
 //! lower-case hexadecimal, keys SS58, times unix milliseconds, fractions `0..=65535` as in Yuma.
 
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
 use super::history::EpochGaps;
@@ -446,7 +447,11 @@ pub struct OperationOutcome {
     pub operation: String,
     /// The signer, SS58.
     pub signer: String,
-    /// `done` or the reason for failure; `unknown` if decided before this node started.
+    /// The coldkey or hotkey that the operation targets, if any.
+    pub target: Option<String>,
+    /// The amount in the operation, if any.
+    pub amount_rao: Option<Amount>,
+    /// `done`, the reason for a failure, or `unknown`, which `/v1/ops/{id}` can resolve.
     pub outcome: String,
 }
 
@@ -563,7 +568,8 @@ pub struct OpStatus {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct TaskCall {
     /// Any JSON value that the task type accepts.
-    pub input: serde_json::Value,
+    #[schema(value_type = serde_json::Value)]
+    pub input: Box<RawValue>,
     /// How many of the best miners to ask, 1 to 16; 1 by default.
     #[serde(default)]
     pub miners: Option<u16>,
@@ -584,8 +590,10 @@ pub struct TaskAnswers {
 /// One miner's answer.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct TaskAnswer {
-    /// The answer.
-    pub output: serde_json::Value,
+    /// The answer; null if the request has `omit_output`.
+    #[serde(default)]
+    #[schema(value_type = serde_json::Value)]
+    pub output: Box<RawValue>,
     /// The miner's uid.
     pub uid: u16,
     /// The miner's hotkey.
@@ -615,7 +623,8 @@ pub struct TaskSample {
     /// Number of tasks in the validator's latest batch.
     pub count: u32,
     /// The task input, as `POST /v1/tasks` accepts it.
-    pub input: serde_json::Value,
+    #[schema(value_type = serde_json::Value)]
+    pub input: Box<RawValue>,
 }
 
 /// One miner that did not answer.

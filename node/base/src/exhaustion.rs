@@ -40,11 +40,21 @@ const HINTS: [(i32, &str); 7] = [
 /// Returns a hint if `message` quotes an operating system error about an exhausted resource.
 #[must_use]
 pub fn hint_for_exhaustion(message: &str) -> Option<&'static str> {
-    let is_quoted = |number: i32| {
-        message.contains(&format!("(os error {number})"))
-            || message.contains(&format!("Os {{ code: {number},"))
-    };
-    HINTS.into_iter().find_map(|(number, hint)| is_quoted(number).then_some(hint))
+    HINTS.into_iter().find_map(|(number, hint)| quotes(message, number).then_some(hint))
+}
+
+/// Returns the line of `text` in which this program or a child reports that it could not write or
+/// open a file for want of space or descriptors.
+pub(crate) fn line_about_files(text: &str) -> Option<&str> {
+    text.lines()
+        .find(|line| [ENOSPC, EDQUOT, EFBIG, EMFILE, ENFILE].iter().any(|n| quotes(line, *n)))
+}
+
+/// Looks for the error number in the forms of Rust and of Python.
+fn quotes(message: &str, number: i32) -> bool {
+    [format!("(os error {number})"), format!("Os {{ code: {number},"), format!("[Errno {number}]")]
+        .iter()
+        .any(|form| message.contains(form))
 }
 
 #[cfg(test)]
@@ -52,7 +62,8 @@ mod tests {
     use std::io;
 
     use super::*;
-    use crate::exit::Failure;
+    use crate::diagnostics::Code;
+    use crate::exit::{Exit, Failure};
     use crate::files::FileError;
 
     #[test]
@@ -64,5 +75,21 @@ mod tests {
         }
         let panic = format!("failed to spawn: {:?}", io::Error::from_raw_os_error(EAGAIN));
         assert!(hint_for_exhaustion(&panic).unwrap().contains("threads"));
+    }
+
+    #[test]
+    fn a_full_disk_is_not_blamed_on_the_input_unless_it_is_the_disk_of_another() {
+        let full = io::Error::from_raw_os_error(ENOSPC).to_string();
+        for cause in [&full, "OSError: [Errno 28] No space left on device"] {
+            let failure = Failure::check(Code::PACKAGE_CONTENT, cause).with_hint("Correct it.");
+            let failure = failure.or_machine_fault();
+            assert!(failure.has_code(Code::FILE_UNUSABLE) && failure.exit() == Exit::Environment);
+            assert!(failure.render().contains("help: Free disk space"), "{failure:?}");
+
+            for code in [Code::SUBMISSION_FAILED, Code::NODE_ANSWER, Code::NOBODY_ANSWERED] {
+                let quoted = Failure::check(code, cause);
+                assert_eq!(quoted.clone().or_machine_fault(), quoted);
+            }
+        }
     }
 }

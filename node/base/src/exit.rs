@@ -18,12 +18,21 @@ use std::process::{ExitCode, Termination};
 use serde_json::json;
 
 use crate::diagnostics::{Code, Diagnose, Diagnostic, Fault};
-use crate::exhaustion::hint_for_exhaustion;
+use crate::exhaustion::{hint_for_exhaustion, line_about_files};
 use crate::text;
 
 /// Errors whose message ends with the last lines of a local process's log, each indented.
 const MULTILINE_CODES: [Code; 3] =
     [Code::TESTNET_NODE_ENDED, Code::TESTNET_CHAIN, Code::TESTNET_SERVICE];
+
+/// Errors that quote a sandbox, which has limits of its own, or another machine.
+const QUOTING_CODES: [Code; 5] = [
+    Code::SUBMISSION_FAILED,
+    Code::CHAT_FAILED,
+    Code::MODEL_SERVER,
+    Code::NODE_ANSWER,
+    Code::NOBODY_ANSWERED,
+];
 
 /// An exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,6 +116,23 @@ impl Failure {
         Self::new(Exit::Environment, code, sentence)
     }
 
+    /// Creates a failure if `text` reports a full disk, or a limit on files.
+    #[must_use]
+    pub fn of_machine(text: &str) -> Option<Self> {
+        Some(Self::environment(Code::FILE_UNUSABLE, line_about_files(text)?.trim()))
+    }
+
+    /// Replaces a failure that blames the input or a check, if its cause is a full disk or a limit on
+    /// files. Any step can meet those, and a script must not reject good input for them.
+    #[must_use]
+    pub fn or_machine_fault(self) -> Self {
+        if !matches!(self.exit, Exit::Failed | Exit::Input) && !self.has_code(Code::UNEXPECTED) {
+            return self;
+        }
+        let mut own = self.problems.iter().filter(|problem| !QUOTING_CODES.contains(&problem.code));
+        own.find_map(|problem| Self::of_machine(&problem.sentence)).unwrap_or(self)
+    }
+
     /// Replaces the hint of the last diagnostic with a more specific one.
     #[must_use]
     pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
@@ -165,6 +191,7 @@ impl Failure {
 fn hint_of(problem: &Diagnostic) -> String {
     match hint_for_exhaustion(&problem.sentence) {
         None => problem.cure.clone(),
+        Some(_) if QUOTING_CODES.contains(&problem.code) => problem.cure.clone(),
         Some(remedy) if problem.cure == problem.code.hint() => remedy.into(),
         Some(remedy) => format!("{} {remedy}", problem.cure),
     }

@@ -127,7 +127,7 @@ pub fn read_stdin(limit: u64) -> Result<String, FileError> {
     decode(name, read_limited(name, io::stdin().lock(), limit)?)
 }
 
-/// Reads a JSON file as text, replacing no-break spaces between tokens with ordinary spaces.
+/// Reads a JSON file as text.
 ///
 /// # Errors
 /// As [`read_text`], or if the file has too many values to be parsed.
@@ -139,11 +139,11 @@ pub fn read_json_text(path: &Path, limit: u64) -> Result<String, FileError> {
         path: path.into(),
         source: io::Error::other(error),
     })?;
-    Ok(text::plain_spaces(&content).into_owned())
+    Ok(content)
 }
 
 fn decode(path: &Path, bytes: Vec<u8>) -> Result<String, FileError> {
-    // UTF-16 without a byte-order mark can be valid UTF-8, with a NUL beside every ASCII character.
+    // UTF-32, and UTF-16 without a byte-order mark, decode with a NUL beside every ASCII character.
     let text = text::decode(bytes).filter(|text| !text.contains('\0'));
     text.ok_or_else(|| FileError::NotText { path: path.into() })
 }

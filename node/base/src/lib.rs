@@ -14,7 +14,8 @@ mod exhaustion;
 pub mod exit;
 pub mod files;
 pub mod footprint;
-mod json;
+mod free_space;
+pub mod json;
 mod media;
 mod output_file;
 mod publishing;
@@ -22,16 +23,17 @@ mod settings_lock;
 mod similar;
 pub mod text;
 pub mod units;
+pub mod words;
 
 pub use allocator::expect_payload;
 pub use blocking::{lock, pause};
 pub use exhaustion::hint_for_exhaustion;
-pub use json::is_json;
+pub use free_space::available_space;
 pub use media::{Media, MediaFiles, attach, describe_media};
 pub use output_file::OutputFile;
 pub use publishing::{
-    Listing, Patterns, Secret, SelectError, find_secret, is_declared_harmless, list_files,
-    select_files, source_of,
+    ENTRIES_MAX, Listing, Patterns, Secret, SelectError, find_secret, inspect,
+    is_declared_harmless, list_files, select_files, source_of,
 };
 pub use settings_lock::lock_settings;
 pub use similar::most_similar;

@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use serde_json::Value;
 
 use crate::files::{self, Access, FileError};
+use crate::json;
 use crate::units::show_bytes;
 
 /// Maximum number of files that are saved from one value.
@@ -95,66 +95,43 @@ pub struct MediaFiles<'a> {
     pub stem: &'a str,
 }
 
-/// Calls `visit` on each text in `value`. The JSON parser bounds the depth.
-fn each_text(value: &mut Value, visit: &mut impl FnMut(&mut String)) {
-    match value {
-        Value::String(text) => visit(text),
-        Value::Array(items) => items.iter_mut().for_each(|item| each_text(item, visit)),
-        Value::Object(fields) => fields.values_mut().for_each(|field| each_text(field, visit)),
-        Value::Null | Value::Bool(_) | Value::Number(_) => {}
-    }
-}
-
-/// Replaces each picture and sound in `value` with a text such as `<WAV, 96 KiB>`. With `save`,
+/// Replaces each picture and sound in valid JSON with a text such as `<WAV, 96 KiB>`. With `save`,
 /// also writes the first 64 to files, which replace earlier ones, and returns their paths.
 ///
 /// # Errors
 /// If a file cannot be written.
 pub fn describe_media(
-    value: &mut Value,
+    value: &str,
     save: Option<MediaFiles<'_>>,
-) -> Result<Vec<PathBuf>, FileError> {
+) -> Result<(String, Vec<PathBuf>), FileError> {
     let mut found = Vec::new();
-    each_text(value, &mut |text| {
-        let Some((media, bytes)) = Media::decode(text) else { return };
-        *text = format!("<{}, {}>", media.name, show_bytes(bytes.len() as u64));
-        found.push((media, bytes));
+    let described = json::replace_strings(value, |text| {
+        let (media, bytes) = found.push_mut(Media::decode(text)?);
+        Some(format!("<{}, {}>", media.name, show_bytes(bytes.len() as u64)))
     });
 
-    let Some(MediaFiles { dir, stem }) = save else { return Ok(Vec::new()) };
+    let Some(MediaFiles { dir, stem }) = save else { return Ok((described, Vec::new())) };
     let saved = (1..).zip(found).take(FILES_MAX).map(|(number, (media, bytes))| {
         let path = dir.join(format!("{stem}-{number}.{}", media.extension));
         files::write_atomic(&path, &bytes, Access::Shared, true).map(|()| path)
     });
-    saved.collect()
+    Ok((described, saved.collect::<Result<_, _>>()?))
 }
 
-/// Sets a field of `value` to a file's content. Dots in `field` lead into objects, which are
+/// Sets a field of compact JSON to a file's content. Dots in `field` lead into objects, which are
 /// created if needed, and into arrays. Returns `None` if something else is in the way.
 ///
 /// The content is written as base64. If the field holds a `data:` address, the task expects that
 /// form, so the field gets an address again.
-pub fn attach(mut value: &mut Value, field: &str, bytes: &[u8]) -> Option<()> {
-    for name in field.split('.') {
-        if value.is_null() {
-            *value = Value::Object(serde_json::Map::new());
-        }
-        value = match value {
-            Value::Object(fields) => fields.entry(name).or_insert(Value::Null),
-            Value::Array(items) => items.get_mut(name.parse::<usize>().ok()?)?,
-            _ => return None,
-        };
-    }
-
-    let base64 = STANDARD.encode(bytes);
-    *value = match value.as_str().and_then(split_address) {
-        Some((declared, _)) => {
-            let mime = Media::of(bytes).map_or(declared, |media| media.mime);
-            format!("data:{mime};base64,{base64}").into()
-        }
-        None => base64.into(),
-    };
-    Some(())
+#[must_use]
+pub fn attach(value: &str, field: &str, bytes: &[u8]) -> Option<String> {
+    json::set(value, &Vec::from_iter(field.split('.')), |old| {
+        let old: String = serde_json::from_str(old).unwrap_or_default();
+        let address = split_address(&old).map_or_default(|(declared, _)| {
+            format!("data:{};base64,", Media::of(bytes).map_or(declared, |media| media.mime))
+        });
+        serde_json::Value::from(address + &STANDARD.encode(bytes)).to_string()
+    })
 }
 
 #[cfg(test)]
@@ -168,21 +145,22 @@ mod tests {
 
     #[test]
     fn attached_files_are_saved_intact_under_names_that_no_answer_chooses() {
-        let mut value = json!({"../../etc": [0, 1], "text": "RIFF is a format"});
-        attach(&mut value, "clip.audio", WAV).unwrap();
-        value["../../etc"][1] = STANDARD.encode(PNG).into();
-        assert_eq!(attach(&mut value, "text.inner", WAV), None);
+        let value = json!({"../../etc": [0, STANDARD.encode(PNG)], "text": "RIFF is a format"});
+        let value = attach(&value.to_string(), "clip.audio", WAV).unwrap();
+        assert_eq!(attach(&value, "text.inner", WAV), None);
 
         let dir = tempfile::tempdir().unwrap();
         let save = MediaFiles { dir: dir.path(), stem: "5" };
-        let paths = describe_media(&mut value, Some(save)).unwrap();
+        let (described, paths) = describe_media(&value, Some(save)).unwrap();
 
         let mut saved: Vec<_> = paths.iter().map(|path| std::fs::read(path).unwrap()).collect();
         saved.sort();
         assert_eq!(saved, [WAV, PNG]);
         assert!(paths.iter().all(|path| path.parent() == Some(dir.path())), "{paths:?}");
-        assert_eq!(value["clip"]["audio"], "<WAV, 16 B>");
-        assert_eq!(value["text"], "RIFF is a format");
+        assert_eq!(
+            described,
+            r#"{"../../etc":[0,"<PNG, 21 B>"],"text":"RIFF is a format","clip":{"audio":"<WAV, 16 B>"}}"#
+        );
     }
 
     #[test]
@@ -208,7 +186,8 @@ mod tests {
 
             let dir = tempfile::tempdir().unwrap();
             let save = MediaFiles { dir: dir.path(), stem: "5" };
-            let paths = describe_media(&mut json!([plain, wrapped, address]), Some(save)).unwrap();
+            let value = json!([plain, wrapped, address]).to_string();
+            let (_, paths) = describe_media(&value, Some(save)).unwrap();
 
             assert_eq!(paths.len(), 3, "{extension}");
             for path in paths {
@@ -235,13 +214,13 @@ mod tests {
 
     #[test]
     fn a_field_with_an_address_gets_an_address() {
-        let mut value = json!(["data:image/gif;base64,AAAA", "data:text/csv;base64,", "data: 5"]);
-        attach(&mut value, "0", PNG).unwrap();
-        attach(&mut value, "1", b"a,b").unwrap();
-        attach(&mut value, "2", b"a,b").unwrap();
+        let value = r#"["data:image/gif;base64,AAAA","data:text/csv;base64,","data: 5"]"#;
+        let value = attach(value, "0", PNG).unwrap();
+        let value = attach(&value, "1", b"a,b").unwrap();
+        let value = attach(&value, "2", b"a,b").unwrap();
 
         let picture = format!("data:image/png;base64,{}", STANDARD.encode(PNG));
-        assert_eq!(value, json!([picture, "data:text/csv;base64,YSxi", "YSxi"]));
+        assert_eq!(value, json!([picture, "data:text/csv;base64,YSxi", "YSxi"]).to_string());
     }
 
     #[test]
@@ -249,14 +228,13 @@ mod tests {
         let svg = STANDARD.encode("<svg onload='alert(1)'></svg>");
         let disguised = format!("data:image/png;base64,{svg}");
         let cut_off = format!("{}é", STANDARD.encode(PNG));
-        let mut others = json!([svg, disguised, cut_off, "aaaaaaaaaaaaaaaé"]);
-        let before = others.clone();
-        describe_media(&mut others, None).unwrap();
-        assert_eq!(others, before);
+        let as_key = json!({STANDARD.encode(PNG): 1});
+        let others = json!([svg, disguised, cut_off, "aaaaaaaaaaaaaaaé", as_key]).to_string();
+        assert_eq!(describe_media(&others, None).unwrap().0, others);
 
         let dir = tempfile::tempdir().unwrap();
-        let mut many = json!(vec![STANDARD.encode(PNG); 70]);
-        describe_media(&mut many, Some(MediaFiles { dir: dir.path(), stem: "a" })).unwrap();
+        let many = json!(vec![STANDARD.encode(PNG); 70]).to_string();
+        describe_media(&many, Some(MediaFiles { dir: dir.path(), stem: "a" })).unwrap();
         assert_eq!(dir.path().read_dir().unwrap().count(), FILES_MAX);
     }
 }

@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
-use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
+use time::parsing::Parsed;
+use time::{OffsetDateTime, format_description};
 
 /// The text is not a duration.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -158,6 +159,25 @@ fn read_time(text: &str) -> Option<i128> {
     }
     let time = OffsetDateTime::parse(text, &Rfc3339).ok()?;
     Some(time.unix_timestamp_nanos().div_euclid(1_000_000))
+}
+
+/// A date, which a time of day and then an offset from UTC may follow.
+const DATE_AND_TIME: &str = "[year]-[month]-[day][optional [\
+    [first [T][t][ ]][hour]:[minute][optional [:[second][optional [.[subsecond]]]]]\
+    [optional [[optional [ ]][first [Z][z][UTC][utc][\
+    [offset_hour sign:mandatory][optional [[optional [:]][offset_minute]]]]]]]]]";
+
+/// Parses `2026-01-31`, `2026-01-31 09:00` or a full timestamp as Unix milliseconds. The default
+/// time is midnight, and the default zone UTC.
+#[must_use]
+pub fn parse_date(text: &str) -> Option<u64> {
+    let format = format_description::parse_owned::<2>(DATE_AND_TIME).expect("it is tested");
+    let mut parsed = Parsed::new().with_hour_24(0)?.with_offset_hour(0)?;
+    if !parsed.parse_item(text.as_bytes(), &format).ok()?.is_empty() {
+        return None;
+    }
+    let time = OffsetDateTime::try_from(parsed).ok()?;
+    time.unix_timestamp_nanos().div_euclid(1_000_000).try_into().ok()
 }
 
 /// Formats Unix milliseconds as `2026-01-31T12:00:00Z`, with a fraction if it is non-zero. A time

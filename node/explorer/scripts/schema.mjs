@@ -15,12 +15,15 @@ const PRIMITIVES = {
   null: "null",
 };
 
+/** src/api/params.ts keeps these as JSON text. */
+const PARAMS = /^(former_)?(task_)?params(_genesis)?$/;
+
 const comment = ({ description }) => (description ? `/** ${description.replaceAll("*/", "* /")} */\n` : "");
 
 function objectType({ properties, additionalProperties }) {
   if (!properties) return `Record<string, ${typeOf(additionalProperties ?? {})}>`;
   const fields = Object.entries(properties).map(
-    ([name, field]) => `${comment(field)}${name}: ${typeOf(field)};`,
+    ([name, field]) => `${comment(field)}${name}: ${PARAMS.test(name) ? "string | null" : typeOf(field)};`,
   );
   return `{\n${fields.join("\n")}\n}`;
 }

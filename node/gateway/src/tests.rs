@@ -34,6 +34,8 @@ const TEXT: &str = "é\n\ndata: [DONE]\n\n";
 enum Behaviour {
     Honest,
     CallsTool,
+    /// Calls the tool `f` with `{}`, and then `g` with these arguments.
+    CallsWith(&'static str),
     /// Refuses every optional feature.
     Basic,
     Refuses(Failure),
@@ -143,6 +145,17 @@ impl ScriptedLink {
                 tool_calls: vec![call("f", "{"), call("", "}")],
                 ..Delta::default()
             });
+            finish = Finish::ToolCalls;
+        }
+        if let Behaviour::CallsWith(arguments) = self.behaviour {
+            let call = |(index, (name, arguments)): (usize, (&str, &str))| ToolCall {
+                index,
+                id: name.into(),
+                name: name.into(),
+                arguments: arguments.into(),
+            };
+            let calls = [("f", "{}"), ("g", arguments)].into_iter().enumerate();
+            deltas.push(Delta { tool_calls: calls.map(call).collect(), ..Delta::default() });
             finish = Finish::ToolCalls;
         }
         let mut output = Output::new(request, 1_000);

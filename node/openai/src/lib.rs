@@ -8,7 +8,6 @@
 //! The crate is independent of subnets. `docs/spec/gateway.md` has the rules.
 
 pub mod canonical;
-mod compact;
 mod output;
 mod reply;
 pub mod request;
@@ -17,7 +16,6 @@ pub mod sse;
 mod tool_calls;
 mod usage;
 
-pub use compact::compact_json;
 pub use output::{Choice, Delta, Finish, Logprob, Output, OutputError, ToolCall, Usage, Vector};
 pub use request::{Invalid, Request};
 pub use server::describe::SET_MODEL_ADVICE;

@@ -394,7 +394,7 @@ impl AllowList {
         &self,
         rules: &mut Confinement,
         program: Option<&Path>,
-        InstallerSettings { pip, uv }: &InstallerSettings,
+        InstallerSettings { pip_places: pip, uv_places: uv, .. }: &InstallerSettings,
     ) {
         let mut wanted = [&pip.files[..], &uv.files].concat();
         let texts: Vec<String> = wanted.iter().filter_map(files::read_system).collect();

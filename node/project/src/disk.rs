@@ -17,11 +17,14 @@ pub const RESERVE_BYTES: u64 = 1 << 30;
 /// # Errors
 /// If they do not.
 pub fn require_space(dir: &Path, bytes: u64) -> io::Result<()> {
-    if fs4::available_space(dir)? >= bytes.saturating_add(RESERVE_BYTES) {
+    if ganglion_base::available_space(dir)? >= bytes.saturating_add(RESERVE_BYTES) {
         return Ok(());
     }
     let reserve = show_bytes(RESERVE_BYTES);
-    let message = format!("less than {reserve} of the data directory's disk would stay free");
+    // Commands recognise a full disk by the system's error, also once it has become text.
+    let full = io::Error::from(rustix::io::Errno::NOSPC);
+    let message =
+        format!("less than {reserve} of the data directory's disk would stay free: {full}");
     Err(io::Error::new(io::ErrorKind::StorageFull, message))
 }
 

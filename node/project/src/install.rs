@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use ganglion_base::files::{create_private_dir, read_text};
-use ganglion_base::{is_json, text};
+use ganglion_base::{json, text};
 use ganglion_config::package::{FILE_NAME, PackageError, Project, SAMPLE_FILE};
 use ganglion_sandbox::archive;
 
@@ -107,7 +107,7 @@ pub fn unpack(archive: impl io::Read, size: u64, dir: &Path) -> Result<Project, 
 #[must_use]
 pub fn sample(dir: &Path) -> Option<Vec<u8>> {
     let text = read_text(&dir.join(FILES).join(SAMPLE_FILE), SAMPLE_BYTES_MAX).ok()?;
-    is_json(&text).then(|| text.trim().into())
+    json::check_for_clients(&text).is_ok().then(|| text.trim().into())
 }
 
 /// Copies the stand-in, so that a local run can tell whether the scorer reads `ctx.data` or the
@@ -170,8 +170,8 @@ pub async fn prepare(
     if (needs_venv || site.is_isolated)
         && let Some(python) = python
     {
-        let installer = Installer::new(project, site, &python, &allowed, &environment).await?;
-        warning = installer.install(project, progress).await?;
+        let installer = Installer::new(project, site, &python, &allowed, &environment)?;
+        warning = installer.install(&allowed, progress).await?;
         environment.bin = Some(venv.join("bin"));
         environment.venv = Some(venv);
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock;
 use ganglion_base::text;
-use ganglion_config::package::{Project, named_indexes};
+use ganglion_config::package::{Project, Requirements};
 use ganglion_worker::{
     Confinement, Group, child_command, kernel_limit, printable, sync_installation,
 };
@@ -19,13 +19,14 @@ use tokio::time::{Instant, interval_at};
 
 use crate::allow_list::{AllowList, create_home, with_home};
 use crate::disk::{blocking, copy_dir, remove_dir};
-use crate::indexes::{Choice, Indexes, InstallerSettings, Relay, choose, package_indexes};
+use crate::indexes::{Choice, Indexes, InstallerSettings, Relay, choose, is_public, main_index};
 use crate::install::{BUILD, FILES, InstallError, Site, VENV};
 use crate::interpreter::Interpreter;
-use crate::programs::{Environment, path_entries};
+use crate::programs::Environment;
 use crate::progress::Progress;
 use crate::variables::INSTALLER_PREFIXES;
 use crate::versions::{Versions, difference};
+use crate::workspace::name_of;
 
 /// Marker file that is created in the virtual environment once the requirements are installed.
 const COMPLETE: &str = "ganglion-complete";
@@ -40,22 +41,23 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(1);
 /// Python script that makes the SDK installed with the node importable in a virtual environment,
 /// unless the environment has its own copy.
 const LINK_SDK: &str = include_str!("link_sdk.py");
-/// Python script that installs the requirements file in its first argument with pip, even if only
-/// some requirements have hashes. Further arguments are options for pip.
-pub const PIP_INSTALL: &str = include_str!("pip_install.py");
 const PIP_REUSE: &str = include_str!("pip_reuse.py");
+/// The variable with a line of requirements that no file may have, because its URLs may have passwords.
+/// The prefix lets it reach a confined pip.
+const RESTORING: &str = "PIP_RESTORED_INDEXES";
 
 /// Creates one package's virtual environment.
 pub(crate) struct Installer<'a> {
+    project: &'a Project,
     site: &'a Site,
     base: &'a Interpreter,
-    uv: Option<PathBuf>,
+    requirements: Requirements,
     settings: InstallerSettings,
     /// The indexes that uv would use here, which may include the package's own.
     uv_indexes: Indexes,
     choice: Choice,
-    /// Whether the requirements replace the default index.
-    names_main_index: bool,
+    /// The directory in which pip's downloads for these indexes are kept, if they are.
+    wheels: Option<PathBuf>,
     confinement: Option<Confinement>,
     /// The settings of pip and uv in the node's environment that a confined installer does not get.
     withheld: Vec<String>,
@@ -65,70 +67,85 @@ pub(crate) struct Installer<'a> {
 }
 
 impl<'a> Installer<'a> {
-    pub(crate) async fn new(
-        project: &Project,
+    pub(crate) fn new(
+        project: &'a Project,
         site: &'a Site,
         base: &'a Interpreter,
         allowed: &AllowList,
         environment: &Environment,
     ) -> Result<Self, String> {
-        let uv = path_entries().into_iter().map(|dir| dir.join("uv")).find(|uv| uv.is_file());
-        let files = site.dir.join(FILES);
-        let mut settings = InstallerSettings::default();
-        let mut named = Vec::new();
-        if let Some(requirements) = &project.requirements {
-            settings = InstallerSettings::read(base, &site.environment).await?;
-            // The installation reports what is wrong with the file.
-            named = named_indexes(&files, requirements).unwrap_or_default();
-        }
-
-        let shared = named.iter().map(|index| index.location.as_str());
-        let mut uv_indexes = settings.uv_indexes_with(package_indexes(&files).without(shared));
-        let choice = if uv.is_some() && project.requirements.is_some() {
-            choose(&uv_indexes, &settings.pip_indexes_with(&named))
-        } else {
-            Choice::Pip
-        };
-
         let mut confinement = None;
-        let mut relay = None;
         if let Some(rules) = environment.confinement.clone() {
-            let mut allowed = allowed.clone();
-            relay = settings.conceal(base, &mut allowed).await?;
-            relay.iter().for_each(|relay| uv_indexes.redirect(relay));
-
             // In the workers' home, they could leave settings that make it fill the cache for them.
             let own_home = site.cache.as_deref().map(create_home).transpose()?;
             let mut rules = with_home(rules, own_home.as_ref().unwrap_or(&environment.homes));
-            allowed.add_installer(&mut rules, uv.as_deref(), &settings);
-            settings.show_to_confined(&mut rules, &site.environment)?;
             rules.write.extend([VENV, BUILD].map(|name| site.environment.join(name)));
             rules.dir = site.environment.join(BUILD);
-            rules.inherited.extend(INSTALLER_PREFIXES.map(|prefix| format!("{prefix}*")));
-            rules.inherited.push("NO_COLOR".into());
-            if relay.is_some() {
-                bypass_proxies(&mut rules);
-            }
             confinement = Some(rules);
         }
         Ok(Self {
+            project,
             site,
             base,
-            uv,
-            settings,
-            uv_indexes,
-            choice,
-            names_main_index: named.iter().any(|index| index.is_main),
+            requirements: Requirements::default(),
+            settings: InstallerSettings::default(),
+            uv_indexes: Indexes::default(),
+            choice: Choice::Pip,
+            wheels: None,
             confinement,
             withheld: allowed.variables().withheld_from_installer(),
-            relay,
+            relay: None,
             last_line: Mutex::default(),
         })
+    }
+
+    /// Reads the requirements and the operator's settings, and chooses the installer.
+    async fn choose(&mut self, mut allowed: AllowList) -> Result<(), String> {
+        let files = self.site.dir.join(FILES);
+        self.requirements = self.project.read_requirements(&files);
+        self.settings = InstallerSettings::read(self.base, &self.site.environment).await;
+        let Self { requirements, settings, .. } = self;
+
+        self.uv_indexes = settings.uv_indexes_with(&files, requirements);
+        if settings.uv_program.is_some() {
+            self.choice = choose(&self.uv_indexes, &settings.pip);
+        } else if settings.needs_uv() {
+            return Err(format!(
+                "{} sets a package index for uv, but uv is not in PATH, and pip would use the \
+                 public index. Put uv in PATH, or set the index for pip too",
+                settings.uv.origin()
+            ));
+        }
+        if requirements.are_indexes_known() {
+            // Another index may have another file of the same name.
+            let name = name_of(&(settings.identity(), Vec::from_iter(requirements.indexes())));
+            self.wheels =
+                self.site.cache.as_ref().map(|cache| cache.join("home/wheels").join(name));
+        }
+
+        let Some(rules) = &mut self.confinement else { return Ok(()) };
+        self.relay = settings.conceal(self.base, &mut allowed).await?;
+        allowed.add_installer(rules, settings.uv_program.as_deref(), settings);
+        settings.show_to_confined(rules, &self.site.environment)?;
+        rules.inherited.extend(INSTALLER_PREFIXES.map(|prefix| format!("{prefix}*")));
+        rules.inherited.push("NO_COLOR".into());
+        if self.relay.is_some() {
+            bypass_proxies(rules);
+        }
+        Ok(())
     }
 
     /// Returns whether it builds in a copy of the files, which are read-only or do not last.
     fn needs_copy(&self) -> bool {
         self.confinement.is_some() || self.site.environment != self.site.dir
+    }
+
+    fn work_dir(&self) -> PathBuf {
+        if self.needs_copy() {
+            self.site.environment.join(BUILD)
+        } else {
+            self.site.dir.join(FILES)
+        }
     }
 
     fn python(&self) -> PathBuf {
@@ -147,12 +164,7 @@ impl<'a> Installer<'a> {
             }
             None => {
                 let mut command = child_command(program);
-                let Site { dir, environment, .. } = self.site;
-                command.current_dir(if self.needs_copy() {
-                    environment.join(BUILD)
-                } else {
-                    dir.join(FILES)
-                });
+                command.current_dir(self.work_dir());
                 command
             }
         };
@@ -168,13 +180,24 @@ impl<'a> Installer<'a> {
     /// Installs the project's requirements and links the SDK. Skips the installation if an earlier
     /// run completed it. Returns a warning if it may turn out differently on other nodes.
     pub(crate) async fn install(
-        &self,
-        project: &Project,
+        mut self,
+        allowed: &AllowList,
         progress: &mut dyn Progress,
     ) -> Result<Option<String>, InstallError> {
+        let built = built_sources(&self.site.environment);
+        // An update of the system's Python can break a virtual environment. Linking then fails, and
+        // the environment is recreated.
+        let is_usable = built.is_some() && self.link_sdk().await.is_ok();
+        if is_usable && built.as_ref() == Some(&self.site.sources) {
+            return Ok(None);
+        }
+        if self.project.requirements.is_some() {
+            Box::pin(self.choose(allowed.clone())).await?;
+        }
+
         let began = Instant::now();
         let mut tick = interval_at(began + 2 * PROGRESS_EVERY, PROGRESS_EVERY);
-        let mut work = Box::pin(self.complete(project));
+        let mut work = Box::pin(self.complete(is_usable));
         loop {
             tokio::select! {
                 done = &mut work => return done,
@@ -187,31 +210,15 @@ impl<'a> Installer<'a> {
         }
     }
 
-    async fn complete(&self, project: &Project) -> Result<Option<String>, InstallError> {
-        let built = built_sources(&self.site.environment);
-        // An update of the system's Python can break a virtual environment. Linking then fails, and
-        // the environment is recreated.
-        let is_usable = built.is_some() && self.link_sdk().await.is_ok();
-        if is_usable && built.as_ref() == Some(&self.site.sources) {
-            return Ok(None);
-        }
-
-        if self.uv.is_none() && self.settings.needs_uv() {
-            let origin = self.settings.uv.indexes.origin();
-            return Err(InstallError::from(format!(
-                "{origin} sets a package index for uv, but uv is not in PATH, and pip would use \
-                 the public index. Put uv in PATH, or set the index for pip too"
-            )));
-        }
-
+    async fn complete(&self, is_usable: bool) -> Result<Option<String>, InstallError> {
         // Only the installer that made an environment updates it. A failure leaves it in place.
         let has_pip = self.python().with_file_name("pip").exists();
-        let uv = if has_pip { None } else { self.uv.as_deref() };
+        let uv = if has_pip { None } else { self.settings.uv_program.as_deref() };
         let may_update = self.choice != if has_pip { Choice::Uv } else { Choice::Pip };
         let warning = if is_usable && may_update {
-            self.add(project, uv).await.map(|()| None)?
+            self.add(uv).await.map(|()| None)?
         } else {
-            self.create_as_chosen(project).await?
+            self.create_as_chosen().await?
         };
         self.link_sdk().await?;
 
@@ -226,12 +233,11 @@ impl<'a> Installer<'a> {
         run("cannot add the SDK to its environment", link, &self.last_line).await
     }
 
-    async fn create_as_chosen(&self, project: &Project) -> Result<Option<String>, InstallError> {
-        let uv = if project.requirements.is_some() { self.uv.as_deref() } else { None };
-        match (uv, self.choice) {
-            (Some(uv), Choice::Either) => self.create_with_either(project, uv).await,
+    async fn create_as_chosen(&self) -> Result<Option<String>, InstallError> {
+        match (self.settings.uv_program.as_deref(), self.choice) {
+            (Some(uv), Choice::Either) => self.create_with_either(uv).await,
             (Some(uv), Choice::Uv) => {
-                self.create(project, Some(uv)).await?;
+                self.create(Some(uv)).await?;
                 let origin = self.uv_indexes.origin();
                 let untried =
                     format!("pip was not tried, because it lacks the index from {origin}");
@@ -240,26 +246,21 @@ impl<'a> Installer<'a> {
             // For this test, uv gets pip's indexes. The reverse would not be safe, because pip
             // takes a higher version from the public index even if a private one has the name.
             (Some(uv), Choice::Pip) if self.site.tries_both => {
-                let with_uv = self.create(project, Some(uv)).await;
-                let with_pip = self.create(project, None).await?;
+                let with_uv = self.create(Some(uv)).await;
+                let with_pip = self.create(None).await?;
                 Ok(with_uv
                     .map_or_else(|why| Some(needs_pip(&why)), |it| difference(&it, &with_pip)))
             }
-            _ => self.create(project, None).await.map(|_| None),
+            _ => self.create(None).await.map(|_| None),
         }
     }
 
     /// Tries uv, and then pip. uv rejects some of pip's syntax, and cannot run confined through a
     /// version manager's shim or under Landlock ABI 1.
-    async fn create_with_either(
-        &self,
-        project: &Project,
-        uv: &Path,
-    ) -> Result<Option<String>, InstallError> {
+    async fn create_with_either(&self, uv: &Path) -> Result<Option<String>, InstallError> {
         // Each attempt replaces the environment. The test of pip comes first, so that uv's stays.
-        let pip_test =
-            if self.site.tries_both { Some(self.create(project, None).await) } else { None };
-        let uv_error = match (self.create(project, Some(uv)).await, &pip_test) {
+        let pip_test = if self.site.tries_both { Some(self.create(None).await) } else { None };
+        let uv_error = match (self.create(Some(uv)).await, &pip_test) {
             (Ok(_), None) => return Ok(None),
             (Ok(with_uv), Some(Ok(with_pip))) => return Ok(difference(&with_uv, with_pip)),
             (Ok(_), Some(Err(why))) => {
@@ -271,7 +272,7 @@ impl<'a> Installer<'a> {
         // Even if pip passed its test, it runs again, because uv has removed that environment.
         let with_pip = match pip_test {
             Some(Err(error)) => Err(error),
-            _ => self.create(project, None).await,
+            _ => self.create(None).await,
         };
         match with_pip {
             Ok(_) => Ok(Some(needs_pip(&uv_error))),
@@ -288,23 +289,23 @@ impl<'a> Installer<'a> {
 
     /// Creates a fresh virtual environment and installs the requirements, using `uv` if given and
     /// pip otherwise. Returns what was installed.
-    async fn create(&self, project: &Project, uv: Option<&Path>) -> Result<Versions, InstallError> {
+    async fn create(&self, uv: Option<&Path>) -> Result<Versions, InstallError> {
         let venv = self.site.environment.join(VENV);
         blocking(move || remove_dir(&venv)).await.map_err(|error| self.unwritable(&error))?;
 
         let mut create = child_command(&self.base.executable);
         create.args(["-I", "-m", "venv"]).arg(self.site.environment.join(VENV));
-        if uv.is_some() || project.requirements.is_none() {
+        if uv.is_some() || self.project.requirements.is_none() {
             create.arg("--without-pip");
         }
         let what = "cannot create a virtual environment; Debian needs python3-venv for that";
         run(what, create, &self.last_line).await?;
-        self.add(project, uv).await?;
+        self.add(uv).await?;
         Ok(Versions::of(&self.site.environment.join(VENV)))
     }
 
     /// Installs the requirements that the environment lacks, and builds the local ones again.
-    async fn add(&self, project: &Project, uv: Option<&Path>) -> Result<(), InstallError> {
+    async fn add(&self, uv: Option<&Path>) -> Result<(), InstallError> {
         let site = self.site.clone();
         let needs_copy = self.needs_copy();
         let is_update = built_sources(&site.environment).is_some();
@@ -312,73 +313,117 @@ impl<'a> Installer<'a> {
             .await
             .map_err(|error| self.unwritable(&error))?;
 
-        let Some(requirements) = &project.requirements else { return Ok(()) };
+        let Some(name) = &self.project.requirements else { return Ok(()) };
+        let file = Path::new(".").join(name);
         // In an update, it would replace unpinned libraries by their latest versions.
-        if let (Some(cache), None, false) = (&self.site.cache, uv, is_update) {
+        if let (Some(wheels), None, false) = (&self.wheels, uv, is_update) {
             let mut reuse = self.command(&self.python());
-            reuse.args(["-I", "-c", PIP_REUSE]).arg(Path::new(".").join(requirements));
-            reuse.arg(cache.join("home/wheels"));
-            self.settings.pip.give_to_pip(&mut reuse);
+            reuse.args(["-I", "-c", PIP_REUSE]).arg(wheels);
+            self.give_to_pip(&mut reuse, &file)?;
             // The installation below reports what is wrong.
             let _ = run("", reuse, &self.last_line).await;
         }
 
         let limit = if self.confinement.is_some() { kernel_limit() } else { None };
         let note = limit.map_or_default(|limit| format!(" ({limit})"));
-        let what = format!("cannot install {requirements}{}{note}", self.why_alone(uv));
-        let installed = run(&what, self.install_command(requirements, uv), &self.last_line).await;
+        let what = format!("cannot install {name}{}{note}", self.why_alone(uv));
+        let installed = match uv {
+            Some(uv) => run(&what, self.uv_install(uv, &file), &self.last_line).await,
+            None => Box::pin(self.install_with_pip(&what, &file)).await,
+        };
         installed.map_err(|text| InstallError { text, is_kernel_limited: limit.is_some() })
+    }
+
+    async fn install_with_pip(&self, what: &str, file: &Path) -> Result<(), String> {
+        let Err(error) = run(what, self.pip_install(file)?, &self.last_line).await else {
+            return Ok(());
+        };
+        let root = std::path::absolute(self.work_dir()).map_err(|error| self.unwritable(&error))?;
+        let [checked, rest] = self.requirements.split_by_hashes(&root).ok_or(error)?;
+
+        let mut first = self.pip_install(&self.write("checked", &checked)?)?;
+        first.arg("--no-deps");
+        run(what, first, &self.last_line).await?;
+        run(what, self.pip_install(&self.write("rest", &rest)?)?, &self.last_line).await
+    }
+
+    /// Writes a requirements file where even a confined pip can read it, and returns its path.
+    fn write(&self, name: &str, text: &str) -> Result<PathBuf, String> {
+        let path = self.site.environment.join(VENV).join(format!("ganglion-{name}.txt"));
+        files::write_atomic(&path, text.as_bytes(), Access::Shared, true)
+            .map_err(|error| error.to_string())?;
+        std::path::absolute(path).map_err(|error| self.unwritable(&error))
     }
 
     /// Explains, as part of an error, why the other installer does not take over.
     fn why_alone(&self, uv: Option<&Path>) -> String {
         let (name, indexes) = match (self.choice, uv) {
             (Choice::Uv, Some(_)) => ("uv", &self.uv_indexes),
-            (Choice::Pip, None) if self.uv.is_some() => ("pip", &self.settings.pip.indexes()),
+            (Choice::Pip, None) if self.settings.uv_program.is_some() => {
+                ("pip", &self.settings.pip)
+            }
             _ => return String::new(),
         };
         format!(" with {name}, which alone has the index from {}", indexes.origin())
     }
 
-    fn install_command(&self, requirements: &str, uv: Option<&Path>) -> Command {
-        let python = self.python();
-        let mut install = self.command(uv.unwrap_or(&python));
-        if uv.is_some() {
-            install.args(["pip", "install", "--compile-bytecode", "--python"]);
-            if self.choice != Choice::Uv && !self.uv_indexes.covers(&self.settings.pip.indexes()) {
-                self.settings.pip.indexes().give_to_uv(&mut install, self.names_main_index);
-            } else if self.relay.is_some() || self.settings.uv.are_files_hidden {
-                install.env_remove("UV_INDEX").env_remove("UV_INDEX_URL");
-                self.settings.uv.indexes.clone().give_to_uv(&mut install, false);
-            }
-            if self.settings.uv.are_files_hidden {
-                install.env_remove("UV_CONFIG_FILE").env("UV_NO_CONFIG", "1");
-            }
-            if !self.settings.uv.admits_package_settings() {
-                // uv looks for a project's settings in this directory, and in those above it.
-                install.env("UV_PROJECT", &self.site.environment);
-            }
-            install.arg(&python).arg("--requirement");
-        } else {
-            self.settings.pip.give_to_pip(&mut install);
-            install.args(["-I", "-c", PIP_INSTALL]);
-        }
-        install.arg(Path::new(".").join(requirements));
+    fn pip_install(&self, file: &Path) -> Result<Command, String> {
+        let mut install = self.command(&self.python());
+        install.args(["-I", "-m", "pip", "install", "--no-input"]);
+        self.give_to_pip(&mut install, file)?;
+        match self.confined_cache("pip") {
+            Some(dir) => install.arg("--cache-dir").arg(dir),
+            None => install.args(self.confinement.is_some().then_some("--no-cache-dir")),
+        };
+        Ok(install)
+    }
 
-        let Some(rules) = &self.confinement else { return install };
-        match rules.env.get("HOME").cloned().flatten() {
-            Some(home) if self.site.cache.is_some() => {
-                let name = if uv.is_some() { "uv" } else { "pip" };
-                install.arg("--cache-dir").arg(Path::new(&home).join(name));
-                // Through a hard link, a change to the environment would reach the cache.
-                install.args(uv.map(|_| "--link-mode=copy"));
-            }
-            // The cache would be in the workers' home, where one could affect later packages.
-            _ => {
-                install.arg(if uv.is_some() { "--no-cache" } else { "--no-cache-dir" });
-            }
+    /// Gives pip a requirements file and the operator's indexes.
+    fn give_to_pip(&self, command: &mut Command, file: &Path) -> Result<(), String> {
+        self.settings.give_to_pip(command);
+        command.arg("--requirement").arg(file);
+        if let Some(line) = self.settings.line_restoring_pip(&self.requirements) {
+            let last = self.write("indexes", &format!("${{{RESTORING}}}\n"))?;
+            command.env(RESTORING, line).arg("--requirement").arg(last);
         }
+        Ok(())
+    }
+
+    fn uv_install(&self, uv: &Path, file: &Path) -> Command {
+        let settings = &self.settings;
+        let mut install = self.command(uv);
+        install.args(["pip", "install", "--compile-bytecode", "--python"]).arg(self.python());
+        install.arg("--requirement").arg(file);
+
+        if self.choice != Choice::Uv && !settings.uv.covers(&settings.pip) {
+            let keeps_main = main_index(&self.requirements).is_some_and(|main| !is_public(main));
+            settings.pip.clone().give_to_uv(&mut install, keeps_main);
+        } else if self.relay.is_some() || settings.are_uv_files_hidden {
+            install.env_remove("UV_INDEX").env_remove("UV_INDEX_URL");
+            settings.uv.clone().give_to_uv(&mut install, false);
+        }
+        if settings.are_uv_files_hidden {
+            install.env_remove("UV_CONFIG_FILE").env("UV_NO_CONFIG", "1");
+        }
+        if settings.has_uv_index_in_file {
+            // uv looks for a project's settings in this directory, and in those above it.
+            install.env("UV_PROJECT", &self.site.environment);
+        }
+
+        match self.confined_cache("uv") {
+            // Through a hard link, a change to the environment would reach the cache.
+            Some(dir) => install.arg("--cache-dir").arg(dir).arg("--link-mode=copy"),
+            None => install.args(self.confinement.is_some().then_some("--no-cache")),
+        };
         install
+    }
+
+    /// Returns the cache of a confined installer that has a home of its own. In the workers' home, one
+    /// of them could affect later packages through it.
+    fn confined_cache(&self, installer: &str) -> Option<PathBuf> {
+        self.site.cache.as_ref()?;
+        let home = self.confinement.as_ref()?.env.get("HOME")?.as_ref()?;
+        Some(Path::new(home).join(installer))
     }
 }
 

@@ -40,7 +40,6 @@ pub use disk::{RESERVE_BYTES, blocking, remove_dir, require_space, scratch};
 pub use edits::Watched;
 pub use host::Host;
 pub use install::{InstallError, Site, note_quoted, prepare, sample, unpack};
-pub use installer::PIP_INSTALL;
 pub use pack::{Packed, describe, index_of, parts};
 pub use play::answer_log::AnswerLog;
 pub use play::comparison::{Comparison, Rival, RivalFiles, compare};

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_api::package::{PackageLink, PackageStatus};
-use ganglion_base::files::{self, Access, shell_word};
+use ganglion_base::files::{self, Access};
 use ganglion_config::package::{FILE_NAME, PackageError, Project, Selection, saved_archive};
 use ganglion_sandbox::archive;
 use ganglion_types::package::{BYTES_MAX, PackageId};
@@ -116,6 +116,5 @@ pub fn describe(status: &mut PackageStatus, project: &Project) {
 
 /// Quotes and joins `words` for a shell. Returns `None` for an empty command.
 fn command_line(words: &[String]) -> Option<String> {
-    let words: Vec<_> = words.iter().map(|word| shell_word(word)).collect();
-    Some(words.join(" ")).filter(|line| !line.is_empty())
+    Some(ganglion_base::words::join(words)).filter(|line| !line.is_empty())
 }

@@ -42,7 +42,7 @@ pub fn configures_workers(name: &str) -> bool {
     is_among(name, NAMES, &PREFIXES) || is_for_installer(name)
 }
 
-fn environment() -> impl Iterator<Item = (String, String)> {
+pub(crate) fn environment() -> impl Iterator<Item = (String, String)> {
     let text = |(name, value): (std::ffi::OsString, std::ffi::OsString)| {
         Some((name.into_string().ok()?, value.to_string_lossy().into_owned()))
     };

@@ -25,7 +25,7 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, create_private_dir};
-use ganglion_config::package::{Project, local_paths, saved_archive};
+use ganglion_config::package::{Project, saved_archive};
 use ganglion_types::Digest;
 use ganglion_worker::provide_sdk;
 use tempfile::TempDir;
@@ -161,7 +161,7 @@ impl Workspace {
         let python = Interpreter::find(project.python).await;
         if let (Ok(python), Some(_)) = (&python, &project.requirements) {
             // Another index may have other libraries under the same names.
-            requirements += &InstallerSettings::read(python, &self.dir).await?.identity();
+            requirements += &InstallerSettings::read(python, &self.dir).await.identity();
         }
         let python = python.map(|it| (it.executable, it.minor));
         let key = name_of(&(requirements, python.ok(), host.allowed.confines(project.confined)?));
@@ -205,6 +205,9 @@ impl Workspace {
         host.check_published(dir, &packed.selection.files)?;
 
         let installed = Box::pin(self.install(packed, host, progress)).await.map_err(|why| {
+            if let Some(failure) = Failure::of_machine(&why.text) {
+                return failure;
+            }
             let first = note_quoted(&why.text, progress);
             let hint = if why.is_kernel_limited {
                 "Upgrade the kernel, or check that `requirements` names only packages with wheels."
@@ -262,8 +265,7 @@ pub fn shared_cache(home: &Path, digest: &Digest) -> Option<PathBuf> {
 
 /// Hashes a project's requirements and, apart from them, the source directories that they name.
 fn requirements_of(project: &Project, dir: &Path) -> Option<(String, String)> {
-    let needed = project.requirements.as_ref().map(|name| local_paths(dir, name));
-    let needed = needed.transpose().ok()?.unwrap_or_default();
+    let needed = project.read_requirements(dir).local_paths(dir);
 
     let mut named = Vec::new();
     let mut sources = Vec::new();
@@ -287,7 +289,7 @@ impl Installed {
 }
 
 /// Returns a short hash. If a later compiler formats the value differently, that costs a download.
-fn name_of(value: &impl std::fmt::Debug) -> String {
+pub(crate) fn name_of(value: &impl std::fmt::Debug) -> String {
     blake3::hash(format!("{value:?}").as_bytes()).to_hex()[..NAME_CHARS].into()
 }
 

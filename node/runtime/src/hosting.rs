@@ -9,10 +9,10 @@ use std::time::Duration;
 use ed25519_dalek::SigningKey;
 use ganglion_api::types::TaskAnswer;
 use ganglion_api::{LeaderAnswer, NoAnswer, NoAnswerCause};
-use ganglion_base::is_json;
 use ganglion_base::units::now_ms;
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_sandbox::{Instance, Limits, Sandbox};
+use ganglion_services::tasks::readable;
 use ganglion_services::view::View;
 use ganglion_subnet::TrackTask;
 use ganglion_types::task::request_digest;
@@ -252,11 +252,10 @@ impl Host {
         let receipt = Receipt { signer: me, request, output: digest, time: now_ms() };
         let receipt = Item::sign(*state.subnet(), Body::Receipt(receipt), &key);
 
-        let output_json = String::from_utf8(output).ok().filter(|text| is_json(text));
         let answer = TaskAnswer {
-            output: serde_json::Value::Null,
-            output_json: output_json
-                .ok_or_else(|| failed("the leader's answer is not JSON".into()))?,
+            output: Box::default(),
+            output_json: readable(output)
+                .map_err(|why| failed(format!("the leader's answer {why}")))?,
             caller: me.to_string(),
             nonce: nonce.to_string(),
             uid: target.uid.get(),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ganglion_worker::protocol::{
-    ANY_TASK, Forward, ForwardReply, Hello, INVALID_PARAMS, PROTOCOL, RpcError, read_reply,
+    ANY_TASK, Forward, Hello, INVALID_PARAMS, PROTOCOL, RpcError, forward_output, read_reply,
 };
 use ganglion_worker::{Role, WorkerInfo};
 use serde::Serialize;
@@ -68,7 +68,7 @@ struct ForwardParams {
     step: Option<u32>,
 }
 
-type Reply = Result<Box<RawValue>, ErrorReply>;
+type Reply = Result<String, ErrorReply>;
 
 struct ErrorReply {
     /// The runner's error code; `None` if its reply was too long to read.
@@ -113,7 +113,7 @@ impl Instance {
         let limit = self.subnet.load_time.unwrap_or(self.limits.time);
         self.send("hello", hello, Instant::now() + limit);
         let info = self.receive().await?.map_err(|error| error.message).and_then(|info| {
-            serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
+            serde_json::from_str::<WorkerInfo>(&info).map_err(|error| quote(error.to_string()))
         });
 
         let why = match info {
@@ -194,7 +194,7 @@ impl Instance {
         let latency = began.elapsed();
         let error_code = reply.as_ref().err().and_then(|error| error.code);
         let reply = reply.map_err(|error| error.message);
-        let output = reply.and_then(|reply| output(&reply, self.subnet.payloads.output));
+        let output = reply.and_then(|reply| output(reply, self.subnet.payloads.output));
         if output.is_err() {
             // Check whether an exceeded limit caused the error.
             self.measure().await?;
@@ -363,11 +363,9 @@ fn one_line(input: Vec<u8>, bytes_max: usize) -> Result<Box<RawValue>, String> {
     RawValue::from_string(input.get().replace(['\n', '\r'], " ")).map_err(not_json)
 }
 
-fn output(reply: &RawValue, bytes_max: usize) -> Result<Vec<u8>, String> {
-    let reply: ForwardReply = serde_json::from_str(reply.get())
-        .map_err(|error| format!("the reply is malformed: {}", quote(error.to_string())))?;
-    match reply.output.get().as_bytes() {
+fn output(reply: String, bytes_max: usize) -> Result<Vec<u8>, String> {
+    match forward_output(reply).ok_or("the reply is malformed: missing field `output`")? {
         output if output.len() > bytes_max => Err(too_long("answer", output.len(), bytes_max)),
-        output => Ok(output.to_vec()),
+        output => Ok(output),
     }
 }

@@ -52,9 +52,9 @@ pub trait Network: Send + Sync {
     fn reach(&self) -> &'static str {
         "unknown"
     }
-    /// Returns libp2p's own metrics in the `OpenMetrics` text format, or an empty string.
-    fn metrics(&self) -> String {
-        String::new()
+    /// Returns libp2p's own metrics.
+    fn metrics(&self) -> Vec<p2p::Libp2pMetric> {
+        Vec::new()
     }
     /// Returns the handle through which old history is fetched. Unsupported.
     fn handle(&self) -> Option<&p2p::Handle> {
@@ -110,7 +110,7 @@ impl Network for p2p::Handle {
         Self::reach(self).name()
     }
 
-    fn metrics(&self) -> String {
+    fn metrics(&self) -> Vec<p2p::Libp2pMetric> {
         self.libp2p_metrics()
     }
 }

@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::types::{TaskAnswer, TaskFailure};
-use ganglion_base::{expect_payload, is_json};
+use ganglion_base::expect_payload;
+use ganglion_base::json::{self, JsonError};
 use ganglion_p2p as p2p;
 use ganglion_types::task::request_digest;
 use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, SubnetId, hex, proto};
@@ -17,7 +18,6 @@ pub const INPUT_BYTES: usize = ganglion_p2p::limits::REQUEST_BYTES - 4_096;
 pub const MINERS_MAX: u16 = 16;
 /// Maximum number of validators asked in turn for a sample task.
 const SAMPLE_VALIDATORS: usize = 3;
-const NOT_JSON: &str = "the answer is not JSON";
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Node-level error codes in peer responses. Codes below 16 belong to the network layer.
@@ -55,6 +55,26 @@ pub fn failure(uid: u16, hotkey: &Hotkey, reason: &str) -> TaskFailure {
     TaskFailure { uid, hotkey: hotkey.to_string(), reason: printable(reason.as_bytes(), 300) }
 }
 
+/// Why an answer to an external task is not passed on.
+#[derive(Debug, thiserror::Error)]
+pub enum Rejected {
+    /// Only a faulty miner causes this.
+    #[error("the receipt is not valid for this request and answer")]
+    Receipt,
+    /// An input can cause this in an honest miner.
+    #[error("the answer {0}")]
+    Output(JsonError),
+}
+
+/// Returns an answer as text, if clients can read it.
+///
+/// # Errors
+/// See [`json::check_for_clients`].
+pub fn readable(output: Vec<u8>) -> Result<String, JsonError> {
+    let text = String::from_utf8(output).map_err(|_| JsonError::Unicode)?;
+    json::check_for_clients(&text).map(|()| text)
+}
+
 impl TaskClient {
     /// Verifies the receipt of an answer to a task that was sent at `start`. It leaves `output` null.
     ///
@@ -66,23 +86,22 @@ impl TaskClient {
         (input, nonce): (&[u8], u64),
         answer: proto::TaskAnswer,
         start: Instant,
-    ) -> Result<TaskAnswer, String> {
-        let receipt = answer.receipt.ok_or("no receipt")?;
-        let receipt = Item::from_proto(receipt).map_err(|error| error.to_string())?;
-        let Body::Receipt(body) = receipt.body() else { return Err("no receipt".into()) };
+    ) -> Result<TaskAnswer, Rejected> {
+        let receipt = answer.receipt.and_then(|receipt| Item::from_proto(receipt).ok());
+        let receipt = receipt.ok_or(Rejected::Receipt)?;
+        let Body::Receipt(body) = receipt.body() else { return Err(Rejected::Receipt) };
         let bound = *receipt.subnet() == self.subnet
             && body.signer == miner
             && body.request == request_digest(&self.me, nonce, &self.task, input)
             && body.output == Digest::new(*blake3::hash(&answer.output).as_bytes());
         if !bound || !receipt.verify() {
-            return Err("the receipt is not valid for this request and answer".into());
+            return Err(Rejected::Receipt);
         }
 
         expect_payload(answer.output.len());
-        let output_json = String::from_utf8(answer.output).ok().filter(|text| is_json(text));
         Ok(TaskAnswer {
-            output: serde_json::Value::Null,
-            output_json: output_json.ok_or(NOT_JSON)?,
+            output: Box::default(),
+            output_json: readable(answer.output).map_err(Rejected::Output)?,
             caller: self.me.to_string(),
             nonce: nonce.to_string(),
             uid,

@@ -71,6 +71,10 @@ pub(crate) fn is_log(name: &Path) -> bool {
 }
 
 fn column(name: &Path) -> Backup {
+    // A worker may have many thousands of files, and searching the table would outlast copying them.
+    if name.starts_with("worker") {
+        return Backup::Worker;
+    }
     Part::of(name).map_or(Backup::Never, |part| part.backup)
 }
 

@@ -6,6 +6,7 @@ use std::io::{self, BufReader, Read as _, Seek as _};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
+use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_storage::layout::Check;
 use ganglion_storage::{EpochSet, Expected, check_history, check_open_file};
@@ -13,7 +14,7 @@ use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 
 use super::contents::{self, Group, Source};
 use super::copy::Copied;
-use super::format::{self, Header, Part, Trailer};
+use super::format::{self, Header, Part, Summary, Trailer};
 use super::io_error;
 use crate::config::MANIFEST_NAME;
 use crate::progress::Progress;
@@ -158,15 +159,6 @@ fn keep_fuller(
     kept_from: u64,
     progress: &mut dyn Progress,
 ) -> io::Result<Option<PathBuf>> {
-    let file = match open_readable(path) {
-        Ok(file) => file,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => {
-            let reason = format!("the earlier backup cannot be compared: {error}");
-            return set_aside(path, "unreadable", &reason, progress).map(Some);
-        }
-    };
-
     let mut newest_results = None;
     let mut lost_parent = None;
     let mut visit = |part: Part<'_>| {
@@ -180,7 +172,14 @@ fn keep_fuller(
         }
         Ok(())
     };
-    let Ok(old) = format::read(&file, &mut visit) else { return Ok(None) };
+    let old = match read_earlier(path, &mut visit) {
+        Ok(Some(old)) => old,
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            let reason = format!("the earlier backup cannot be compared: {error}");
+            return set_aside(path, "unreadable", &reason, progress).map(Some);
+        }
+        _ => return Ok(None),
+    };
     if let Some(dir) = lost_parent {
         let reason = format!("the node lacks {dir}, which the earlier backup has");
         return set_aside(path, &dir, &reason, progress).map(Some);
@@ -209,12 +208,16 @@ fn keep_fuller(
     set_aside(path, &format!("epoch-{}", last.end()), &reason, progress).map(Some)
 }
 
-/// Opens a file and reads it through once, so that a failing disk is not taken for an invalid backup.
-fn open_readable(path: &Path) -> io::Result<File> {
-    let mut file = File::open(path)?;
-    io::copy(&mut file, &mut io::sink())?;
-    file.rewind()?;
-    Ok(file)
+/// Returns `None` if the file can be read, but is no valid backup.
+fn read_earlier(
+    path: &Path,
+    visit: impl FnMut(Part<'_>) -> Result<(), Failure>,
+) -> io::Result<Option<Summary>> {
+    // The second attempt tells a failing disk from an invalid backup.
+    let Ok(old) = format::read(File::open(path)?, visit) else {
+        return io::copy(&mut File::open(path)?, &mut io::sink()).map(|_| None);
+    };
+    Ok(Some(old))
 }
 
 /// Gives a backup a name that no other has, and warns of it.

@@ -1,13 +1,13 @@
-//! Reads and writes the file of a backup: a compressed tar archive between a header and a trailer.
+//! Reads and writes the file of a backup: a tar archive between a header and a trailer, in gzip format.
 
 use std::cell::Cell;
 use std::ffi::OsString;
-use std::io::{self, BufWriter, Read, Write};
+use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
 use std::path::{Path, PathBuf};
 
 use flate2::Compression;
-use flate2::read::GzDecoder;
+use flate2::bufread::GzDecoder;
 use flate2::write::GzEncoder;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::footprint::{self, JsonCosts};
@@ -26,6 +26,7 @@ const HEADER_BYTES: u64 = 64 << 10;
 const TRAILER_BYTES: u64 = 32 << 20;
 /// The limit for all that precedes a file's content, such as a long name or extended headers.
 const METADATA_BYTES: u64 = 16 << 10;
+pub(crate) const BUFFER_BYTES: usize = 256 << 10;
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 /// The first file of a backup.
@@ -79,7 +80,7 @@ const fn mode(is_executable: bool) -> u32 {
     if is_executable { 0o700 } else { 0o600 }
 }
 
-pub(crate) struct Writer<'a>(tar::Builder<GzEncoder<BufWriter<&'a mut dyn Write>>>);
+pub(crate) struct Writer<'a>(tar::Builder<BufWriter<GzEncoder<BufWriter<&'a mut dyn Write>>>>);
 
 impl<'a> Writer<'a> {
     pub(crate) fn begin(
@@ -87,8 +88,11 @@ impl<'a> Writer<'a> {
         header: &Header,
         manifest: &str,
     ) -> io::Result<Self> {
-        let encoder = GzEncoder::new(BufWriter::new(out), Compression::fast());
-        let mut writer = Self(tar::Builder::new(encoder));
+        // Models, hashes and signatures hardly shrink, and trying takes ten times as long as copying
+        // them. The gzip format still provides a checksum.
+        let out = BufWriter::with_capacity(BUFFER_BYTES, out);
+        let encoder = GzEncoder::new(out, Compression::none());
+        let mut writer = Self(tar::Builder::new(BufWriter::with_capacity(BUFFER_BYTES, encoder)));
         writer.append_text(HEADER_NAME, &serde_json::to_string(header)?)?;
         writer.append_text(MANIFEST_NAME, manifest)?;
         Ok(writer)
@@ -125,7 +129,7 @@ impl<'a> Writer<'a> {
             ));
         }
         self.append_text(TRAILER_NAME, &text)?;
-        self.0.into_inner()?.finish()?.flush()
+        self.0.into_inner()?.into_inner()?.finish()?.flush()
     }
 }
 
@@ -141,7 +145,7 @@ pub(crate) enum Part<'a> {
 pub(crate) struct Summary {
     pub(crate) header: Header,
     pub(crate) trailer: Trailer,
-    /// Whether it is still compressed, and so has a checksum.
+    /// Whether it is still in gzip format, and so has a checksum.
     pub(crate) is_compressed: bool,
 }
 
@@ -160,8 +164,7 @@ impl<R: Read> Read for Budgeted<'_, R> {
 
 pub(crate) fn damaged(reason: impl std::fmt::Display) -> Failure {
     let message = format!("cannot unpack the backup: {:.300}", text::line(&reason.to_string()));
-    Failure::check(Code::ARCHIVE_DAMAGED, message)
-        .with_hint("Check the free disk space, and use a complete copy of the backup.")
+    Failure::check(Code::ARCHIVE_DAMAGED, message).with_hint("Use a complete copy of the backup.")
 }
 
 /// Passes each part of a backup to `visit`.
@@ -172,9 +175,11 @@ pub(crate) fn read(
     let mut magic = Vec::new();
     input.by_ref().take(2).read_to_end(&mut magic).map_err(damaged)?;
     let is_compressed = magic == GZIP_MAGIC;
-    let input = magic.as_slice().chain(input);
+    let input = BufReader::with_capacity(BUFFER_BYTES, magic.as_slice().chain(input));
     let input: Box<dyn Read> =
         if is_compressed { Box::new(GzDecoder::new(input)) } else { Box::new(input) };
+
+    let input = BufReader::with_capacity(BUFFER_BYTES, input);
 
     let budget = Cell::new(0);
     let mut archive = tar::Archive::new(Budgeted(input, &budget));
@@ -235,4 +240,40 @@ fn read_trailer(entry: impl Read) -> Result<Trailer, Failure> {
     footprint::require(TRAILER_NAME.as_ref(), JsonCosts::TREE.of(&bytes))?;
     // The parser's message could quote most of the file.
     serde_json::from_slice(&bytes).map_err(|_| damaged(format!("{TRAILER_NAME} is invalid")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn content_of(backup: &[u8]) -> Result<Vec<u8>, Failure> {
+        let mut last = Vec::new();
+        read(backup, |part| {
+            if let Part::File(_, _, content) = part {
+                last.clear();
+                content.read_to_end(&mut last).map_err(damaged)?;
+            }
+            Ok(())
+        })?;
+        Ok(last)
+    }
+
+    #[test]
+    fn files_are_stored_with_a_checksum_and_deflated_backups_still_open() {
+        let subnet = "07".repeat(32);
+        let header = Header { schema: SCHEMA.into(), subnet, hotkey: None, peers: Vec::new() };
+        let model = vec![b'm'; 1 << 20];
+        let mut backup = Vec::new();
+        let mut writer = Writer::begin(&mut backup, &header, "").unwrap();
+        writer.append("worker/model".as_ref(), (1 << 20, false), &model[..]).unwrap();
+        writer.finish(&Trailer::default()).unwrap();
+        assert!(backup.len() > model.len() && content_of(&backup).unwrap() == model);
+
+        let mut older = GzEncoder::new(Vec::new(), Compression::fast());
+        io::copy(&mut GzDecoder::new(&backup[..]), &mut older).unwrap();
+        assert!(content_of(&older.finish().unwrap()).unwrap() == model);
+
+        backup[500_000] ^= 1;
+        assert!(content_of(&backup).is_err_and(|failure| failure.has_code(Code::ARCHIVE_DAMAGED)));
+    }
 }

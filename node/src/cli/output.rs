@@ -77,6 +77,12 @@ pub fn print_json(value: &Value) -> Result<(), Failure> {
     write(&text::json(&format!("{value:#}\n")))
 }
 
+/// Like [`print_json`], for a report with payloads, which a [`Value`] would round and sort.
+pub(crate) fn print_payloads(report: &impl serde::Serialize) -> Result<(), Failure> {
+    let json = serde_json::to_string_pretty(report).map_err(anyhow::Error::new)?;
+    write(&text::json(&(json + "\n")))
+}
+
 /// Writes one JSON value on one line, for commands that print a stream of values.
 pub(crate) fn print_json_line(value: &Value) -> Result<(), Failure> {
     write(&text::json(&format!("{value}\n")))

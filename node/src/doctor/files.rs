@@ -228,7 +228,7 @@ fn signing_suspension(contents: &Contents, report: &mut Report) {
 }
 
 fn space(dir: &Path, report: &mut Report) {
-    let Ok(free) = fs4::available_space(dir) else { return };
+    let Ok(free) = ganglion_base::available_space(dir) else { return };
     let message = format!("{} of disk space free for {}", show_bytes(free), dir.display());
     if free < CRITICAL_SPACE {
         report.error(Code::DISK_FULL, message);

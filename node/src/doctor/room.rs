@@ -29,7 +29,8 @@ pub(crate) fn needed(manifest: &Manifest) -> u64 {
 pub(crate) fn shortage(config: &Config, manifest: &Manifest) -> Option<String> {
     let needed = Some(needed(manifest)).filter(|bytes| *bytes > 0)?;
     // A founder is asked before its data directory exists.
-    let free = config.data_dir.ancestors().find_map(|dir| fs4::available_space(dir).ok())?;
+    let free =
+        config.data_dir.ancestors().find_map(|dir| ganglion_base::available_space(dir).ok())?;
     let stored = bytes_below(&config.data_dir.join("submissions"));
     let on_disk = free.saturating_add(stored).saturating_sub(RESERVE_BYTES);
     let room = on_disk.min(config.competition().submission_quota.unwrap_or(u64::MAX));

@@ -1,16 +1,15 @@
-//! The HTTP side of a download: proxies, redirects, and the headers for ranges and rate limits.
+//! The HTTP side of a download: redirects, and the headers for ranges and rate limits.
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use ganglion_chain::{environment_proxy, proxy_address};
+use ganglion_outbound::{SetupError, describe, parse_url};
 use percent_encoding::{CONTROLS, percent_encode};
-use ureq::http::{HeaderMap, Response, Uri};
-use ureq::tls::{RootCerts, TlsConfig};
-use ureq::{Body, Error, Proxy, ProxyProtocol};
+use reqwest::blocking::{Client, ClientBuilder, Response};
+use reqwest::header::HeaderMap;
 use url::Url;
 
 const HUB: &str = "https://huggingface.co/";
-/// Timeout for resolving, for connecting, and for each read and write.
+/// Timeout for the head of a response, and for each read of its body.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 const REDIRECTS_MAX: u32 = 20;
 /// A larger number of seconds in a header is a Unix time.
@@ -25,77 +24,51 @@ pub(super) fn token_for(url: &str) -> Option<String> {
     if url.starts_with(HUB) { variable("HF_TOKEN") } else { None }
 }
 
-/// Requests `url`, and follows redirects. ureq's own redirects would keep the first proxy, and
-/// either drop the token or send it to every port of the host.
-pub(super) fn request(url: &str, range: Option<&str>) -> Result<Response<Body>, Error> {
+pub(super) fn client() -> Result<Client, SetupError> {
+    Ok(ClientBuilder::from(ganglion_outbound::client()?).timeout(IDLE_TIMEOUT).build()?)
+}
+
+/// Requests `url`, and follows redirects. reqwest's own redirects would drop the proxy's password
+/// on the way to another host.
+pub(super) fn request(client: &Client, url: &str, range: Option<&str>) -> Result<Response, String> {
     let on_hub = url.strip_prefix(HUB).map(|path| {
         let hub = variable("HF_ENDPOINT").unwrap_or_else(|| HUB.into());
         // A URL copied from a browser points to the file's web page (`/blob/`), not its content.
         format!("{}/{}", hub.trim_end_matches('/'), path.replacen("/blob/", "/resolve/", 1))
     });
-    let mut uri: Uri = on_hub.as_deref().unwrap_or(url).parse().map_err(ureq::http::Error::from)?;
     let mut token = token_for(url);
+    let mut url = parse_url(on_hub.as_deref().unwrap_or(url))
+        .ok_or("HF_ENDPOINT must be a URL such as https://huggingface.co")?;
+
     for _ in 0..=REDIRECTS_MAX {
-        let response = get(&uri, range, token.as_deref())?;
-        if !response.status().is_redirection() {
-            return Ok(response);
+        let mut request = client.get(url.clone()).header("accept-encoding", "identity");
+        if let Some(token) = &token {
+            request = request.bearer_auth(token.trim());
         }
-        let Some(location) = response.headers().get("location") else {
-            return Ok(response);
+        if let Some(range) = range {
+            request = request.header("range", range);
+        }
+        let response = request.send().map_err(|error| describe(&error))?;
+        let location = match response.headers().get("location") {
+            Some(location) if response.status().is_redirection() => location,
+            _ => return Ok(response),
         };
-        let next = resolve(&uri, location.as_bytes()).ok_or(Error::RedirectFailed)?;
-        if next.scheme() != uri.scheme() || next.authority() != uri.authority() {
+        let next = resolve(&url, location.as_bytes()).ok_or("a redirect has an invalid URL")?;
+        if next.origin() != url.origin() {
             token = None;
         }
-        uri = next;
+        url = next;
     }
-    Err(Error::TooManyRedirects)
+    Err("the server redirects too often".into())
 }
 
-fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<Body>, Error> {
-    #[allow(deprecated, reason = "see rustls in the workspace's Cargo.toml")]
-    let provider = rustls::crypto::ring::default_provider();
-    let tls = TlsConfig::builder()
-        .unversioned_rustls_crypto_provider(provider.into())
-        .root_certs(RootCerts::PlatformVerifier)
-        .build();
-
-    let agent: ureq::Agent = ureq::Agent::config_builder()
-        .tls_config(tls)
-        .timeout_resolve(Some(IDLE_TIMEOUT))
-        .timeout_connect(Some(IDLE_TIMEOUT))
-        // Unlike these two, ureq's limit for the response would also cover the whole body.
-        .timeout_per_read(Some(IDLE_TIMEOUT))
-        .timeout_per_write(Some(IDLE_TIMEOUT))
-        .proxy(environment_proxy(uri))
-        .max_redirects(0)
-        .http_status_as_error(false)
-        .build()
-        .into();
-    let mut request = agent.get(uri).header("accept-encoding", "identity");
-    if let Some(token) = token {
-        request = request.header("authorization", format!("Bearer {}", token.trim()));
-    }
-    if let Some(range) = range {
-        request = request.header("range", range);
-    }
-    request.call()
+/// Resolves a `Location` header, which need not be UTF-8, against the URL that sent it.
+fn resolve(base: &Url, location: &[u8]) -> Option<Url> {
+    base.join(&percent_encode(location, CONTROLS).to_string()).ok()
 }
 
-/// Describes a failed request, and the proxy settings that may have caused it.
-pub(super) fn describe(error: &Error) -> String {
-    let is_socks =
-        |proxy: Proxy| !matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https);
-    if proxy_address(true).is_none() && Proxy::try_from_env().is_some_and(is_socks) {
-        return format!("{error}; SOCKS proxies are not used, so set https_proxy to an HTTP proxy");
-    }
-    error.to_string()
-}
-
-/// Resolves a `Location` header against the URL that sent it.
-fn resolve(base: &Uri, location: &[u8]) -> Option<Uri> {
-    let location = percent_encode(location, CONTROLS).to_string();
-    Url::parse(&base.to_string()).ok()?.join(&location).ok()?.as_str().parse().ok()
+pub(super) fn is_web_page(headers: &HeaderMap) -> bool {
+    header(headers, "content-type").is_some_and(|kind| kind.starts_with("text/html"))
 }
 
 pub(super) fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
@@ -140,7 +113,7 @@ mod tests {
 
     #[test]
     fn resolves_every_form_of_location() {
-        let base = Uri::from_static("https://a/b/c?d");
+        let base = Url::parse("https://a/b/c?d").unwrap();
         for (location, expected) in [
             ("http://e/f", "http://e/f"),
             ("//e/f", "https://e/f"),

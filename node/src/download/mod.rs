@@ -13,9 +13,8 @@ use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::pause;
 use ganglion_project::Progress;
+use reqwest::blocking::{Client, Response};
 use sha2::{Digest as _, Sha256};
-use ureq::Body;
-use ureq::http::Response;
 
 use crate::units::{now_ms, show_bytes, show_ms};
 
@@ -69,6 +68,7 @@ impl Ranges {
 }
 
 struct Download<'a> {
+    client: Client,
     url: &'a str,
     /// The incomplete file.
     path: PathBuf,
@@ -125,6 +125,7 @@ pub(crate) fn fetch(
             .with_hint("Remove it, or choose another directory with --dir."));
     }
 
+    let client = http::client().map_err(|error| failed(&error.to_string()))?;
     let path = target.with_extension(format!("{digest:.12}.partial"));
     let file = open(&path)?;
     if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
@@ -132,6 +133,7 @@ pub(crate) fn fetch(
     }
     let downloaded = file.metadata().map_err(file_error(&path))?.len();
     let mut download = Download {
+        client,
         url,
         path: path.clone(),
         file,
@@ -246,21 +248,21 @@ impl Download<'_> {
     }
 
     fn attempt(&mut self) -> Result<(), AttemptError> {
-        let response = http::request(self.url, self.range().as_deref())
-            .map_err(|error| AttemptError::Network(http::describe(&error)))?;
+        let response = http::request(&self.client, self.url, self.range().as_deref())
+            .map_err(AttemptError::Network)?;
         let answer = format!("the server answered {}", response.status());
         let headers = response.headers();
         let (offset, size) = http::content_range(headers);
         self.size = size.or(self.size);
         Err(match response.status().as_u16() {
-            200 | 206 if response.body().mime_type() == Some("text/html") => {
+            200 | 206 if http::is_web_page(headers) => {
                 let failure = failed("the server sent a web page");
                 AttemptError::Fatal(failure.with_hint("Give the file's own address with --url."))
             }
             // This server cannot resume.
             200 if offset.is_none() => {
                 self.restart().map_err(AttemptError::Fatal)?;
-                self.size = response.body().content_length();
+                self.size = response.content_length();
                 return self.receive(response, 0);
             }
             200 | 206 => return self.receive_part(response, offset),
@@ -283,7 +285,7 @@ impl Download<'_> {
     /// the last part.
     fn receive_part(
         &mut self,
-        response: Response<Body>,
+        response: Response,
         offset: Option<u64>,
     ) -> Result<(), AttemptError> {
         let from = self.downloaded;
@@ -306,10 +308,10 @@ impl Download<'_> {
     }
 
     /// Appends the body, without the first `known` bytes.
-    fn receive(&mut self, response: Response<Body>, mut known: u64) -> Result<(), AttemptError> {
+    fn receive(&mut self, mut response: Response, mut known: u64) -> Result<(), AttemptError> {
         let start = self.downloaded;
         let remaining = self.size.map(|size| size.saturating_sub(start));
-        let remaining = remaining.or(response.body().content_length());
+        let remaining = remaining.or(response.content_length());
         self.require_space(remaining.unwrap_or(0)).map_err(AttemptError::Fatal)?;
         self.suspicion = match http::header(response.headers(), "content-encoding") {
             Some(encoding) if encoding != "identity" => {
@@ -321,13 +323,13 @@ impl Download<'_> {
             _ => "",
         };
 
-        let mut body = response.into_body().into_reader();
         let mut buffer = vec![0; CHUNK_BYTES];
         let began = Instant::now();
         let mut shown = began;
         loop {
-            let count =
-                body.read(&mut buffer).map_err(|error| AttemptError::Network(error.to_string()))?;
+            let count = response
+                .read(&mut buffer)
+                .map_err(|error| AttemptError::Network(ganglion_outbound::describe(&error)))?;
             let chunk = &buffer[..count];
             if chunk.is_empty() {
                 return Ok(());
@@ -352,7 +354,7 @@ impl Download<'_> {
     }
 
     fn require_space(&self, bytes: u64) -> Result<(), Failure> {
-        let free = fs4::available_space(&self.path).unwrap_or(u64::MAX);
+        let free = ganglion_base::available_space(&self.path).unwrap_or(u64::MAX);
         if free >= bytes.saturating_add(RESERVE_BYTES) {
             return Ok(());
         }

@@ -1,6 +1,5 @@
 //! Reads a plain or gzip-compressed file one line at a time, with a limit on line length.
 
-use std::borrow::Cow;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 use std::path::Path;
@@ -12,9 +11,6 @@ use super::error::{Location, VectorError};
 
 /// First bytes of a gzip file.
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
-
-/// The byte-order marks of UTF-16.
-const UTF16_MARKS: [&[u8]; 2] = [&[0xff, 0xfe], &[0xfe, 0xff]];
 
 const BUFFER_BYTES: usize = 1 << 16;
 
@@ -36,15 +32,6 @@ fn is_stdin(file: &Path) -> bool {
     file.as_os_str() == "-"
 }
 
-/// Decodes a UTF-16 file of at most `limit` bytes. Windows PowerShell's `>` writes that encoding.
-fn from_utf16(source: impl Read, limit: u64) -> io::Result<String> {
-    let mut bytes = Vec::new();
-    if source.take(limit.saturating_add(1)).read_to_end(&mut bytes)? as u64 > limit {
-        return Err(io::Error::other("it is too large for UTF-16; save it as UTF-8"));
-    }
-    text::decode(bytes).ok_or_else(|| io::Error::other("it is not valid UTF-16"))
-}
-
 impl Lines {
     /// Opens a file, or standard input for `-`. Lines longer than `limit` bytes are refused.
     pub(super) fn open(file: &Path, limit: u64) -> Result<Self, VectorError> {
@@ -63,15 +50,10 @@ impl Lines {
         let mut start = Vec::with_capacity(GZIP_MAGIC.len());
         source.by_ref().take(2).read_to_end(&mut start)?;
         let compressed = start == GZIP_MAGIC;
-        let is_utf16 = UTF16_MARKS.contains(&&start[..]);
         let whole = BufReader::with_capacity(BUFFER_BYTES, Cursor::new(start).chain(source));
-        let reader: Box<dyn BufRead> = if compressed {
-            Box::new(BufReader::with_capacity(BUFFER_BYTES, MultiGzDecoder::new(whole)))
-        } else if is_utf16 {
-            Box::new(Cursor::new(from_utf16(whole, limit)?))
-        } else {
-            Box::new(whole)
-        };
+        let plain: Box<dyn Read> =
+            if compressed { Box::new(MultiGzDecoder::new(whole)) } else { Box::new(whole) };
+        let reader = Box::new(BufReader::with_capacity(BUFFER_BYTES, text::decoding(plain)));
         Ok(Self { file, reader, line: 0, limit, buffer: Vec::new() })
     }
 
@@ -91,10 +73,6 @@ impl Lines {
             }
             if self.buffer.trim_ascii_end().len() as u64 > self.limit {
                 return Err(VectorError::LineTooLong { place, limit: self.limit });
-            }
-            // This also turns a byte-order mark into a space.
-            if let Ok(Cow::Owned(plain)) = str::from_utf8(&self.buffer).map(text::plain_spaces) {
-                self.buffer = plain.into_bytes();
             }
             let length = self.buffer.trim_ascii_end().len();
             if length > 0 {

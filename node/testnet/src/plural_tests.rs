@@ -27,6 +27,8 @@ fn summary_of_one_operation_uses_the_singular() {
             id: String::new(),
             operation: "transfer".into(),
             signer: String::new(),
+            target: None,
+            amount_rao: None,
             outcome: "done".into(),
         });
         let summary = table::sentence(&seen, &detail);

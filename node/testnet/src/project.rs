@@ -8,7 +8,7 @@ use ganglion_config::home::Home;
 use ganglion_config::package::Project;
 use ganglion_config::paths::absolute_text;
 use ganglion_config::paths::command::make_absolute;
-use ganglion_config::settings::{HostArgs, split_words};
+use ganglion_config::settings::HostArgs;
 use ganglion_project::{
     Entry, Host, Installed, Lineup, NODE_LINKS, Packed, Player, Progress, Workspace, command_line,
 };
@@ -58,7 +58,7 @@ pub fn set_host(spec: &mut Spec, args: &HostArgs, home: &Path) -> Result<(), Fai
 #[must_use]
 pub fn runner_of(spec: &Spec) -> Vec<String> {
     let runner = spec.node_settings().into_iter().find(|(key, _)| *key == RUNNER_SETTING);
-    runner.and_then(|(_, line)| split_words(&line)).unwrap_or_default()
+    runner.and_then(|(_, line)| ganglion_base::words::split_stored(&line).ok()).unwrap_or_default()
 }
 
 impl Progress for Screen {

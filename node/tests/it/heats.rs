@@ -6,7 +6,7 @@ use ganglion_api::submissions::SubmissionDetail;
 use ganglion_types::extensions::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::{
-    Digest, Manifest, Operation, Rao, Role, TaskParams, Track, TrackId, Tracks, Uid, sign,
+    Digest, Manifest, Operation, Rao, Role, TaskParams, Track, Tracks, Uid, sign,
 };
 
 use crate::certified_scores::{MinerNode, queued_with};
@@ -33,9 +33,7 @@ fn two_tracks(manifest: &mut Manifest) {
         params: TaskParams::default(),
         test_size: 0,
     };
-    let genesis = &mut manifest.extensions.tracks;
-    genesis.tracks = Tracks(vec![track("a"), track("b")]);
-    genesis.miners = [2, 3].map(|number| (hotkey(number), TrackId(0))).into();
+    manifest.extensions.tracks.tracks = Tracks(vec![track("a"), track("b")]);
 }
 
 fn submit(node: &MinerNode, flags: &[&str]) -> Terminal {

@@ -34,6 +34,10 @@ fn node_keys_propose_withdraw_and_approve() {
     assert_eq!([&voters[0]["approves"], &voters[1]["approves"]], [&json!([2]), &json!([])]);
     assert_eq!(revision["approvals"][0]["stake_rao"], revision["support_rao"]);
     assert!(run(&["revisions"]).contains(&format!("{} with 50", hotkey(0))));
+    // The delay counts from the approval, so each epoch without one moves the start.
+    (0..3).for_each(|_| _ = world.close());
+    let earliest = world.view.state().next_epoch().get() + 2;
+    assert!(run(&["revisions"]).contains(&format!("epoch {earliest} at the earliest")));
     run(&["approve", "2", "--hotkey", "h2"]);
     world.close();
     assert_eq!(json(&ganglion, &world, &["subnet", "parameters"])["task_params"]["prompt"], prompt);

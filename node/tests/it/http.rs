@@ -13,6 +13,7 @@ use ganglion::api::{ApiError, Client};
 use ganglion::http::WorkerHealth;
 use ganglion::view::ScoreView;
 use ganglion_api::ApiToken;
+use ganglion_api::account_history::AccountHistory;
 use ganglion_base::diagnostics::{Code, Diagnose as _};
 use ganglion_subnet::close::SigningState;
 use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao, ids::hex};
@@ -353,7 +354,7 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
     let gap = state(&gap);
     assert_eq!((&gap.state[..], gap.epoch), ("pending", None));
     assert!(gap.outcome.unwrap().contains("nonce 3"));
-    // After a restart the epoch is replayed for the outcome.
+    // After a restart, the outcomes come from the store.
     world.view.update(|view| view.receipts.clear());
     let old = state(&taken.id);
     assert_eq!(
@@ -367,6 +368,21 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
     let detail: EpochDetail = world.client().get("/v1/epochs/1").unwrap();
     assert_eq!(detail.operations.len(), 3);
     assert_eq!(detail.operations[0].signer, coldkey(1).to_string());
+
+    let path = format!("/v1/accounts/{}/history", coldkey(1));
+    let history: AccountHistory = world.client().get(&path).unwrap();
+    for (id, outcome, units) in [(&taken.id, "done", 5), (&overdraft, "not done", 5_000)] {
+        let in_epoch = detail.operations.iter().find(|row| row.id == *id).unwrap();
+        let in_history = history.operations.iter().find(|row| row.id == *id).unwrap();
+        assert!(in_epoch.outcome.starts_with(outcome), "{in_epoch:?}");
+        assert_eq!(in_history.outcome, in_epoch.outcome);
+        assert_eq!(in_epoch.target, Some(coldkey(3).to_string()));
+        assert_eq!(in_epoch.amount_rao, Some(Amount(units * Rao::PER_UNIT)));
+    }
+    let news: AccountHistory = world.client().get(&format!("{path}?from=2")).unwrap();
+    assert_eq!((news.from, news.to, news.operations.len()), (2, 2, 1));
+    let none: AccountHistory = world.client().get(&format!("{path}?from=3")).unwrap();
+    assert_eq!((none.from, none.to, none.operations.len()), (3, 2, 0));
 }
 
 fn check(world: &World, item: &Item) -> Result<OpCheck, ApiError> {
@@ -530,6 +546,8 @@ fn task_route_enforces_bounds() {
     ] {
         assert_eq!(send(bad.clone()).unwrap_err().status(), Some(400), "{bad}");
     }
+    let rejected = post(&world, "/v1/tasks", "application/json", r#"{"input":"raise","miners":2}"#);
+    assert!(rejected.0 == 502 && rejected.2.contains("more time does not help"), "{rejected:?}");
     world.miners.silent.store(true, std::sync::atomic::Ordering::SeqCst);
     let silence = post(&world, "/v1/tasks", "application/json", "{\"input\":1}");
     let message = refusal(silence, 504, "timeout");

@@ -129,7 +129,5 @@ proptest::proptest! {
         let serialized = json!([quoted, 1]).to_string();
         let redacted: Value = text::redact_urls(&serialized).parse().unwrap();
         assert_eq!(redacted[1], 1);
-        assert_eq!(text::plain_spaces(&serialized), serialized);
-        assert!(text::plain_spaces(&quoted).len() <= quoted.len());
     }
 }

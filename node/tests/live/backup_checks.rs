@@ -212,6 +212,24 @@ fn restore_reads_a_decompressed_backup_names_missing_files_and_bounds_names() {
 }
 
 #[test]
+fn a_disk_that_refuses_a_file_is_not_taken_for_a_damaged_backup() {
+    let (home, dir, _) = node_with(1);
+    fs::create_dir_all(dir.join("worker")).unwrap();
+    write_noise(&dir.join("worker/model"), 4 << 20);
+    home.ok(&["backup", "--node", "h3", "--out", "file"]);
+
+    let limited = r#"trap '' XFSZ; ulimit -f 2048 && exec "$@""#;
+    let output = Command::new("sh")
+        .args(["-c", limited, "sh", env!("CARGO_BIN_EXE_ganglion"), "restore", "--node", "new"])
+        .arg(home.path("file"))
+        .env("GANGLION_HOME", home.path("home"))
+        .output()
+        .unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(3) && error.contains("error[file-unusable]"), "{error}");
+}
+
+#[test]
 fn a_new_directory_gets_the_retention_mark_and_an_existing_one_does_not() {
     let (home, _, state) = node_with(3);
     let run = |line: &str| home.ok(&line.split(' ').collect::<Vec<_>>());

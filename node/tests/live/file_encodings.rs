@@ -12,13 +12,12 @@ use crate::support::world::{World, hotkey, manifest, write_history};
 const PHRASE: &str = "legal winner thank year wave sausage worth useful legal winner thank yellow";
 
 /// Returns `text` in each encoding that editors and shells write, with a label.
-fn variants(text: &str) -> [(&'static str, Vec<u8>); 6] {
+fn variants(text: &str) -> [(&'static str, Vec<u8>); 5] {
     let text = text.trim_end();
     let windows = format!("\u{feff}{text}\n").replace('\n', "\r\n");
     [
         ("no final newline", text.into()),
         ("trailing blanks", format!("{text} \t\n\n").into()),
-        ("no-break spaces", format!("{text}\u{a0}\n").into()),
         ("UTF-16LE", windows.encode_utf16().flat_map(u16::to_le_bytes).collect()),
         ("UTF-16BE", windows.encode_utf16().flat_map(u16::to_be_bytes).collect()),
         ("byte-order mark and CRLF", windows.into()),

@@ -14,11 +14,12 @@ const LAYERS: &str = "
     storage: types
     persist: consensus storage subnet types
     p2p: types
-    chain: types
+    outbound:
+    chain: outbound types
     base: types
     worker: base
     sandbox: base worker
-    openai:
+    openai: base outbound
     packs: base openai types worker
     config: base openai p2p persist subnet types
     api: base chain consensus types
@@ -31,7 +32,7 @@ const LAYERS: &str = "
     testnet: api base chain config openai packs project runtime sandbox services storage subnet types worker
     subtensor: api base types
     sim: consensus persist storage subnet types
-    ganglion: api base chain config consensus gateway http openai p2p packs persist project runtime sandbox services storage subnet subtensor testnet types worker
+    ganglion: api base chain config consensus gateway http openai outbound p2p packs persist project runtime sandbox services storage subnet subtensor testnet types worker
     soak: ganglion base consensus p2p persist services storage subnet testnet types
     fuzz: ganglion chain config consensus gateway openai p2p persist runtime sandbox services storage subnet subtensor testnet types worker
     dev: fuzz services sim";
@@ -47,6 +48,8 @@ const DETERMINISTIC: &str = "
 const RESTRICTED: &str = "
     tokio: ganglion chain fuzz gateway http openai p2p packs project runtime sandbox services soak subtensor testnet worker dev watchdog
     subxt: chain
+    reqwest: ganglion chain openai outbound
+    ureq: api
     libp2p: p2p
     sled: storage
     smartcore: packs

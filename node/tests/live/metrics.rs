@@ -108,6 +108,16 @@ fn scraped_metrics_match_the_table() {
             };
             assert!(!expected || shown.contains(metric.name), "{} is missing", metric.name);
         }
+        // One of each kind, from each part of libp2p that two connected nodes always use.
+        for series in [
+            "swarm_connections_established_total{role=",
+            "bandwidth_bytes_total{protocols=",
+            "identify_received_total ",
+            "ping_rtt_seconds_bucket{le=\"+Inf\"}",
+            "gossipsub_topic_peers_counts{topic=\"agreement\"}",
+        ] {
+            assert!(scrape.contains(&format!("\nganglion_libp2p_{series}")), "{series}");
+        }
         promtool(&scrape);
     }
 }

@@ -188,24 +188,33 @@ fn a_long_rate_limit_a_refusing_proxy_and_a_split_model_are_named() {
     assert!(err.contains("command in 2h") && err.contains("model is split"), "{err}");
     let proxy = host(|_| ("407 x".into(), ""));
     let socks = proxy.replace("http", "socks5");
-    let env = [("HTTP_PROXY", proxy.as_str()), ("ALL_PROXY", socks.as_str()), ("NO_PROXY", "")];
+    let env = [("http_proxy", proxy.as_str()), ("all_proxy", socks.as_str()), ("no_proxy", ",")];
     let err = home.run_with(&DOWNLOAD, &env, "").err;
-    assert!(err.contains("CONNECT proxy") && err.contains("407"), "{err}");
+    assert!(err.contains("407 Proxy Authentication Required"), "{err}");
 }
 
 #[test]
-fn an_entry_of_no_proxy_that_ends_in_a_dot_is_a_prefix() {
-    let (url, _) = server();
-    let (home, _) = subnet(&url, "Be brief.");
-    let proxy = host(|_| ("407 x".into(), ""));
-    let download = |exempt| {
-        home.run_with(&DOWNLOAD, &[("HTTP_PROXY", proxy.as_str()), ("NO_PROXY", exempt)], "")
-    };
+fn a_proxy_forwards_plain_http_and_gets_its_password_after_a_redirect() {
+    let proxy = host(|head| {
+        if !head.contains("proxy-authorization: Basic bWU6cHc=") {
+            ("407 x".into(), "")
+        } else if head.starts_with("GET http://127.0.0.1:") && head.contains("/moved ") {
+            ("302 x\r\nlocation: http://store.invalid/file".into(), "")
+        } else if head.starts_with("GET http://store.invalid/file ") {
+            ("200 x".into(), FILE)
+        } else {
+            ("403 x".into(), "")
+        }
+    });
+    let (home, _) = subnet(&host(|_| ("404 x".into(), "")), "Be brief.");
+    let proxy = proxy.replace("//", "//me:pw@");
+    let download =
+        |exempt| home.run_with(&DOWNLOAD, &[("http_proxy", &proxy), ("no_proxy", exempt)], "");
 
-    let proxied = download("127.1.,127");
-    assert!(proxied.err.contains("407"), "{proxied:?}");
-    let direct = download("example.com,127.0.");
-    assert_eq!(direct.code, 0, "{direct:?}");
+    let direct = download("127.0.0.0/8");
+    assert!(direct.err.contains("404"), "{direct:?}");
+    let proxied = download("example.com");
+    assert_eq!(proxied.code, 0, "{proxied:?}");
 }
 
 #[test]

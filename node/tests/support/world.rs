@@ -279,6 +279,9 @@ impl AskMiners for Miners {
                 let message = format!("none of {miners} miners answered within {timeout:?}");
                 return Err(NoAnswer::new(NoAnswerCause::Timeout, message));
             }
+            if input == b"\"raise\"" {
+                return Err(NoAnswer::new(NoAnswerCause::ModelFailed, "every model failed"));
+            }
             assert!(serde_json::from_slice::<serde_json::Value>(&input).is_ok());
             let answer = |uid: u16| TaskAnswer {
                 output_json: match &input[..] {
@@ -288,7 +291,7 @@ impl AskMiners for Miners {
                 },
                 caller: String::new(),
                 nonce: String::new(),
-                output: serde_json::Value::Null,
+                output: Box::default(),
                 uid,
                 hotkey: hotkey(9).to_string(),
                 receipt: "00".into(),

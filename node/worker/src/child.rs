@@ -1,7 +1,8 @@
 //! A worker's child process: its environment, pipes and termination.
 
+use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
-use std::io;
+use std::io::{self, IoSlice};
 use std::process::{ExitStatus, Stdio};
 use std::sync::Arc;
 
@@ -19,6 +20,8 @@ use crate::python;
 
 /// `GANGLION_*` variables with one of these words in their name contain or point to secrets.
 const SECRET_WORDS: [&str; 4] = ["KEY", "PASSWORD", "RPC", "TOKEN"];
+/// The most buffers that Linux and macOS take in one write.
+const WRITE_PARTS_MAX: usize = 1_024;
 
 /// A running worker.
 pub(crate) struct Child {
@@ -30,8 +33,8 @@ pub(crate) struct Child {
     pub(crate) stdout: LineReader<ChildStdout>,
     stderr: StderrForward,
     pub(crate) log_limiter: Arc<LogLimiter>,
-    /// Buffered input for the worker's stdin; the first `written` bytes have been sent.
-    out: Vec<u8>,
+    /// Buffered input for the worker's stdin; `written` bytes of the first part have been sent.
+    out: VecDeque<Vec<u8>>,
     written: usize,
 }
 
@@ -81,20 +84,15 @@ impl Child {
             stdout: LineReader::new(stdout, spec.payloads.line()),
             stderr: StderrForward::spawn(stderr, Arc::clone(&log_limiter), Arc::clone(link)),
             log_limiter,
-            out: Vec::new(),
+            out: VecDeque::new(),
             written: 0,
         })
     }
 
     /// Queues a line for stdin; [`Self::pump`] writes it.
-    pub(crate) fn write(&mut self, mut line: Vec<u8>) {
+    pub(crate) fn write(&mut self, line: Vec<u8>) {
         expect_payload(line.len());
-        line.push(b'\n');
-        if self.out.is_empty() {
-            self.out = line;
-        } else {
-            self.out.append(&mut line);
-        }
+        self.out.extend([line, vec![b'\n']]);
     }
 
     pub(crate) fn is_running(&mut self) -> bool {
@@ -107,15 +105,20 @@ impl Child {
 
     /// Reads a line or writes some input, whichever can be done first. Cancel safe.
     pub(crate) async fn pump(&mut self) -> PipeEvent {
+        let parts = self.out.iter().take(WRITE_PARTS_MAX);
+        let mut parts: Vec<_> = parts.map(|part| IoSlice::new(part)).collect();
+        if let Some(first) = parts.first_mut() {
+            first.advance(self.written);
+        }
         let written = tokio::select! {
             line = self.stdout.next() => return PipeEvent::Read(line),
-            written = self.stdin.write(&self.out[self.written..]), if !self.out.is_empty() => written,
+            written = self.stdin.write_vectored(&parts), if !parts.is_empty() => written,
         };
+
         let Ok(bytes @ 1..) = written else { return PipeEvent::StdinClosed };
         self.written += bytes;
-        if self.written == self.out.len() {
-            self.out = Vec::new();
-            self.written = 0;
+        while let Some(sent) = self.out.pop_front_if(|part| part.len() <= self.written) {
+            self.written -= sent.len();
         }
         PipeEvent::Wrote
     }

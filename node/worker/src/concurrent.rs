@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 
 use crate::lines::{LineError, LineReader};
 use crate::protocol::{
-    CANCELLED, INTERNAL_ERROR, INVALID_PARAMS, Line, Notice, PARSE_ERROR, RpcError,
+    CANCELLED, INTERNAL_ERROR, INVALID_PARAMS, Line, PARSE_ERROR, RpcError, notified_call,
 };
 
 /// The longest line that any subnet's limits allow.
@@ -50,30 +50,32 @@ pub async fn serve(
     let mut calls = HashMap::new();
     loop {
         let (id, reply): (Option<Box<RawValue>>, Reply) = tokio::select! {
-            line = lines.next() => match line.map(|line| line.map(|line| Line::read(&line))) {
-                Ok(None) => return Ok(()),
-                Err(LineError::Io(error)) => return Err(error),
-                Ok(Some(Some(Line { id: Some(id), method: Some(method), params, .. }))) => {
-                    let worker = Arc::clone(&worker);
-                    let task = running.spawn(async move {
-                        worker.call(&method, params.as_deref().map_or("null", RawValue::get)).await
-                    });
-                    calls.insert(task.id(), (id, task));
-                    continue;
-                }
-                Ok(Some(Some(Line { method: Some(method), params, .. }))) => {
-                    if method == "cancel"
-                        && let Some(params) = params
-                        && let Ok(notice) = parse_params::<Notice>(params.get())
-                    {
-                        let id = notice.id.to_string();
-                        let named = calls.values().filter(|(call, _)| call.get() == id);
-                        named.for_each(|(_, task)| task.abort());
+            line = lines.next() => {
+                let line = match line {
+                    Ok(Some(line)) => line,
+                    Ok(None) => return Ok(()),
+                    Err(LineError::Io(error)) => return Err(error),
+                    Err(LineError::TooLong(_)) => Vec::new(),
+                };
+                match Line::read(&line) {
+                    Some(Line { id: Some(id), method: Some(method), params, .. }) => {
+                        let worker = Arc::clone(&worker);
+                        let params = String::from_utf8_lossy(params.unwrap_or(b"null")).into_owned();
+                        let task = running.spawn(async move { worker.call(&method, &params).await });
+                        calls.insert(task.id(), (id.to_owned(), task));
+                        continue;
                     }
-                    continue;
+                    Some(Line { method: Some(method), params, .. }) => {
+                        if method == "cancel" && let Some(id) = params.and_then(notified_call) {
+                            let id = id.to_string();
+                            let named = calls.values().filter(|(call, _)| call.get() == id);
+                            named.for_each(|(_, task)| task.abort());
+                        }
+                        continue;
+                    }
+                    _ => (None, Err(RpcError::new(PARSE_ERROR, "the line is not a JSON-RPC call"))),
                 }
-                _ => (None, Err(RpcError::new(PARSE_ERROR, "the line is not a JSON-RPC call"))),
-            },
+            }
             Some(ended) = running.join_next_with_id() => {
                 let (task, reply) = ended.unwrap_or_else(|error| {
                     let code = if error.is_cancelled() { CANCELLED } else { INTERNAL_ERROR };

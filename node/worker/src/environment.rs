@@ -39,7 +39,7 @@ struct TransitionReply {
 
 pub(crate) fn read_transition(
     method: &'static str,
-    result: &RawValue,
+    result: &str,
     bytes_max: usize,
 ) -> Result<Transition, WorkerError> {
     let malformed = |what: &str| WorkerError::Malformed { method, what: what.into() };
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     fn parsed(text: &str) -> Option<Transition> {
-        read_transition("step", serde_json::from_str(text).unwrap(), 8).ok()
+        read_transition("step", text, 8).ok()
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::pin::Pin;
 
+use ganglion_base::json;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio::sync::mpsc;
@@ -14,8 +15,10 @@ use crate::lines::printable;
 use crate::protocol::Request;
 use crate::queue::{CHUNKS_MAX, CallResult, Chunks, Class};
 use crate::scoring::{Answer, Assessed};
-use crate::values::{ERROR_CHARS_MAX, payload, read, response};
+use crate::values::{ERROR_CHARS_MAX, OUTPUT_LABEL, one_line, output, payload, read};
 
+/// The bytes of answers for one `score_miner` call. A fork costs as much as passing on a few megabytes.
+pub const FORK_BYTES: usize = 8 << 20;
 /// The bytes that the result for one answer may take, with its reason, metrics and notes.
 const RESULT_BYTES: usize = 40 * 1024;
 
@@ -27,14 +30,10 @@ pub(crate) struct ScoreMiner {
     latency_ms: u64,
     concurrency: usize,
     pub(crate) deadline_ms: u64,
-    pub(crate) answers: Vec<KeyedOutput>,
-}
-
-#[derive(Debug, Serialize)]
-pub(crate) struct KeyedOutput {
-    task: u64,
-    /// The output as text, so that the scorer can leave the parsing to the fork.
-    json: Option<Box<str>>,
+    tasks: Vec<u64>,
+    /// They follow the call as lines of their own, so that the scorer can leave all parsing to the fork.
+    #[serde(skip)]
+    pub(crate) answers: Vec<String>,
 }
 
 /// What a chunk says about one answer, besides the result of `score`.
@@ -110,12 +109,6 @@ impl WorkerHandle {
         self.call(request, time_left(deadline), Class::Round, None).await.map(drop)
     }
 
-    /// Returns the bytes of answers that fit into one `score_miner` call. Sent as text, they can double.
-    #[must_use]
-    pub fn fork_bytes(&self) -> usize {
-        self.payloads().line() / 2 - 2_048
-    }
-
     /// Scores the `answers` of one miner in a fork, up to `concurrency` at once. Each comes with the
     /// key of its task.
     pub fn score_miner(
@@ -126,17 +119,24 @@ impl WorkerHandle {
         deadline: Instant,
     ) -> Fork {
         let (uid, latency_ms) = answers.first().map_or((0, 0), |(_, it)| (it.uid, it.latency_ms));
-        let (answers, refusals): (Vec<_>, Vec<_>) = answers
+        let check = |output| {
+            let text = one_line(OUTPUT_LABEL, output, self.payloads().output)?;
+            json::check(&text)
+                .map(|()| text)
+                .map_err(|_| WorkerError::NotJson { what: OUTPUT_LABEL })
+        };
+        let (tasks, answers, refusals): (_, Vec<_>, _) = answers
             .into_iter()
             .map(|(task, answer)| {
-                let checked = response(None, answer, self.payloads().output);
-                (KeyedOutput { task, json: checked.output.map(Into::into) }, checked.error)
+                let (text, refusal) = output(answer, check);
+                (task, text.unwrap_or_else(|| "null".into()), refusal)
             })
-            .unzip();
+            .collect();
 
         let (sender, chunks) = mpsc::channel(CHUNKS_MAX);
         let sink = Chunks { sender, bytes: 0, bytes_max: RESULT_BYTES * answers.len() };
-        let turn = ScoreMiner { uid, hotkey, latency_ms, concurrency, deadline_ms: 0, answers };
+        let turn =
+            ScoreMiner { uid, hotkey, latency_ms, concurrency, deadline_ms: 0, tasks, answers };
         let worker = self.clone();
         let call = async move {
             let request = Request::ScoreMiner(turn);
@@ -182,7 +182,7 @@ impl Fork {
     }
 
     fn read_chunk(&self, chunk: &RawValue) -> Result<ForkEvent, WorkerError> {
-        let results: Vec<Box<RawValue>> = read("score_miner", chunk)?;
+        let results: Vec<Box<RawValue>> = read("score_miner", chunk.get())?;
         if results.is_empty() {
             return Ok(ForkEvent::Started);
         }
@@ -190,11 +190,11 @@ impl Fork {
         let mut scores = Vec::new();
         for result in results {
             // The fork has run the miner's answers, which may have spoiled what it writes.
-            let Ok(Item { answer: position, error }) = read("score_miner", &result) else {
+            let Ok(Item { answer: position, error }) = read("score_miner", result.get()) else {
                 continue;
             };
             let Some(refusal) = self.refusals.get(position) else { continue };
-            let Ok(mut assessed) = self.worker.read_scores(&result, 1) else { continue };
+            let Ok(mut assessed) = self.worker.read_scores(result.get(), 1) else { continue };
             if refusal.is_some() {
                 assessed.1 = vec![refusal.clone()];
             }

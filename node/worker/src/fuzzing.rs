@@ -1,11 +1,9 @@
 //! Exposes the node's decoders of worker output to the targets in `fuzz/`.
 
-use serde_json::value::RawValue;
-
 use crate::environment::{Transition, read_transition};
 use crate::protocol::{
-    Features, ForwardReply, Health, Line, Log, MakeTaskReply, PAYLOAD_BYTES_MAX, ScoreReply, Weigh,
-    WorkerInfo,
+    Features, Health, Line, Log, MakeTaskReply, PAYLOAD_BYTES_MAX, ScoreReply, Weigh, WorkerInfo,
+    checked, forward_output, notified_call,
 };
 use crate::values;
 
@@ -14,18 +12,20 @@ pub fn worker_line(line: &[u8]) {
     let _ = crate::lines::Overflow { head: line.to_vec(), tail: line.to_vec(), bytes: 0 }.id();
     let _ = crate::protocol::read_reply(line);
     let Some(line) = Line::read(line) else { return };
-    if let Some(params) = &line.params {
-        let _ = serde_json::from_str::<Log>(params.get());
+    if let Some(params) = line.params {
+        let _ = (serde_json::from_slice::<Log>(params), notified_call(params));
     }
-    let Some(result) = &line.result else { return };
-    let text = RawValue::get(result);
+    let Some(Ok(result)) = line.result.map(checked) else { return };
+    let text = result.as_str();
     let _ = serde_json::from_str::<WorkerInfo>(text);
-    let _ = serde_json::from_str::<ForwardReply>(text);
+    if let Some(output) = forward_output(result.clone()) {
+        assert!(checked(&output).is_ok());
+    }
     let _ = serde_json::from_str::<MakeTaskReply>(text);
     if let Ok(reply) = serde_json::from_str::<ScoreReply>(text) {
-        let reasons = crate::reasons::of_reply(result, reply.scores.len());
+        let reasons = crate::reasons::of_reply(text, reply.scores.len());
         assert!(reasons.iter().flatten().all(|text| text.len() <= crate::reasons::REASON_BYTES));
-        let metrics = crate::measures::of_reply(result, &vec![None; reply.scores.len()], false);
+        let metrics = crate::measures::of_reply(text, &vec![None; reply.scores.len()], false);
         let mut metrics = metrics.iter().flat_map(|answer| &answer.values);
         assert!(metrics.all(crate::measures::Measure::is_valid));
         let mut scores = reply.scores.iter().filter_map(|score| values::millionths(score.get()));
@@ -38,7 +38,7 @@ pub fn worker_line(line: &[u8]) {
             entries.all(|(hotkey, weight)| hotkey == "a" && (0.0..=f64::MAX).contains(&weight))
         );
     }
-    match read_transition("step", result, 64) {
+    match read_transition("step", text, 64) {
         Ok(Transition::Observation(json)) => assert!(json.len() <= 64),
         Ok(Transition::Outcome { score, .. }) => assert!((0..=crate::SCORE_ONE).contains(&score)),
         Err(_) => {}

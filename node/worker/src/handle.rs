@@ -19,12 +19,13 @@ use crate::isolation::NextRound;
 use crate::launch::{Launch, Program, Standby};
 use crate::process::{self, Assignment, Link};
 use crate::protocol::{
-    CANCEL, CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Forward, ForwardReply,
-    Health, MakeTask, MakeTaskReply, Request, Role, TASK_RANGES, TASKS_PER_CALL_MAX, WorkerInfo,
+    CANCEL, CONCURRENCY_MAX, Caller, DrawnTask, FIELD_ROWS_MAX, Feedback, Forward, Health,
+    MakeTask, MakeTaskReply, Request, Role, TASK_RANGES, TASKS_PER_CALL_MAX, WorkerInfo,
+    forward_output,
 };
 use crate::queue::{Call, CallQueue, CallResult, Chunks, Class};
 use crate::spec::{Limits, PayloadLimits, WorkerSpec};
-use crate::values::{bytes, payload, read, unknown_method};
+use crate::values::{OUTPUT_LABEL, bytes, payload, read, unknown_method, within};
 
 /// The lifecycle state of a worker.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -396,8 +397,9 @@ impl WorkerHandle {
         }
         let call = Forward { task: String::new(), input, caller, deadline_ms: 0 };
         let reply = self.call(Request::Forward(call), limit, class, chunks).await?;
-        let reply: ForwardReply = read("forward", &reply)?;
-        bytes("the output", reply.output, self.payloads().output)
+        let missing =
+            || WorkerError::Malformed { method: "forward", what: "missing field `output`".into() };
+        within(OUTPUT_LABEL, forward_output(reply).ok_or_else(missing)?, self.payloads().output)
     }
 
     /// Generates the `n` tasks of a round from `seed`.

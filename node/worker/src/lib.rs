@@ -52,7 +52,7 @@ pub use confinement::{Confinement, Enforcement, enforcement, kernel_limit, launc
 pub use data::TestData;
 pub use environment::{EPISODES, Environment, Transition};
 pub use error::{INPUT_LABEL, NO_ANSWER, WorkerError};
-pub use forks::{Fork, ForkEvent, ForkScore};
+pub use forks::{FORK_BYTES, Fork, ForkEvent, ForkScore};
 pub use group::Group;
 pub use handle::tracks::{TrackSetup, track_input};
 pub use handle::{MadeTask, WorkerHandle, WorkerState, begin_metrics};

@@ -125,12 +125,12 @@ struct Column<'a> {
 /// Returns the metrics of each answer in a worker's result, given the answers' `scores`. An invalid
 /// metric is left out. `is_sampling` says that the scorer checks only some of the answers.
 pub(crate) fn of_reply(
-    result: &RawValue,
+    result: &str,
     scores: &[Option<i64>],
     is_sampling: bool,
 ) -> Vec<AnswerMetrics> {
     let mut answers = vec![AnswerMetrics::default(); scores.len()];
-    let reply = serde_json::from_str::<MetricsReply<'_>>(result.get());
+    let reply = serde_json::from_str::<MetricsReply<'_>>(result);
     let columns = reply.iter().flat_map(|reply| &reply.metrics).take(METRICS_MAX);
     let columns = columns.filter_map(|raw| serde_json::from_str::<Column<'_>>(raw.get()).ok());
     for Column { name, unit, better, values } in columns {

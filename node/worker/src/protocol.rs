@@ -5,6 +5,7 @@
 
 use std::path::PathBuf;
 
+use ganglion_base::json::{self, JsonError};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
@@ -87,33 +88,67 @@ pub(crate) struct RequestParams<'a> {
     pub(crate) epoch: Option<u64>,
 }
 
-/// Any JSON-RPC message: a request, a response or a notification.
-#[derive(Debug, Deserialize)]
-pub(crate) struct Line {
-    #[serde(default, deserialize_with = "present")]
-    pub(crate) id: Option<Box<RawValue>>,
+/// Any JSON-RPC message: a request, a response or a notification. Its `params` and `result` are not
+/// checked yet, so that a bad payload fails only the call that `id` names.
+#[derive(Debug, Default)]
+pub(crate) struct Line<'a> {
+    pub(crate) id: Option<&'a RawValue>,
     pub(crate) method: Option<String>,
-    pub(crate) params: Option<Box<RawValue>>,
-    #[serde(default, deserialize_with = "present")]
-    pub(crate) result: Option<Box<RawValue>>,
+    pub(crate) params: Option<&'a [u8]>,
+    pub(crate) result: Option<&'a [u8]>,
     pub(crate) error: Option<RpcError>,
 }
 
-impl Line {
-    /// Parses one line, treating `NaN` and `Infinity` as `null`. Returns `None` if it is not a
-    /// JSON-RPC message.
-    pub(crate) fn read(line: &[u8]) -> Option<Self> {
-        serde_json::from_slice(line).ok().or_else(|| {
-            without_non_finite(line).and_then(|fixed| serde_json::from_slice(&fixed).ok())
-        })
+impl<'a> Line<'a> {
+    /// Parses one line. Returns `None` if it is not a JSON-RPC message.
+    pub(crate) fn read(line: &'a [u8]) -> Option<Self> {
+        let mut read = Self::default();
+        for (key, place) in json::members(line) {
+            let value = &line[place];
+            match key.as_str() {
+                "id" => read.id = Some(serde_json::from_slice(value).ok()?),
+                "method" => read.method = serde_json::from_slice(value).ok()?,
+                "params" => read.params = Some(value),
+                "result" => read.result = Some(value),
+                // The message can quote a payload.
+                "error" => {
+                    let quoted =
+                        |_| Some(RpcError::new(INTERNAL_ERROR, String::from_utf8_lossy(value)));
+                    read.error = serde_json::from_slice(value).unwrap_or_else(quoted);
+                }
+                _ => {}
+            }
+        }
+        (read.id.is_some() || read.method.is_some() || read.error.is_some()).then_some(read)
     }
 }
 
-/// Parses a line of worker output as a reply, and returns its id and outcome; `None` for any other
-/// line.
-pub fn read_reply(line: &[u8]) -> Option<(u64, Result<Box<RawValue>, RpcError>)> {
+/// Checks a value that a worker wrote, reading `NaN` and `Infinity` as `null`.
+pub(crate) fn checked(value: &[u8]) -> Result<String, JsonError> {
+    let check = |bytes| {
+        let text = String::from_utf8(bytes).map_err(|_| JsonError::Unicode)?;
+        json::check(&text).map(|()| text)
+    };
+    check(value.into()).or_else(|error| check(without_non_finite(value).ok_or(error)?))
+}
+
+/// Parses a line of worker output as a reply, and returns its id and its valid JSON or its error;
+/// `None` for any other line.
+pub fn read_reply(line: &[u8]) -> Option<(u64, Result<String, RpcError>)> {
     let Line { id, result, error, .. } = Line::read(line)?;
-    Some((id?.get().parse().ok()?, error.map(Err).or(result.map(Ok))?))
+    let id = id?.get().parse().ok()?;
+    let bad = |error| RpcError::new(INTERNAL_ERROR, format!("the reply {error}"));
+    Some((id, error.map(Err).or_else(|| Some(checked(result?).map_err(bad)))?))
+}
+
+/// Cuts the answer out of a checked reply to `forward`, without parsing it again.
+#[must_use]
+pub fn forward_output(reply: String) -> Option<Vec<u8>> {
+    let mut reply = reply.into_bytes();
+    let place = json::member(&reply, "output")?;
+    reply.truncate(place.end);
+    reply.drain(..place.start);
+    Some(reply)
 }
 
 /// Deserializes `null` as `Some`, to distinguish it from a missing field.
@@ -463,11 +498,9 @@ pub struct Health {
     pub message: Option<String>,
 }
 
-/// Parameters of the notifications `chunk` and `cancel`. Only `chunk` has an output.
-#[derive(Debug, Deserialize)]
-pub(crate) struct Notice {
-    pub(crate) id: u64,
-    pub(crate) output: Option<Box<RawValue>>,
+/// The call that a notification `chunk` or `cancel` belongs to.
+pub(crate) fn notified_call(params: &[u8]) -> Option<u64> {
+    serde_json::from_slice(&params[json::member(params, "id")?]).ok()
 }
 
 /// The notification `log`, from worker to node.
@@ -482,7 +515,7 @@ pub(crate) struct Log {
 /// line has none.
 ///
 /// They are not valid JSON, but the JSON writers of Python and others emit them for such floats.
-pub(crate) fn without_non_finite(line: &[u8]) -> Option<Vec<u8>> {
+fn without_non_finite(line: &[u8]) -> Option<Vec<u8>> {
     const WORDS: [&[u8]; 3] = [b"-Infinity", b"Infinity", b"NaN"];
     let mut out = Vec::with_capacity(line.len());
     let mut rest = line;
@@ -517,9 +550,9 @@ mod tests {
 
     #[test]
     fn null_result_is_not_a_missing_result() {
-        let null: Line = serde_json::from_str(r#"{"id":1,"result":null}"#).expect("line");
-        assert_eq!(null.result.expect("present").get(), "null");
-        let missing: Line = serde_json::from_str(r#"{"id":1}"#).expect("line");
+        let null = Line::read(br#"{"id":1,"result":null}"#).expect("line");
+        assert_eq!(null.result.expect("present"), b"null");
+        let missing = Line::read(br#"{"id":1}"#).expect("line");
         assert!(missing.result.is_none());
     }
 

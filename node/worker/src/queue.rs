@@ -10,8 +10,8 @@ use tokio::time::Instant;
 use super::error::WorkerError;
 use super::protocol::{Caller, Request};
 
-/// The raw JSON result of a call, or its error.
-pub(crate) type CallResult = Result<Box<RawValue>, WorkerError>;
+/// The valid JSON of a call, or its error.
+pub(crate) type CallResult = Result<String, WorkerError>;
 
 /// Maximum number of chunks buffered for one slow client. Beyond this the call fails, because
 /// backpressure would block the pipe that all calls share.

@@ -35,8 +35,8 @@ struct ReasonsReply<'a> {
 
 /// Extracts the reason for each of `count` answers from a `score` result. Malformed reasons are
 /// ignored, and never invalidate a score.
-pub(crate) fn of_reply(result: &RawValue, count: usize) -> Vec<Option<String>> {
-    match serde_json::from_str::<ReasonsReply<'_>>(result.get()) {
+pub(crate) fn of_reply(result: &str, count: usize) -> Vec<Option<String>> {
+    match serde_json::from_str::<ReasonsReply<'_>>(result) {
         Ok(ReasonsReply { reasons }) if reasons.len() == count => {
             let text = |reason: &RawValue| serde_json::from_str::<String>(reason.get()).ok();
             let texts = reasons.into_iter().map(|reason| Some(shortened(&text(reason)?)));
@@ -103,13 +103,12 @@ fn count(counts: &mut Vec<(String, u32)>, text: &str, times: u32) -> u32 {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use serde_json::value::to_raw_value;
 
     use super::*;
 
     #[test]
     fn only_a_list_with_one_entry_per_answer_gives_reasons() {
-        let read = |reasons| of_reply(&to_raw_value(&json!({"reasons": reasons})).unwrap(), 3);
+        let read = |reasons| of_reply(&json!({"reasons": reasons}).to_string(), 3);
         assert_eq!(read(json!(["a\u{1b}[2J\nb", 7, ""])), [Some("a[2J b".into()), None, None]);
         for other in [json!(["a", "b"]), json!("abc"), json!({"0": "a"}), json!(null)] {
             assert_eq!(read(other), [None, None, None]);

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use serde::Deserialize;
-use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use crate::error::WorkerError;
@@ -138,7 +137,7 @@ impl WorkerHandle {
     /// Reads the result of `score` for `expected` responses.
     pub(crate) fn read_scores(
         &self,
-        result: &RawValue,
+        result: &str,
         expected: usize,
     ) -> Result<Assessed, WorkerError> {
         let reply: ScoreReply = read("score", result)?;

@@ -113,9 +113,9 @@ pub fn serve(
 }
 
 #[derive(Serialize)]
-struct ReplyLine {
+struct ReplyLine<'a> {
     jsonrpc: &'static str,
-    id: Option<Box<RawValue>>,
+    id: Option<&'a RawValue>,
     #[serde(flatten)]
     body: ReplyBody,
 }
@@ -135,19 +135,19 @@ struct ScoresAndReasons {
 }
 
 /// Handles one line and returns the reply, or `None` for a notification.
-fn answer(
+fn answer<'a>(
     worker: &mut dyn Worker,
-    line: &[u8],
+    line: &'a [u8],
     line_limit: &mut Option<usize>,
-) -> Option<ReplyLine> {
+) -> Option<ReplyLine<'a>> {
     let failed = |id, error| Some(ReplyLine { jsonrpc: "2.0", id, body: ReplyBody::Error(error) });
-    let Ok(call) = serde_json::from_slice::<Line>(line) else {
+    let Some(call) = Line::read(line) else {
         return failed(None, RpcError::new(PARSE_ERROR, "the line is not JSON-RPC"));
     };
     let Some(method) = call.method else {
         return failed(call.id, RpcError::new(INVALID_REQUEST, "the line names no method"));
     };
-    let result = dispatch(worker, &method, call.params.as_deref(), line_limit);
+    let result = dispatch(worker, &method, call.params, line_limit);
     let id = Some(call.id?);
     match result {
         Ok(result) => Some(ReplyLine { jsonrpc: "2.0", id, body: ReplyBody::Result(result) }),
@@ -158,7 +158,7 @@ fn answer(
 fn dispatch(
     worker: &mut dyn Worker,
     method: &str,
-    params: Option<&RawValue>,
+    params: Option<&[u8]>,
     line_limit: &mut Option<usize>,
 ) -> Result<Box<RawValue>, RpcError> {
     if method == "hello" {
@@ -197,9 +197,9 @@ fn dispatch(
     }
 }
 
-fn parse<T: DeserializeOwned>(params: Option<&RawValue>) -> Result<T, RpcError> {
-    let text = params.map_or("null", RawValue::get);
-    serde_json::from_str(text).map_err(|e| RpcError::new(INVALID_PARAMS, e.to_string()))
+fn parse<T: DeserializeOwned>(params: Option<&[u8]>) -> Result<T, RpcError> {
+    serde_json::from_slice(params.unwrap_or(b"null"))
+        .map_err(|e| RpcError::new(INVALID_PARAMS, e.to_string()))
 }
 
 /// Serializes a value as a call's result.
@@ -248,12 +248,16 @@ mod tests {
             (r#"{"id":2,"method":"forward","params":{}}"#.to_owned(), INVALID_REQUEST),
             (format!("{HELLO}\n{}", r#"{"id":2,"method":"fly"}"#), METHOD_NOT_FOUND),
             (format!("{HELLO}\n{}", r#"{"id":2,"method":"score","params":{}}"#), INVALID_PARAMS),
+            (
+                format!("{HELLO}\n{}", r#"{"id":2,"method":"forward","params":{"input":x}}"#),
+                INVALID_PARAMS,
+            ),
             (HELLO.replace("\"protocol\":1", "\"protocol\":2"), INVALID_PARAMS),
         ];
         for (input, code) in cases {
             let replies = exchange(&input);
-            let last: Line =
-                serde_json::from_str(replies.lines().last().expect("a reply")).expect("JSON");
+            let last =
+                Line::read(replies.lines().last().expect("a reply").as_bytes()).expect("JSON");
             assert_eq!(last.error.expect("an error").code, code, "{input}");
         }
     }

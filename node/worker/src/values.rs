@@ -1,5 +1,6 @@
 //! Validates values exchanged with a worker: JSON payloads, replies and scores.
 
+use ganglion_base::json;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
@@ -10,12 +11,13 @@ use crate::scoring::Answer;
 
 /// A miner's error is truncated to this many characters before it is passed to the scorer.
 pub(crate) const ERROR_CHARS_MAX: usize = 200;
+pub(crate) const OUTPUT_LABEL: &str = "the output";
 
 pub(crate) fn read<T: DeserializeOwned>(
     method: &'static str,
-    result: &RawValue,
+    result: &str,
 ) -> Result<T, WorkerError> {
-    serde_json::from_str(result.get())
+    serde_json::from_str(result)
         .map_err(|source| WorkerError::Malformed { method, what: source.to_string() })
 }
 
@@ -23,24 +25,30 @@ pub(crate) fn unknown_method(error: &WorkerError) -> bool {
     matches!(error, WorkerError::Refused { error, .. } if error.code == METHOD_NOT_FOUND)
 }
 
-/// Validates the size and syntax of a JSON payload, and removes line breaks so that it fits on a
-/// protocol line.
+/// Checks the size of a payload, and removes line breaks so that it fits on a protocol line.
+pub(crate) fn one_line(
+    what: &'static str,
+    bytes: Vec<u8>,
+    bytes_max: usize,
+) -> Result<String, WorkerError> {
+    let text = String::from_utf8(within(what, bytes, bytes_max)?);
+    let text = text.map_err(|_| WorkerError::NotJson { what })?;
+    if memchr::memchr2(b'\n', b'\r', text.as_bytes()).is_none() {
+        return Ok(text);
+    }
+    json::check(&text).map_err(|_| WorkerError::NotJson { what })?;
+    // Valid JSON holds line breaks only between its tokens, where a space means the same.
+    Ok(text.replace(['\n', '\r'], " "))
+}
+
+/// Like [`one_line`], and checks the syntax.
 pub(crate) fn payload(
     what: &'static str,
     bytes: Vec<u8>,
     bytes_max: usize,
 ) -> Result<Box<RawValue>, WorkerError> {
-    if bytes.len() > bytes_max {
-        return Err(WorkerError::TooLarge { what, bytes: bytes.len(), bytes_max });
-    }
-    let not_json = |_| WorkerError::NotJson { what };
-    let mut text = String::from_utf8(bytes).map_err(|_| WorkerError::NotJson { what })?;
-    if memchr::memchr2(b'\n', b'\r', text.as_bytes()).is_some() {
-        serde_json::from_str::<&RawValue>(&text).map_err(not_json)?;
-        // Valid JSON holds line breaks only between its tokens, where a space means the same.
-        text = text.replace(['\n', '\r'], " ");
-    }
-    RawValue::from_string(text).map_err(not_json)
+    RawValue::from_string(one_line(what, bytes, bytes_max)?)
+        .map_err(|_| WorkerError::NotJson { what })
 }
 
 pub(crate) fn bytes(
@@ -48,19 +56,36 @@ pub(crate) fn bytes(
     value: Box<RawValue>,
     bytes_max: usize,
 ) -> Result<Vec<u8>, WorkerError> {
-    let bytes = String::from(Box::<str>::from(value)).into_bytes();
+    within(what, String::from(Box::<str>::from(value)).into_bytes(), bytes_max)
+}
+
+pub(crate) fn within(
+    what: &'static str,
+    bytes: Vec<u8>,
+    bytes_max: usize,
+) -> Result<Vec<u8>, WorkerError> {
     if bytes.len() > bytes_max {
         return Err(WorkerError::TooLarge { what, bytes: bytes.len(), bytes_max });
     }
     Ok(bytes)
 }
 
+/// Returns what `check` makes of an answer's output, and why there is none.
+pub(crate) fn output<T>(
+    answer: Answer,
+    check: impl FnOnce(Vec<u8>) -> Result<T, WorkerError>,
+) -> (Option<T>, Option<String>) {
+    match answer.output.map(check).transpose() {
+        Ok(output) => {
+            (output, answer.error.map(|error| printable(error.as_bytes(), ERROR_CHARS_MAX)))
+        }
+        Err(bad) => (None, Some(bad.to_string())),
+    }
+}
+
 pub(crate) fn response(hotkey: Option<String>, answer: Answer, bytes_max: usize) -> Response {
-    let Answer { uid, output, latency_ms, error } = answer;
-    let mut error = error.map(|error| printable(error.as_bytes(), ERROR_CHARS_MAX));
-    let output = output
-        .map(|output| payload("the output", output, bytes_max))
-        .and_then(|checked| checked.map_err(|bad| error = Some(bad.to_string())).ok());
+    let Answer { uid, latency_ms, .. } = answer;
+    let (output, error) = output(answer, |output| payload(OUTPUT_LABEL, output, bytes_max));
     Response { uid, hotkey, output, latency_ms, error }
 }
 

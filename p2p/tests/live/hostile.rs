@@ -290,10 +290,13 @@ async fn disconnects_a_peer_without_ping() {
 
 /// Returns the number of bytes that a node has sent.
 fn sent(node: &Node) -> u64 {
-    let text = node.handle.libp2p_metrics();
-    let sent = |line: &&str| line.contains("bandwidth_bytes_total") && line.contains("Outbound");
-    let bytes = text.lines().filter(sent).filter_map(|line| line.rsplit(' ').next()?.parse().ok());
-    bytes.fold(0, u64::saturating_add)
+    let metrics = node.handle.libp2p_metrics().into_iter();
+    let bandwidth = metrics.filter(|metric| metric.name.ends_with("bandwidth_bytes_total"));
+    bandwidth
+        .flat_map(|metric| metric.samples)
+        .filter(|sample| sample.labels.iter().any(|(_, value)| value == "Outbound"))
+        .map(|sample| sample.value as u64)
+        .sum()
 }
 
 fn response_bytes(event: SwarmEvent<ProtocolsEvent>) -> Option<Vec<u8>> {

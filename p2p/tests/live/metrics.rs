@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ganglion_p2p::{Topic, Verdict, begin};
+use ganglion_p2p::{Libp2pMetric, Topic, Verdict, begin};
 use ganglion_watchdog::WATCHDOG;
 use metrics_exporter_prometheus::PrometheusBuilder;
 use tokio::time::timeout;
@@ -60,16 +60,35 @@ async fn traffic_shows_in_the_metrics() {
         "ganglion_libp2p_identify_received_total",
         "ganglion_libp2p_bandwidth_bytes_total",
     ];
-    wait_until_positive(&expected, || nodes[0].handle.libp2p_metrics()).await;
-    let text = nodes[0].handle.libp2p_metrics();
+    wait_until_positive(&expected, || lines(&nodes[0].handle.libp2p_metrics())).await;
+
+    let text = lines(&nodes[0].handle.libp2p_metrics());
     for topic in Topic::ALL {
-        let series = format!("/{}\"}}", topic.name());
-        let found = text.lines().any(|line| {
-            line.starts_with("ganglion_libp2p_gossipsub_topic_peers_counts")
-                && line.contains(&series)
-        });
-        assert!(found, "{topic:?} in {text}");
+        let series = format!("topic_peers_counts[(\"topic\", {:?})]", topic.name());
+        assert!(text.contains(&series), "{series} in {text}");
     }
     // Values that peers control, such as observed addresses, must not become labels.
-    assert!(!text.contains("external_addr_candidates_total{"), "{text}");
+    assert!(!text.contains("external_addr_candidates_total"), "{text}");
+
+    // A metric with labels exists only after its first event, and healthy nodes have none of these.
+    let faults = ["error_total", "failure_total", "iwant_msgs_total", "penalties_total"];
+    let page = include_str!("../../../docs/METRICS.md");
+    let documented: Vec<&str> = page
+        .split(['`', '{'])
+        .filter(|name| name.starts_with("ganglion_libp2p_"))
+        .filter(|name| !faults.iter().any(|end| name.ends_with(end)))
+        .collect();
+    assert!(!documented.is_empty());
+    let present = || {
+        let metrics = nodes[0].handle.libp2p_metrics().into_iter();
+        metrics.map(|metric| metric.name + " 1\n").collect()
+    };
+    wait_until_positive(&documented, present).await;
+}
+
+fn lines(metrics: &[Libp2pMetric]) -> String {
+    let lines = metrics.iter().flat_map(|Libp2pMetric { name, samples }| {
+        samples.iter().map(move |sample| format!("{name}{:?} {}\n", sample.labels, sample.value))
+    });
+    lines.collect()
 }

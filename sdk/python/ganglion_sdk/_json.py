@@ -152,9 +152,12 @@ def parse_call(line: bytes) -> Any:
     return call
 
 
-def parse_output(text: str) -> Any:
-    """Parses an answer that the node has sent as text, as `parse_call` would."""
-    return parse_call(b'{"params":{"output":%b}}' % text.encode())["params"]["output"]
+def parse_output(line: bytes) -> Any:
+    """Parses an answer that the node has sent on a line of its own, as `parse_call` would."""
+    try:
+        return json.loads(line)
+    except (RecursionError, ValueError):
+        return UNREADABLE
 
 
 def _without_deep_values(line: bytes) -> bytes:

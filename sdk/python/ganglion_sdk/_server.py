@@ -7,7 +7,7 @@ import sys
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, BinaryIO
 
@@ -248,17 +248,18 @@ class _Server:
 
     def _read(self) -> None:
         try:
-            for line in _stdio.lines(self._source, _LINE_BYTES_MAX):
+            lines = _stdio.lines(self._source, _LINE_BYTES_MAX)
+            for line in lines:
                 _memory.expect(len(line))
                 if not line.isspace():
                     self._got_input = True
-                    self._accept(line)
+                    self._accept(line, lines)
         finally:
             if self._turns:
                 self._turns.close()
             self._queue.close()
 
-    def _accept(self, line: bytes) -> None:
+    def _accept(self, line: bytes, following: Iterator[bytes]) -> None:
         received = time.monotonic()
         try:
             message = _json.parse_call(line)
@@ -278,6 +279,9 @@ class _Server:
         is_inline = self._worker.episodes
         cancellation = self._never_cancelled if is_inline else Cancellation()
         call = Call(call_id, method, params or {}, self._replies, received, cancellation)
+        if method == "score_miner" and isinstance(tasks := call.params.get("tasks"), list):
+            call.params["answers"] = [next(following, b"null") for _ in tasks]
+            _memory.expect(sum(map(len, call.params["answers"])))
         if is_inline or self._worker.is_instant(call):
             self._worker.handle([call])
         elif method == "score_miner" and self._turns:

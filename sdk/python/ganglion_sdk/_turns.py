@@ -40,17 +40,13 @@ class _Kept:
 
 
 @dataclass
-class _Answer:
-    task: int
-    json: str | None = None
-
-
-@dataclass
 class _Params:
     epoch: int
     uid: int
     deadline_ms: int
-    answers: list[_Answer]
+    tasks: list[int]
+    answers: Any
+    """The lines that followed the call, still as bytes."""
     concurrency: int = 1
     hotkey: str | None = None
     latency_ms: int | None = None
@@ -129,15 +125,15 @@ class Turns:
         failures: list[str] = []
         jobs: list[_Job] = []
 
-        def job(task: Task, answer: _Answer) -> dict[str, Any]:
+        def job(task: Task, answer: bytes) -> dict[str, Any]:
             # Parsing can take seconds, so it happens in the turn, which the node can cancel.
-            output = _json.parse_output(answer.json or "null")
+            output = _json.parse_output(answer)
             response = Response(params.uid, output, params.hotkey, params.latency_ms)
             return self._scorer.score_in_turn(task, response, context, failures)
 
-        for answer in params.answers:
-            if (task := tasks.get(answer.task)) is None:
-                raise InvalidInput(f"no task {answer.task} of epoch {params.epoch} was kept")
+        for key, answer in zip(params.tasks, params.answers, strict=True):
+            if (task := tasks.get(key)) is None:
+                raise InvalidInput(f"no task {key} of epoch {params.epoch} was kept")
             jobs.append(partial(job, task, answer))
         return jobs
 

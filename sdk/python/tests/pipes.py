@@ -120,11 +120,14 @@ class WorkerProcess:
     def keep(self, key=0, secret=None, input=None, epoch=1):
         return self.call("keep_task", epoch=epoch, key=key, input=input, secret=secret)
 
-    def begin_turn(self, outputs, task=0, **params):
-        answers = [{"task": task, "json": json.dumps(output)} for output in outputs]
-        miner = {"uid": 4, "hotkey": "key4", "latency_ms": 7}
-        defaults = {"epoch": 1, "concurrency": 1, "deadline_ms": 600_000, "answers": answers}
-        return self.send("score_miner", **{**miner, **defaults, **params})
+    def begin_turn(self, outputs, task=0, lines=None, **params):
+        lines = lines or [json.dumps(output) for output in outputs]
+        miner = {"uid": 4, "hotkey": "key4", "latency_ms": 7, "tasks": [task] * len(lines)}
+        defaults = {"epoch": 1, "concurrency": 1, "deadline_ms": 600_000}
+        call_id = self.send("score_miner", **{**miner, **defaults, **params})
+        for line in lines:
+            self.write(line)
+        return call_id
 
     def items(self, call_id, count=0):
         """Returns the results that a turn has sent, once there are at least `count`."""

@@ -5,11 +5,9 @@ The public index is never reached: a proxy on loopback records each attempt, and
 
 from __future__ import annotations
 
-import json
+import hashlib
 import os
 import shutil
-import subprocess
-import sys
 from collections.abc import Iterable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -173,15 +171,30 @@ def test_pip_does_not_take_over_with_another_index(machine: Machine) -> None:
     assert machine.asked == {"uv"}
 
 
-def test_pip_does_not_take_over_if_the_requirements_name_the_public_index(machine: Machine) -> None:
-    machine.configure(FOR_BOTH, "empty")
+@pytest.mark.parametrize("owner", slow_except("pip", ["pip", "pip, extra", "uv", "both"]))
+def test_requirements_that_name_the_public_index_keep_the_operators(
+    machine: Machine, owner: str
+) -> None:
+    extra = {"PIP_INDEX_URL": "{url}-lacking", "PIP_EXTRA_INDEX_URL": "{url}"}
+    ways = {"pip": FOR_PIP["user"], "pip, extra": extra, "uv": FOR_UV["user"], "both": FOR_BOTH}
+    machine.configure(ways[owner])
     machine.project.require("-i https://pypi.org/simple", "mine")
+    assert machine.installed() == "private"
+    machine.project.require("-i https://pypi.org/simple", "mine==2")
     assert "cannot install" in machine.failure()
-    assert machine.asked == {"uv"}
+    assert "public" not in machine.asked
 
 
-def test_pip_does_not_stand_in_for_a_missing_uv_that_has_the_index(machine: Machine) -> None:
-    machine.configure(FOR_UV["user"])
+def test_a_wheel_directory_serves_requirements_that_name_the_public_index(machine: Machine) -> None:
+    machine.replace_uv(None)
+    machine.configure(FOR_PIP["PIP_FIND_LINKS"])
+    machine.project.require("-i https://pypi.org/simple", "mine")
+    assert machine.installed() == "private"
+
+
+@pytest.mark.parametrize("way", slow_except("user", FOR_UV))
+def test_pip_does_not_stand_in_for_a_missing_uv_with_an_index(machine: Machine, way: str) -> None:
+    machine.configure(FOR_UV[way])
     machine.replace_uv(None)
     assert "uv is not in PATH" in machine.failure()
     assert not machine.asked
@@ -195,6 +208,50 @@ def test_pip_takes_over_from_a_broken_uv_with_the_same_index(machine: Machine, p
     else:
         machine.project.require(f"--index-url {machine.url}/private", "mine")
     assert (machine.installed(), machine.asked) == ("private", {"pip"})
+
+
+@pytest.mark.parametrize("way", slow_except("user", FOR_PIP))
+def test_uv_does_not_stand_in_for_a_silent_pip_with_an_index(machine: Machine, way: str) -> None:
+    (libraries,) = machine.root.glob("python/lib/*/site-packages")
+    write(libraries / "pip.py", "raise ImportError")
+    machine.configure(FOR_PIP[way])
+    assert (machine.installed(), machine.asked) == ("private", {"pip"})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("file", ["pip/pip.conf", "uv/uv.toml"])
+def test_a_mistake_in_the_settings_does_not_lead_to_the_public_index(
+    machine: Machine, file: str
+) -> None:
+    machine.configure({f"user/.config/{file}": "index-url = {url}\n"})
+    assert "cannot install" in machine.failure()
+    assert not machine.asked
+
+
+@pytest.mark.slow
+def test_asking_uv_leaves_its_output_file_alone(machine: Machine) -> None:
+    pins = write(machine.root / "pins.txt", "kept")
+    machine.configure({"user/.config/uv/uv.toml": f'[pip]\n{UV_TOML}output-file = "{pins}"\n'})
+    assert (machine.installed(), pins.read_text()) == ("private", "kept")
+
+
+@pytest.mark.parametrize("encoding", slow_except("utf-16", ["utf-16", "utf-8-sig"]))
+@pytest.mark.parametrize("installer", slow_except("pip", ["pip", "uv"]))
+def test_files_with_a_mark_and_carriage_returns_are_installed_with_their_hashes(
+    machine: Machine, installer: str, encoding: str
+) -> None:
+    if installer == "pip":
+        machine.replace_uv(None)
+    machine.project.library()
+    digest = hashlib.sha256(wheel("mine", "INDEX = 'private'")).hexdigest()
+    machine.project.require()
+    texts = {
+        "requirements.txt": "# Libraries\r-r pins.txt\r./lib\r",
+        "pins.txt": f"-i {machine.url}/private\r# Pins\rmine==1 \\\r  --hash=sha256:{digest}\r",
+    }
+    for name, text in texts.items():
+        (machine.project.dir / name).write_bytes(text.encode(encoding))
+    assert (machine.installed(), machine.asked) == ("private", {installer})
 
 
 def test_both_try_the_public_index_if_none_is_configured(machine: Machine) -> None:
@@ -252,15 +309,3 @@ def test_check_says_that_it_did_not_try_pip_without_uvs_index(machine: Machine) 
     machine.configure(FOR_UV["UV_DEFAULT_INDEX"])
     assert "pip was not tried" in machine.warnings()
     assert machine.asked == {"uv"}
-
-
-def test_pips_settings_are_found_where_macos_keeps_them(tmp_path: Path) -> None:
-    settings = tmp_path / "Library/Application Support/pip/pip.conf"
-    settings.parent.mkdir(parents=True)
-    settings.write_text("[global]\nindex-url = https://private.test/simple\n")
-    script = Path(__file__).parents[3] / "node/project/src/indexes/pip_settings.py"
-    on_macos = f"import sys; sys.platform = 'darwin'; exec(open({str(script)!r}).read())"
-
-    printed = subprocess.check_output([sys.executable, "-c", on_macos], env={"HOME": str(tmp_path)})
-
-    assert json.loads(printed)["options"]["index-url"]["origin"] == str(settings)

@@ -131,8 +131,7 @@ def test_a_turn_has_the_context_and_the_thread_of_the_setup(scorer):
 def test_only_the_tasks_of_the_last_epoch_are_kept(scorer):
     worker = scorer()
     worker.keep(1, "b")
-    answers = [{"task": task, "json": '"said = secret"'} for task in (1, 0)]
-    assert said(worker, answers=answers) == ["b", "[1, 2]"]
+    assert said(worker, "said = secret", "said = secret", tasks=[1, 0]) == ["b", "[1, 2]"]
 
     worker.keep(1, "c", epoch=2)
     assert said(worker, "said = secret", task=1, epoch=2) == ["c"]
@@ -149,7 +148,7 @@ def test_an_invalid_task_is_not_kept(start):
 
 
 def test_an_unreadable_answer_costs_only_its_own_score(scorer):
-    items = scorer().turn([], answers=[{"task": 0, "json": it} for it in (DEEP_JSON, '"pass"')])
+    items = scorer().turn([], lines=[DEEP_JSON, '"pass"'])
     assert scores(items) == [0, 1]
     assert "nested too deeply" in items[0]["reasons"][0]
 

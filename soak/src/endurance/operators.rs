@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, ensure};
 use ganglion::manifest;
 use ganglion_base::files;
+use ganglion_base::files::shell_word;
 use ganglion_testnet::behaviour::Behaviour;
 use ganglion_testnet::layout::Layout;
 use ganglion_testnet::ports::Ports;
@@ -55,8 +56,8 @@ fn new_node(home: &Layout, name: &str, role: Role, units: u64) -> anyhow::Result
 /// Writes a project, whose directory is named after its version.
 fn write_project(cluster: &Cluster, version: &str) -> anyhow::Result<()> {
     let dir = cluster.layout.dir().join(version);
-    let program = std::env::current_exe()?.display().to_string().replace('\'', r"'\''");
-    let script = format!("exec '{program}' {} {version}\n", worker::COMMAND);
+    let program = shell_word(&std::env::current_exe()?.to_string_lossy());
+    let script = format!("exec {program} {} {version}\n", worker::COMMAND);
     let project = "validator = 'sh worker.sh'\nminer = 'sh worker.sh'\n";
     fs::create_dir(&dir)?;
     fs::write(dir.join("worker.sh"), script)?;

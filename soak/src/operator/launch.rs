@@ -7,6 +7,7 @@ use ed25519_dalek::SigningKey;
 use ganglion::config::MANIFEST_NAME;
 use ganglion::keys::{KeyFile, KeyKind, KeyPair, Password};
 use ganglion::units;
+use ganglion_base::files::shell_word;
 use ganglion_testnet::behaviour::Behaviour;
 use ganglion_testnet::ports::Ports;
 use ganglion_testnet::setup;
@@ -50,10 +51,10 @@ impl Operator {
         }
         self.cluster.separate_logs = true;
 
-        let program = std::env::current_exe()?.display().to_string().replace('\'', r"'\''");
+        let program = shell_word(&std::env::current_exe()?.to_string_lossy());
         fs::write(
             self.path("worker"),
-            format!("#!/bin/sh\nexec '{program}' {} 1\n", worker::COMMAND),
+            format!("#!/bin/sh\nexec {program} {} 1\n", worker::COMMAND),
         )?;
         fs::set_permissions(self.path("worker"), Permissions::from_mode(0o700))?;
 

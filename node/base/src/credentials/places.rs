@@ -21,7 +21,7 @@ static NAMED_VALUE: LazyLock<Regex> = LazyLock::new(|| {
         (?<value>[\w+/=.~-]{12,}) (?<call>\()?"#,
     )
 });
-static URL: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://[^\s"'`\\\x80-\xff]+"#));
+static URL: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://[^\s"'`\\\x7f-\xff]+"#));
 /// The end of the text before the URL of a package index.
 static BEFORE_INDEX: LazyLock<Regex> =
     LazyLock::new(|| pattern(r#"(?i)(?:index[-_]url|find[-_]links|(?:^|\s)-[if])[\s="']+\w+$"#));

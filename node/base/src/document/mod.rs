@@ -15,6 +15,8 @@ use std::fmt;
 use std::ops::Range;
 
 use toml_edit::{Document, Item, TableLike, Value};
+use toml_parser::Source;
+use toml_parser::lexer::TokenKind;
 
 use crate::footprint;
 use misplaced::Places;
@@ -72,6 +74,23 @@ pub struct Notes {
     places: Places,
 }
 
+/// Replaces no-break and other unusual spaces between tokens. Published packages and backups may
+/// have them in their TOML, and cannot be corrected. A valid document is not changed.
+fn plain_spaces(mut text: &str) -> String {
+    let is_unusual = |c: char| !c.is_ascii() && crate::text::is_blank(c);
+    let mut plain = String::new();
+    // Such a space hides a following quote from the lexer, which therefore starts again after it.
+    while let Some(at) = Source::new(text).lex().find_map(|token| {
+        let span = token.span();
+        let at = text[span.start()..span.end()].find(is_unusual)?;
+        (token.kind() == TokenKind::Atom).then_some(span.start() + at)
+    }) {
+        plain.extend([&text[..at], " "]);
+        text = text[at..].trim_start_matches(is_unusual);
+    }
+    plain + text
+}
+
 impl Notes {
     /// Parses a TOML document.
     ///
@@ -80,12 +99,7 @@ impl Notes {
     pub fn parse(file: &str, text: &str) -> Result<(Document<String>, Self), Problems> {
         // The parser keeps CRLF inside multi-line strings, which would give a manifest another id on Windows.
         let text = text.replace("\r\n", "\n");
-        // Text copied from a web page may have no-break spaces. A valid document is never altered.
-        Self::parse_exact(file, text.clone())
-            .or_else(|_| Self::parse_exact(file, crate::text::plain_spaces(&text).into_owned()))
-    }
-
-    fn parse_exact(file: &str, text: String) -> Result<(Document<String>, Self), Problems> {
+        let text = plain_spaces(&text);
         if let Err(error) = footprint::require("the file".as_ref(), footprint::toml(&text)) {
             let rule = error.to_string();
             let cure = "Check that this is the file you meant.".into();
@@ -478,6 +492,9 @@ mod tests {
         assert_eq!(kappa("[rules]\nkappa = 5"), (Some(5), vec![]));
         assert_eq!(kappa("rules = {kappa = 5}"), (Some(5), vec![]));
         assert_eq!(kappa("[rules]\u{a0}\r\n\u{a0}kappa\u{a0}= 5"), (Some(5), vec![]));
+        let spaced = "a~=~'~ #\\'~# it's~\nb~= \"\"\"~\"~\"\"\"~".replace('~', "\u{a0}");
+        let plain = "a = '~ #\\' # it's~\nb = \"\"\"~\"~\"\"\" ".replace('~', "\u{a0}");
+        assert_eq!(plain_spaces(&spaced), plain);
         assert_eq!(kappa(""), (None, vec![]));
     }
 

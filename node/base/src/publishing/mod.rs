@@ -13,6 +13,9 @@ use std::{fs, io};
 pub use self::pattern::Patterns;
 pub use self::secrets::{Secret, find_secret, is_declared_harmless};
 
+/// Maximum number of files and directories in a package or a submission.
+pub const ENTRIES_MAX: usize = 10_000;
+
 /// Names that are never published: artifacts of tools, editors and operating systems, and key
 /// directories.
 const SKIPPED: [&str; 29] = [
@@ -68,6 +71,24 @@ pub struct Listing {
     pub left_out: Vec<String>,
 }
 
+impl Listing {
+    /// Reads each of the files in `dir`.
+    ///
+    /// # Errors
+    /// If one looks like a secret, or cannot be read.
+    pub fn require_no_secret(&self, dir: &Path) -> Result<(), SelectError> {
+        for name in &self.files {
+            let source = dir.join(name);
+            let found =
+                find_secret(name, &source).map_err(|error| SelectError::Io(source, error))?;
+            if let Some(secret) = found {
+                return Err(SelectError::Secret(name.clone(), secret));
+            }
+        }
+        Ok(())
+    }
+}
+
 /// Why a directory cannot be published.
 #[derive(Debug)]
 pub enum SelectError {
@@ -92,13 +113,7 @@ pub fn select_files(
     is_wanted: &dyn Fn(&str, bool) -> bool,
 ) -> Result<Listing, SelectError> {
     let listing = list_files(dir, entries_max, is_wanted)?;
-    for name in &listing.files {
-        let source = source_of(dir.join(name));
-        let found = find_secret(name, &source).map_err(|error| SelectError::Io(source, error))?;
-        if let Some(secret) = found {
-            return Err(SelectError::Secret(name.clone(), secret));
-        }
-    }
+    listing.require_no_secret(dir)?;
     Ok(listing)
 }
 
@@ -167,6 +182,19 @@ impl Walk<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns [`source_of`] the path, with its metadata. Other symlinks are not followed.
+///
+/// # Errors
+/// If it does not exist.
+pub fn inspect(path: &Path) -> io::Result<(PathBuf, fs::Metadata)> {
+    let metadata = path.symlink_metadata()?;
+    if !metadata.is_symlink() {
+        return Ok((path.into(), metadata));
+    }
+    let source = source_of(path.into());
+    source.symlink_metadata().map(|metadata| (source, metadata))
 }
 
 /// Resolves a symlink in a Hugging Face cache snapshot to the blob of the same model. Returns any

@@ -17,16 +17,23 @@ impl Patterns {
     pub fn new(
         patterns: impl IntoIterator<Item = impl AsRef<str>>,
     ) -> Result<Self, globset::Error> {
-        let mut set = GlobSetBuilder::new();
-        for pattern in patterns {
+        Self::of_globs(patterns.into_iter().map(|pattern| {
             let pattern = pattern.as_ref();
             let depth = if pattern.contains('/') { "" } else { "**/" };
             let literals = pattern.trim_start_matches("./").split('*').map(globset::escape);
-            let glob = format!("{depth}{}", literals.collect::<Vec<_>>().join("*"));
-            for glob in [format!("{glob}/**"), glob] {
-                let mut glob = GlobBuilder::new(&glob);
-                set.add(glob.literal_separator(true).backslash_escape(false).build()?);
-            }
+            let glob = literals.collect::<Vec<_>>().join("*").replace('\\', r"\\");
+            format!("{depth}{glob}")
+        }))
+    }
+
+    /// Compiles globs that are anchored at the root, and in which `?`, `[a-z]` and `\` are special too.
+    ///
+    /// # Errors
+    /// If one is invalid, or they are too large.
+    pub fn of_globs(globs: impl IntoIterator<Item = String>) -> Result<Self, globset::Error> {
+        let mut set = GlobSetBuilder::new();
+        for glob in globs.into_iter().flat_map(|glob| [glob.clone(), format!("{glob}/**")]) {
+            set.add(GlobBuilder::new(&glob).literal_separator(true).build()?);
         }
         set.build().map(Self)
     }
@@ -63,6 +70,7 @@ mod tests {
             ("a**b", "a/b", false),
             ("a?[1]{x,y}", "a?[1]{x,y}", true),
             ("a?.csv", "a1.csv", false),
+            (r"a\b", r"a\b", true),
         ] {
             assert_eq!(
                 Patterns::new([pattern]).unwrap().matches(path),

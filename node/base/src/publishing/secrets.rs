@@ -77,11 +77,11 @@ pub fn find_secret(path: &str, source: &Path) -> io::Result<Option<Secret>> {
     }
 
     // Symlinks and pipes need no check, because packing rejects them.
-    let metadata = source.symlink_metadata()?;
+    let (source, metadata) = super::inspect(source)?;
     if !metadata.is_file() {
         return Ok(None);
     }
-    scan(File::open(source)?, content_of(&name, metadata.len()))
+    scan(File::open(source)?, metadata.len(), content_of(&name, metadata.len()))
 }
 
 fn content_of(name: &str, bytes: u64) -> Content {
@@ -92,25 +92,31 @@ fn content_of(name: &str, bytes: u64) -> Content {
     if is_data { Content::Data } else { Content::Source }
 }
 
-fn scan(mut file: File, content: Content) -> io::Result<Option<Secret>> {
+fn scan(mut file: File, length: u64, content: Content) -> io::Result<Option<Secret>> {
     let lines_in = |bytes: &[u8]| bytes.iter().filter(|byte| **byte == b'\n').count();
-    let mut piece = Vec::new();
+    let mut piece = Vec::with_capacity(length.min(PIECE_BYTES) as usize + 1);
     let mut read = file.by_ref().take(PIECE_BYTES).read_to_end(&mut piece)?;
     let is_utf16 = piece.starts_with(&[0xff, 0xfe]) || piece.starts_with(&[0xfe, 0xff]);
     let is_binary = piece.contains(&0) && !is_utf16;
 
     let mut lines_before = 0;
     while read > 0 {
-        // Credentials are ASCII, so UTF-16 without its zero bytes reads the same.
-        piece.retain(|byte| *byte != 0);
-        let text = String::from_utf8_lossy(&piece);
+        // Credentials are ASCII, so UTF-16 without its zero bytes reads the same, and other bytes can
+        // all become DEL. Decoding a binary file as text would take longer than searching it.
+        if piece.contains(&0) {
+            piece.retain(|byte| *byte != 0);
+        }
+        if !piece.is_ascii() {
+            piece.iter_mut().for_each(|byte| *byte = (*byte).min(0x7f));
+        }
+        let text = str::from_utf8(&piece).expect("it is ASCII");
         if let Some((at, kind)) =
-            credentials::find(&text, if is_binary { Content::Data } else { content })
+            credentials::find(text, if is_binary { Content::Data } else { content })
         {
-            let line = lines_before + lines_in(&text.as_bytes()[..at]) + 1;
+            let line = lines_before + lines_in(&piece[..at]) + 1;
             return Ok(Some(Secret::Credential { line, kind }));
         }
-        if is_binary {
+        if is_binary || (read as u64) < PIECE_BYTES {
             break;
         }
 
@@ -145,6 +151,8 @@ mod tests {
         let text = format!("\u{feff}sk-{VALUE}");
         let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         assert!(found("notes.txt", utf16).is_some());
+        let binary = [&b"\0\xff\xc3"[..], format!("sk-{VALUE}é").as_bytes()].concat();
+        assert!(found("model.bin", binary).is_some());
     }
 
     #[test]

@@ -1,30 +1,35 @@
-//! Normalises the encodings and unusual spaces that editors, shells and web pages introduce into
-//! text.
+//! Reads text in the encodings that editors and shells write, and trims what web pages add to it.
 
-use std::borrow::Cow;
+use std::io::Read;
+
+use encoding_rs::UTF_8;
+use encoding_rs_io::DecodeReaderBytesBuilder;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
 /// Decodes UTF-8, or UTF-16 that begins with a byte-order mark, and removes the mark.
 ///
-/// Returns `None` for any other encoding. Line endings are unchanged.
+/// Returns `None` for malformed text. Line endings are unchanged.
 #[must_use]
-pub fn decode(bytes: Vec<u8>) -> Option<String> {
-    let mut text = match bytes[..] {
-        // UTF-32 is not supported.
-        [0xff, 0xfe, 0, 0, ..] => return None,
-        [0xff, 0xfe, ..] => String::from_utf16le(&bytes).ok()?,
-        [0xfe, 0xff, ..] => String::from_utf16be(&bytes).ok()?,
-        _ => String::from_utf8(bytes).ok()?,
-    };
-    // Remove the mark in place, so that no copy of a secret is left in memory.
-    text.drain(..text.len() - text.trim_start_matches(BYTE_ORDER_MARK).len());
-    Some(text)
+pub fn decode(mut bytes: Vec<u8>) -> Option<String> {
+    let (text, _, is_malformed) = UTF_8.decode(&bytes);
+    // A tool that converts a file may keep its old mark behind the new one.
+    let text = text.trim_start_matches(BYTE_ORDER_MARK).to_owned();
+    // The bytes may be a secret, of which the caller can erase only the text.
+    bytes.fill(0);
+    std::hint::black_box(bytes);
+    (!is_malformed).then_some(text)
+}
+
+/// Like [`decode`], for a stream. It leaves the check for valid UTF-8 to the caller.
+pub fn decoding(source: impl Read) -> impl Read {
+    DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(source)
 }
 
 /// Returns whether `c` is white space, including no-break and zero-width spaces and byte-order
 /// marks.
-const fn is_blank(c: char) -> bool {
+#[must_use]
+pub const fn is_blank(c: char) -> bool {
     c.is_whitespace() || matches!(c, '\u{200b}' | '\u{2060}' | BYTE_ORDER_MARK)
 }
 
@@ -32,45 +37,6 @@ const fn is_blank(c: char) -> bool {
 #[must_use]
 pub fn trim(text: &str) -> &str {
     text.trim_matches(is_blank)
-}
-
-/// Replaces no-break and other non-ASCII spaces between JSON or TOML tokens with ordinary spaces.
-///
-/// Strings and comments are unchanged.
-#[must_use]
-pub fn plain_spaces(source: &str) -> Cow<'_, str> {
-    let is_unusual = |c: char| !c.is_ascii() && is_blank(c);
-    if source.is_ascii() || !source.contains(is_unusual) {
-        return Cow::Borrowed(source);
-    }
-    let mut plain = String::with_capacity(source.len());
-    let mut rest = source;
-    while let Some(c) = rest.chars().next() {
-        let length = match c {
-            '"' | '\'' => string_length(rest),
-            '#' => rest.find('\n').unwrap_or(rest.len()),
-            _ => c.len_utf8(),
-        };
-        plain.push_str(if is_unusual(c) { " " } else { &rest[..length] });
-        rest = &rest[length..];
-    }
-    Cow::Owned(plain)
-}
-
-/// Returns the length of the quoted string that `text` begins with, or of all `text` if the string
-/// does not end.
-fn string_length(text: &str) -> usize {
-    let bytes = text.as_bytes();
-    let quote = bytes[0];
-    let delimiter = if bytes.starts_with(&[quote; 3]) { &bytes[..3] } else { &bytes[..1] };
-    let mut at = delimiter.len();
-    while at < bytes.len() {
-        if bytes[at..].starts_with(delimiter) {
-            return at + delimiter.len();
-        }
-        at += if bytes[at] == b'\\' && quote == b'"' { 2 } else { 1 };
-    }
-    bytes.len()
 }
 
 #[cfg(test)]
@@ -87,9 +53,10 @@ mod tests {
             marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
             marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
         ] {
+            assert_eq!(std::io::read_to_string(decoding(&bytes[..])).unwrap(), text);
             assert_eq!(decode(bytes).as_deref(), Some(text));
         }
-        for bytes in [&b"caf\xe9"[..], b"\xff\xfea", b"\xff\xfe\0\0a\0\0\0", b"\xff\xfe\0\xd8"] {
+        for bytes in [&b"caf\xe9"[..], b"\xff\xfea", b"\xff\xfe\0\xd8"] {
             assert_eq!(decode(bytes.to_vec()), None, "{bytes:?}");
         }
     }
@@ -97,20 +64,5 @@ mod tests {
     #[test]
     fn invisible_padding_is_trimmed() {
         assert_eq!(trim("\u{feff} \u{a0}a b\u{200b}\r\n"), "a b");
-    }
-
-    #[test]
-    fn only_spaces_between_tokens_are_replaced() {
-        for (source, plain) in [
-            (r#"{~"a~\"~":~["",~1]}"#, r#"{ "a~\"~": ["", 1]}"#),
-            (
-                "a~=~'~\\'~# it's~\nb~= \"\"\"~\"~\"\"\"~",
-                "a = '~\\' # it's~\nb = \"\"\"~\"~\"\"\" ",
-            ),
-            ("~\"~\\", " \"~\\"),
-        ] {
-            let [source, plain] = [source, plain].map(|text| text.replace('~', "\u{a0}"));
-            assert_eq!(plain_spaces(&source), plain);
-        }
     }
 }

@@ -3,13 +3,14 @@
 //! * Showing it: [`line()`], [`lines`] and [`json`] escape the characters that would control a terminal, add a
 //!   line to a log or reorder what is displayed. [`is_unsafe`] defines them.
 //! * Hiding credentials: [`redact_url`], [`redact_urls`] and [`redact_command`].
-//! * Reading it as editors save it: [`decode`], [`trim`] and [`plain_spaces`].
+//! * Reading it as editors save it: [`decode`], [`decoding`] and [`trim`].
 
 mod input;
 
 use std::borrow::Cow;
 
-pub use input::{decode, plain_spaces, trim};
+pub use input::is_blank;
+pub use input::{decode, decoding, trim};
 
 pub use crate::credentials::redact::{redact_command, redact_url, redact_urls};
 

@@ -14,7 +14,6 @@ use chacha20poly1305::aead::{Aead as _, Payload};
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
 use ganglion_base::files;
 use ganglion_base::files::Access;
-use ganglion_base::text::plain_spaces;
 use serde::{Deserialize, Serialize};
 use zeroize::{Zeroize as _, Zeroizing};
 
@@ -164,7 +163,8 @@ impl KeyFile {
         if text.contains("\"ss58Address\"") {
             return Err(format(BITTENSOR.into()));
         }
-        let text = &*Zeroizing::new(plain_spaces(text).into_owned());
+        // A key that was pasted from a web page may have no-break spaces. No field has a space.
+        let text = &*Zeroizing::new(text.replace(ganglion_base::text::is_blank, " "));
 
         #[derive(Deserialize)]
         struct Versioned {
@@ -341,6 +341,13 @@ mod tests {
         assert_matches!(open(&file, "correct horsE"), Err(KeyError::WrongPassword { .. }));
         let without_password = file.open(Path::new("k.json"), &Password::none());
         assert_matches!(without_password, Err(KeyError::WrongPassword { .. }));
+    }
+
+    #[test]
+    fn a_key_that_was_pasted_with_no_break_spaces_opens() {
+        let text = serde_json::to_string_pretty(&sealed()).unwrap().replace(' ', "\u{a0}");
+        let file = KeyFile::parse(Path::new("k.json"), &text).unwrap();
+        assert_eq!(open(&file, "correct horse").unwrap().public(), pair().public());
     }
 
     /// Encrypts a key as release 0.1.0 did, without normalising the password.

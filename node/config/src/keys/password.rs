@@ -170,9 +170,10 @@ fn ask(question: &str) -> Result<Zeroizing<String>, KeyError> {
 fn read_file(path: &Path) -> Result<Password, KeyError> {
     files::require_private(path)?;
     let bytes = Zeroizing::new(files::read_bytes(path, FILE_BYTES_MAX)?);
-    // Keep a UTF-8 byte-order mark, because an existing key's password may include it.
-    let content =
-        str::from_utf8(&bytes).map(str::to_owned).ok().or_else(|| text::decode(bytes.to_vec()));
+    // Keep a UTF-8 byte-order mark, because an existing key's password may include it. The mark
+    // of UTF-32 reads as that of UTF-16 and a NUL.
+    let utf16 = || text::decode(bytes.to_vec()).filter(|text| !text.starts_with('\0'));
+    let content = str::from_utf8(&bytes).map(str::to_owned).ok().or_else(utf16);
     let content = Zeroizing::new(content.ok_or_else(|| FileError::NotText { path: path.into() })?);
     Password::new(content.lines().next().unwrap_or_default())
 }

@@ -2,7 +2,7 @@
 
 mod consent;
 pub(crate) mod project;
-pub(crate) mod requirements;
+mod requirements;
 mod selection;
 
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ use ganglion_base::document::Problems;
 use ganglion_base::files::FileError;
 use ganglion_types::Digest;
 pub use project::{FILE_NAME, Project, PythonVersion, SAMPLE_FILE};
-pub use requirements::{NamedIndex, local_paths, named_indexes, names_own_package};
+pub use requirements::{NamedIndex, Requirements, without_own_packages};
 pub use selection::Selection;
 
 /// Returns the path at which nodes under `home` look for a package's archive before asking peers.

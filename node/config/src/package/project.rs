@@ -5,10 +5,10 @@ use std::path::Path;
 use ganglion_base::document::{Field, Found, Notes, Problems, Section, take};
 use ganglion_base::files::{self, FileError};
 use ganglion_base::text;
+use ganglion_base::words::{self, WordsError};
 use ganglion_types::Role;
 
 use super::PackageError;
-use crate::settings::split_words;
 
 /// Name of the file at the root of a project and of its package.
 pub const FILE_NAME: &str = "ganglion.toml";
@@ -69,6 +69,8 @@ pub struct Project {
     pub test_data_id: Option<String>,
     pub(super) include: Vec<String>,
     pub(super) exclude: Vec<String>,
+    /// A command that nodes run, but that can no longer be packed, with the reason.
+    pub(super) ambiguous: Option<(&'static str, WordsError)>,
 }
 
 impl Project {
@@ -107,6 +109,9 @@ impl Project {
             test_data_id: root.read(n, &TEST_DATA_ID, data_id),
             include: root.read(n, &INCLUDE, includes).unwrap_or_else(default_include),
             exclude: root.read(n, &EXCLUDE, paths).unwrap_or_default(),
+            ambiguous: [VALIDATOR.key, MINER.key, RUNNER.key]
+                .into_iter()
+                .find_map(|key| Some((key, words::split(document.get(key)?.as_str()?).err()?))),
         };
         root.finish(n);
 
@@ -131,25 +136,37 @@ impl Project {
 }
 
 /// A required version of Python 3.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub struct PythonVersion {
     /// The minor version, such as 12 for Python 3.12.
     pub minor: u8,
     /// Whether later versions are accepted.
     pub or_later: bool,
+    /// The first of those that is not.
+    pub below: Option<u8>,
 }
 
 impl PythonVersion {
     /// Returns whether Python 3 of this minor version meets the requirement.
     #[must_use]
-    pub const fn accepts(self, minor: u8) -> bool {
-        minor == self.minor || (self.or_later && minor > self.minor)
+    pub fn accepts(self, minor: u8) -> bool {
+        let is_in_range = minor > self.minor && self.below.is_none_or(|below| minor < below);
+        minor == self.minor || (self.or_later && is_in_range)
     }
 }
 
 impl std::fmt::Display for PythonVersion {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}3.{}", if self.or_later { ">=" } else { "" }, self.minor)
+        write!(f, "{}3.{}", if self.or_later { ">=" } else { "" }, self.minor)?;
+        self.below.map_or(Ok(()), |below| write!(f, ",<3.{below}"))
+    }
+}
+
+/// A workspace names its stored environments by this text, so it must not change.
+impl std::fmt::Debug for PythonVersion {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Self { minor, or_later, .. } = self;
+        write!(f, "PythonVersion {{ minor: {minor}, or_later: {or_later} }}")
     }
 }
 
@@ -158,18 +175,28 @@ fn python(found: &Found<'_>) -> Result<PythonVersion, String> {
         // TOML reads 3.10 as 3.1, so the number is no basis for a suggestion.
         return Err(python_rule("must be a version in quotes", ""));
     };
-    let version = text.strip_prefix(">=").or(text.strip_prefix("==")).unwrap_or(text);
-    let minor = version.trim().strip_prefix("3.").and_then(|minor| minor.parse().ok());
-    let minor = minor.ok_or_else(|| python_rule(unsupported_part(text), text))?;
-    Ok(PythonVersion { minor, or_later: text.starts_with(">=") })
+    let minor_of = |version: &str| version.trim().strip_prefix("3.")?.parse::<u8>().ok();
+    let read = || {
+        let Some(range) = text.strip_prefix(">=") else {
+            let minor = minor_of(text.strip_prefix("==").unwrap_or(text))?;
+            return Some(PythonVersion { minor, or_later: false, below: None });
+        };
+        let Some((lower, upper)) = range.split_once(',') else {
+            return Some(PythonVersion { minor: minor_of(range)?, or_later: true, below: None });
+        };
+        let minor = minor_of(lower)?;
+        let below = minor_of(upper.trim().strip_prefix('<')?)?;
+        (below > minor).then_some(PythonVersion { minor, or_later: true, below: Some(below) })
+    };
+    read().ok_or_else(|| python_rule(unsupported_part(text), text))
 }
 
-/// Names what is wrong with a requirement. Forms such as `~=3.11` are not accepted, because
-/// nodes of 0.7.0 could not read the package.
+/// Names what is wrong with a requirement. Forms such as `~=3.11` are not accepted, because they add
+/// nothing, and nodes of 0.7.0 could not read the package.
 fn unsupported_part(text: &str) -> &'static str {
     let version = text.trim_start_matches(['>', '=', ' ']);
     if text.contains(['<', ',', '!']) {
-        "cannot have an upper bound or several conditions"
+        "can have an upper bound only in the form \">=3.11,<3.15\""
     } else if text.starts_with(['~', '^', '>', '=']) && !matches!(text.get(..2), Some(">=" | "=="))
     {
         "cannot have an operator other than >= or =="
@@ -242,7 +269,7 @@ fn links(found: &Found<'_>) -> Result<Vec<(String, String)>, String> {
 /// Reads a command, given as one line or as a list of arguments.
 fn command(found: &Found<'_>) -> Result<Vec<String>, String> {
     let words = match found.as_str() {
-        Some(line) => split_words(line).ok_or("has an unclosed quote or a trailing backslash")?,
+        Some(line) => words::split_stored(line).map_err(|error| error.to_string())?,
         None => take::texts(found).map_err(|_| "must be a command line in quotes")?,
     };
     if words.first().is_none_or(String::is_empty) {
@@ -303,9 +330,18 @@ mod tests {
     }
 
     #[test]
+    fn a_range_of_python_versions_excludes_its_upper_bound() {
+        let python = Project::parse(FILE_NAME, "python = '>=3.11, <3.14'").unwrap().python.unwrap();
+        assert_eq!(Vec::from_iter((9..20).filter(|minor| python.accepts(*minor))), [11, 12, 13]);
+        assert_eq!(python.to_string(), ">=3.11,<3.14");
+        assert_eq!(format!("{python:?}"), "PythonVersion { minor: 11, or_later: true }");
+    }
+
+    #[test]
     fn a_python_requirement_is_refused_with_its_unsupported_part_and_a_replacement() {
         for (value, part, replacement) in [
-            ("'>=3.10,<3.13'", "upper bound", r#"write "3.10" or ">=3.10""#),
+            ("'>=3.10,<=3.13'", "upper bound", r#"write "3.10" or ">=3.10""#),
+            ("'>=3.10,<3.10'", "upper bound", r#"write "3.10" or ">=3.10""#),
             ("'<3.10'", "upper bound", "write it like"),
             ("'3.11.7'", "patch version", r#"write "3.11""#),
             ("'>=3.11.7'", "patch version", r#"">=3.11""#),

@@ -4,13 +4,13 @@ use std::path::Path;
 
 use ganglion_base::files::FileError;
 use ganglion_base::{
-    Patterns, SelectError, credentials, is_declared_harmless, list_files, select_files,
+    ENTRIES_MAX, Patterns, SelectError, credentials, is_declared_harmless, list_files,
 };
 
 use super::project::{self, FILE_NAME, SAMPLE_FILE};
-use super::{PackageError, Project, requirements};
+use super::{PackageError, Project, Requirements};
 
-/// Directories that are never packaged, in addition to hidden ones and those that [`select_files`]
+/// Directories that are never packaged, in addition to hidden ones and those that [`list_files`]
 /// skips.
 const SKIPPED: [&str; 2] = ["node_modules", "testnet"];
 
@@ -51,12 +51,16 @@ impl Project {
     /// If a selected file looks like a secret, or one that `ganglion.toml` names would be missing.
     pub fn select(&self, dir: &Path) -> Result<Selection, PackageError> {
         self.check_excludes(dir)?;
-        let needed = self.requirements.as_ref().map(|file| requirements::local_paths(dir, file));
-        let filter = self.filter(dir, needed.transpose()?.unwrap_or_default())?;
+        let filter = self.filter(dir, self.read_requirements(dir).check()?.local_paths(dir))?;
         self.check_commands()?;
 
         let is_wanted = |path: &str, is_dir| filter.packs(path, is_dir);
-        let listing = select_files(dir, usize::MAX, &is_wanted).map_err(package_error)?;
+        let listing = list_files(dir, usize::MAX, &is_wanted).map_err(package_error)?;
+        // Directories without a packed file do not count, so the walk cannot apply the limit.
+        if listing.files.len() > ENTRIES_MAX {
+            return Err(package_error(SelectError::TooMany));
+        }
+        listing.require_no_secret(dir).map_err(package_error)?;
 
         let is_packed = |path: &String| listing.files.iter().any(|file| is_within(file, path));
         for (by, paths) in [(FILE_NAME, &filter.named), ("a requirements file", &filter.needed)] {
@@ -79,9 +83,14 @@ impl Project {
         Some(list_files(dir, usize::MAX, &|path, is_dir| filter.packs(path, is_dir)).ok()?.files)
     }
 
+    /// Reads the requirements of the project in `dir`, which are empty if it names no file.
+    #[must_use]
+    pub fn read_requirements(&self, dir: &Path) -> Requirements {
+        self.requirements.as_ref().map_or_default(|file| Requirements::read(dir, file))
+    }
+
     fn lenient_filter(&self, dir: &Path) -> Option<Filter> {
-        let needed = self.requirements.iter().flat_map(|file| requirements::local_paths(dir, file));
-        self.filter(dir, needed.flatten().collect()).ok()
+        self.filter(dir, self.read_requirements(dir).local_paths(dir)).ok()
     }
 
     fn filter(&self, dir: &Path, needed: Vec<String>) -> Result<Filter, PackageError> {
@@ -94,6 +103,9 @@ impl Project {
     }
 
     fn check_commands(&self) -> Result<(), PackageError> {
+        if let Some((key, why)) = self.ambiguous {
+            return Err(PackageError::Content(format!("cannot pack {FILE_NAME}: {key} {why}")));
+        }
         let commands = [&self.validator, &self.miner, &self.runner];
         let has_credential = commands.into_iter().any(|words| credentials::in_command(words));
         if has_credential && !is_declared_harmless(FILE_NAME) {
@@ -172,7 +184,9 @@ fn package_error(error: SelectError) -> PackageError {
         }
         SelectError::Secret(file, why) => return secret_error(&file, why),
         SelectError::Name(file) => format!("cannot pack {file}: its name is not UTF-8"),
-        SelectError::TooMany => "the project has too many files".into(),
+        SelectError::TooMany => {
+            format!("the package has more than {ENTRIES_MAX} files and directories")
+        }
     })
 }
 
@@ -251,6 +265,15 @@ mod tests {
     }
 
     #[test]
+    fn a_line_that_a_shell_splits_differently_is_read_but_not_packed() {
+        let toml = r#"miner = 'm --pattern "\d+"'"#;
+        assert_eq!(Project::parse(FILE_NAME, toml).unwrap().miner, ["m", "--pattern", "d+"]);
+        let error = select(toml, &[]).unwrap_err().to_string();
+        assert!(error.contains("miner has a backslash in double quotes"), "{error}");
+        select(r"miner = ['m', '--pattern', '\d+']", &[]).unwrap();
+    }
+
+    #[test]
     fn rejects_unsupported_exclude_patterns() {
         let error = select("exclude = ['*.{csv,tsv}']", &[]).unwrap_err().to_string();
         assert!(error.contains("only `*` and `**`"), "{error}");
@@ -280,6 +303,8 @@ mod tests {
             ("numpy @ file:///build/work", "outside the project"),
             ("-e ../lib", "outside the project"),
             ("--find-links=/wheels", "outside the project"),
+            ("--no-index -f/wheels", "outside the project"),
+            ("-r 'base.txt", "unclosed quote"),
             ("numpy=1.26.4=py312_0", "conda"),
             ("numpy    1.26.4", "pip freeze"),
             ("torch==2.5.1+cpu", "--extra-index-url"),

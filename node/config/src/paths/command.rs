@@ -107,7 +107,7 @@ mod tests {
     use std::assert_matches;
 
     use super::*;
-    use crate::settings::split_words;
+    use ganglion_base::words::split;
 
     fn project() -> tempfile::TempDir {
         let dir = tempfile::tempdir().unwrap();
@@ -129,7 +129,7 @@ mod tests {
             ("x model model/ . /bin/sh http://a/b", "x|model|D/model/|D|/bin/sh|http://a/b"),
             ("sh -c './run --w=miner.py'", "sh|-c|./run --w=miner.py"),
         ] {
-            let found = make_absolute(&split_words(command).unwrap(), dir.path()).unwrap();
+            let found = make_absolute(&split(command).unwrap(), dir.path()).unwrap();
             assert_eq!(found.join("|").replace(dir.path().to_str().unwrap(), "D"), expected);
         }
     }
@@ -144,14 +144,14 @@ mod tests {
             ("x --weights=model", Some("model")),
             ("sh -c 'exec python3 miner.py'", Some("miner.py")),
         ] {
-            let words = make_absolute(&split_words(command).unwrap(), dir.path()).unwrap();
+            let words = make_absolute(&split(command).unwrap(), dir.path()).unwrap();
             assert_eq!(ambiguous_argument(&words, dir.path()), expected, "{command}");
         }
     }
 
     #[test]
     fn a_tilde_is_expanded_in_words_and_values() {
-        let words = split_words("~/run --w=~/w ~5 'cd ~/x' 'a b=~/c'").unwrap();
+        let words = split("~/run --w=~/w ~5 'cd ~/x' 'a b=~/c'").unwrap();
         let [run, weights] = ["~/run", "~/w"].map(|path| expand_text(path).unwrap());
         let expected = [&run, &format!("--w={weights}"), "~5", "cd ~/x", "a b=~/c"];
         assert_eq!(expand_home(&words).unwrap(), expected);

@@ -4,7 +4,8 @@ use std::path::Path;
 
 use ganglion_base::OutputFile;
 use ganglion_base::document::Notes;
-use ganglion_base::files::{self, Access, FileError, shell_word};
+use ganglion_base::files::{self, Access, FileError};
+use ganglion_base::words;
 use toml_edit::Value;
 
 use super::render;
@@ -63,9 +64,8 @@ fn is_same(value: &Value, given: &[String]) -> bool {
         Value::Integer(number) => given == [number.value().to_string()],
         Value::Boolean(flag) => given == [flag.value().to_string()],
         Value::Array(list) => {
-            let words: Vec<&str> = list.iter().filter_map(Value::as_str).collect();
-            let command: Vec<String> = words.iter().map(|word| shell_word(word)).collect();
-            given == words || given == [command.join(" ")]
+            let list: Vec<String> = list.iter().filter_map(Value::as_str).map(Into::into).collect();
+            given == list || given == [words::join(&list)]
         }
         _ => false,
     }

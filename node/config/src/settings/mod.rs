@@ -44,7 +44,6 @@ pub use host_args::HostArgs;
 pub use package::{PackageSettings, is_variable_name};
 pub use relaunched::Relaunched;
 pub use resolve::resolve;
-pub use resolve::split_words;
 pub use serving::{Conduct, Serving};
 pub use table::{SETTINGS, Setting, render};
 

@@ -1,9 +1,9 @@
 //! Hides credentials in the values of settings.
 
-use ganglion_base::{files, text};
+use ganglion_base::{files, text, words};
 
+use super::Setting;
 use super::table::ValueKind;
-use super::{Setting, split_words};
 
 impl Setting {
     /// Redacts credentials in the URLs and commands among this setting's `values`.
@@ -22,7 +22,7 @@ impl Setting {
 /// Redacts a command given as one line or as a list. A line without secrets is returned unchanged.
 fn command(values: &[String]) -> Vec<String> {
     let [line] = values else { return text::redact_command(values) };
-    let Some(words) = split_words(line) else { return text::redact_command(values) };
+    let Ok(words) = words::split_stored(line) else { return text::redact_command(values) };
     let redacted = text::redact_command(&words);
     if redacted == words {
         return values.to_vec();

@@ -53,7 +53,7 @@ impl Resolver<'_> {
             let shell = ["/bin/sh", "-c", SCRIPT, "worker_host"].map(String::from);
             Ok([&shell[..], &[files, host, line.join(" ")]].concat())
         };
-        given_words(&given)
+        given_words(&given, &source)
             .and_then(wrap)
             .map_err(|rule| self.problem(&WORKER_COMMAND, &source, &given.join(" "), rule))
             .unwrap_or_default()

@@ -7,6 +7,7 @@ use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::document::{Notes, Problems, Section};
 use ganglion_base::files;
 use ganglion_base::files::FileError;
+use ganglion_base::words;
 use multiaddr::{Multiaddr, Protocol};
 use toml_edit::Item;
 
@@ -293,7 +294,7 @@ impl<'a> Resolver<'a> {
     /// Resolves a command into its words; empty if it is unset or invalid.
     pub(super) fn command(&mut self, setting: &Setting) -> Vec<String> {
         let (given, source) = self.texts(setting);
-        let words = command_words(&given)
+        let words = command_words(&given, &source)
             .map_err(|rule| self.problem(setting, &source, &given.join(" "), rule))
             .unwrap_or_default();
         match source {
@@ -416,16 +417,18 @@ impl<'a> Resolver<'a> {
 }
 
 /// Returns the words of a command that is given as one line or as a list.
-pub(super) fn given_words(given: &[String]) -> Result<Vec<String>, String> {
-    Ok(match given {
-        [line] => split_words(line).ok_or("has an unclosed quote or a trailing backslash")?,
-        words => words.to_vec(),
-    })
+pub(super) fn given_words(given: &[String], source: &Source) -> Result<Vec<String>, String> {
+    let words = match (given, source) {
+        ([line], Source::Flag(_)) => words::split(line),
+        ([line], _) => words::split_stored(line),
+        (list, _) => Ok(list.to_vec()),
+    };
+    words.map_err(|error| error.to_string())
 }
 
 /// Like [`given_words`], with `~` expanded.
-fn command_words(given: &[String]) -> Result<Vec<String>, String> {
-    paths::command::expand_home(&given_words(given)?).map_err(|error| error.to_string())
+fn command_words(given: &[String], source: &Source) -> Result<Vec<String>, String> {
+    paths::command::expand_home(&given_words(given, source)?).map_err(|error| error.to_string())
 }
 
 /// Returns a source's precedence; a lower number wins.
@@ -538,29 +541,6 @@ pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, Violation>
 const fn is_host(part: &Protocol<'_>) -> bool {
     use Protocol::{Dns, Dns4, Dns6, Ip4, Ip6};
     matches!(part, Ip4(_) | Ip6(_) | Dns(_) | Dns4(_) | Dns6(_))
-}
-
-/// Splits a command line into words like a POSIX shell, handling only quotes and backslashes.
-/// Returns `None` for an unclosed quote or a trailing backslash.
-pub fn split_words(line: &str) -> Option<Vec<String>> {
-    let mut words = Vec::new();
-    let mut word: Option<String> = None;
-    let mut quote = None;
-    let mut letters = line.chars();
-    while let Some(letter) = letters.next() {
-        match (quote, letter) {
-            (Some(open), close) if open == close => quote = None,
-            (None, '\'' | '"') => {
-                quote = Some(letter);
-                word.get_or_insert_default();
-            }
-            (None | Some('"'), '\\') => word.get_or_insert_default().push(letters.next()?),
-            (None, space) if space.is_whitespace() => words.extend(word.take()),
-            (_, letter) => word.get_or_insert_default().push(letter),
-        }
-    }
-    words.extend(word);
-    quote.is_none().then_some(words)
 }
 
 #[cfg(test)]

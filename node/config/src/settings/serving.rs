@@ -229,12 +229,18 @@ pub(super) fn host(text: &str) -> Result<String, String> {
         .ok_or_else(|| "must be a host name without a scheme or port".into())
 }
 
+/// Returns an origin as browsers send it, such as without a default port.
 fn origin(text: &str) -> Result<String, String> {
-    let is_bare = |rest: &str| !rest.is_empty() && !rest.contains(['/', ' ', '*']);
-    let is_origin = text == "*" || text.split_once("://").is_some_and(|(_, rest)| is_bare(rest));
-    is_origin
-        .then(|| text.to_ascii_lowercase())
-        .ok_or_else(|| "must be a scheme and a host without a path, or *".into())
+    if text == "*" {
+        return Ok(text.into());
+    }
+    let is_bare = |url: &url::Url| url.has_host() && matches!(url.path(), "" | "/");
+    match url::Url::parse(text) {
+        Ok(url) if is_bare(&url) && !text.contains('*') => {
+            Ok(format!("{}://{}", url.scheme(), url.authority()).to_ascii_lowercase())
+        }
+        _ => Err("must be a scheme and a host without a path, or *".into()),
+    }
 }
 
 impl Resolver<'_> {
@@ -275,5 +281,25 @@ impl Resolver<'_> {
             self.problem(&AUDIT_GATEWAYS, &self.source(&AUDIT_GATEWAYS), first, violation);
         }
         serving
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_origin_is_stored_as_browsers_send_it() {
+        for (text, sent) in [
+            ("*", "*"),
+            ("HTTPS://App.example:443", "https://app.example"),
+            ("http://localhost:8000/", "http://localhost:8000"),
+            ("tauri://localhost", "tauri://localhost"),
+        ] {
+            assert_eq!(origin(text).as_deref(), Ok(sent));
+        }
+        for text in ["app.example", "localhost:8000", "https://a/b", "https://*.a", "https://"] {
+            assert!(origin(text).is_err(), "{text}");
+        }
     }
 }

@@ -1,6 +1,7 @@
 //! Defines the general settings, lists all settings, and renders `node.toml`.
 
 use ganglion_base::document::{Field, comment};
+use ganglion_base::words;
 
 use super::{anchor, competition, explorer, history, metrics, package, serving};
 
@@ -352,6 +353,17 @@ pub const SETTINGS: &[Setting] = &[
     anchor::ANCHOR_PUBLISHERS,
 ];
 
+/// Turns a command line into the list that is stored, unless it is empty or invalid.
+fn as_list(command: &[String]) -> Option<Vec<String>> {
+    let list = words::split_stored(command.first()?).ok()?;
+    match list.len() {
+        0 => None,
+        // A list of one is read as a line, and so needs its quotes.
+        1 => Some(vec![words::join(&list)]),
+        _ => Some(list),
+    }
+}
+
 /// Renders a commented `node.toml` with the given values. Every other setting appears commented
 /// out, with its default.
 #[must_use]
@@ -363,13 +375,15 @@ pub fn render(given: &[(&str, Vec<String>)]) -> String {
          config show` prints the effective values and their sources. Paths are relative to this \
          directory.",
     );
-    for Setting { field, env, many, .. } in SETTINGS {
+    for Setting { field, env, many, kind, .. } in SETTINGS {
         text.push('\n');
         let Field { about, unit, bounds, .. } = field;
         comment(&mut text, &format!("{about} {unit}: {bounds}. Environment: {env}."));
         let values = given.iter().find(|(key, _)| *key == field.key).map(|(_, values)| values);
-        match values {
-            Some(values) if *many => {
+        let command =
+            if *kind == ValueKind::Command { values.and_then(|it| as_list(it)) } else { None };
+        match command.as_ref().or(values) {
+            Some(values) if *many || command.is_some() => {
                 let list: toml_edit::Array = values.iter().collect();
                 text.push_str(&format!("{} = {list}\n", field.key));
             }

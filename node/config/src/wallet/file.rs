@@ -85,7 +85,6 @@ pub fn decode(
 
 fn parse(content: &[u8]) -> Result<Fields, String> {
     let json = Zeroizing::new(text::decode(content.to_vec()).ok_or("it is not text")?);
-    let json = Zeroizing::new(text::plain_spaces(&json).into_owned());
     let trimmed = text::trim(&json);
     if trimmed.is_empty() {
         return Err("it is empty".into());

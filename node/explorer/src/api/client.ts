@@ -1,3 +1,4 @@
+import { parseResponse } from "./params.ts";
 import type { ErrorBody } from "./types.ts";
 
 /** Longer than the node's own limit on a read, so that its answer normally arrives first. */
@@ -64,7 +65,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
 
 async function json<T>(response: Response): Promise<T> {
   try {
-    return (await response.json()) as T;
+    return parseResponse(await response.text()) as T;
   } catch (error) {
     if (error instanceof SyntaxError) throw new ApiError(-1, "malformed", "The response is not JSON.");
     throw unreachable();
@@ -91,8 +92,3 @@ export async function get<T>(path: string, signal?: AbortSignal): Promise<T> {
  */
 export const getLarge = async <T>(path: string, signal: AbortSignal): Promise<T> =>
   json<T>(await request(path, { signal, cache: "no-cache" }));
-
-export async function post<T>(path: string, body: unknown, signal?: AbortSignal): Promise<T> {
-  const headers = { "content-type": "application/json" };
-  return json<T>(await request(path, { method: "POST", headers, body: JSON.stringify(body), signal }));
-}

@@ -1,7 +1,8 @@
 // Sums up the node's status in one word.
 import { useContext } from "preact/hooks";
+import { formatDuration } from "../ui/format.ts";
 import { nodeNow } from "./client.ts";
-import { BasicsContext, useClock } from "./hooks.ts";
+import { BasicsContext, useClock, useStatus } from "./hooks.ts";
 import { isCatchingUp, isJoining, live, type Live } from "./live.ts";
 import { useStore } from "./store.ts";
 import type { EpochSummary, Status } from "./types.ts";
@@ -28,7 +29,10 @@ const AGREEMENT_MS = 3_000;
 export const lacksQuorum = ({ presence }: Status): boolean =>
   presence != null && 3n * BigInt(presence.online_rao) <= 2n * BigInt(presence.total_rao);
 
-export const isHalted = ({ notices }: Status): boolean => notices.some(({ code }) => code === "halted");
+const haltNotice = ({ notices }: Status) => notices.find(({ code }) => code === "halted");
+
+/** The notice is only a warning before the first epoch, and while a restarted node cannot be sure. */
+export const isHalted = (status: Status): boolean => haltNotice(status)?.level === "problem";
 
 function isStalled(status: Status, closedAt: number, last: EpochSummary | undefined): boolean {
   if (status.deadline_in_ms > 0 || last?.epoch !== status.epoch) return false;
@@ -46,10 +50,17 @@ function conditionOf({ status, connection, closedAt }: Live, last: EpochSummary 
   if (isCatchingUp(status)) return "catching_up";
   if (status.epoch === 0 && nodeNow() < status.genesis_time) return "waiting";
   if (!status.current) return "cut_off";
-  return isHalted(status) || lacksQuorum(status) || isStalled(status, closedAt, last) ? "stalled" : "live";
+  return haltNotice(status) || lacksQuorum(status) || isStalled(status, closedAt, last) ? "stalled" : "live";
 }
 
 export function useCondition(): Condition {
   useClock(1_000);
   return conditionOf(useStore(live), useContext(BasicsContext)?.epochs[0]);
+}
+
+/** Gives ", in about 2 min" for the end of a future epoch, and nothing unless the subnet is live. */
+export function useCountdown(): (epoch: number) => string {
+  const { epoch: last, epoch_ms } = useStatus();
+  const isLive = useCondition() === "live";
+  return (epoch) => (isLive && epoch > last ? `, in about ${formatDuration((epoch - last) * epoch_ms)}` : "");
 }

@@ -70,8 +70,7 @@ function message(condition: Condition, status: Status | null, at: number): Messa
     case "cut_off":
       return ["warn", "These figures are not current.", cutOffText(status)];
     case "stalled":
-      // Before the first epoch, some founders have usually just not started their nodes yet.
-      return isHalted(status) && status.epoch > 0
+      return isHalted(status)
         ? ["bad", "The subnet has halted.", stalledText(status)]
         : ["warn", "Waiting for a quorum.", stalledText(status)];
     case "waiting":

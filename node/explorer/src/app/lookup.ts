@@ -76,10 +76,7 @@ function byAddress(address: string, id: string | null, known: Known): Matches {
   const state = known.operation?.state;
   if (state === "pending" || state === "decided") matches.push(...operation(state));
   if (matches.length > 0) return { matches };
-  return {
-    matches: [account(address, "look up its balance"), ...operation("look it up")],
-    note: id ? "No participant or known operation matches." : "No participant has this address.",
-  };
+  return { matches: [account(address, "look up its balance"), ...operation("look it up")] };
 }
 
 export function lookUp(text: string, known: Known): Matches {

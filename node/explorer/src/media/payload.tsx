@@ -1,6 +1,7 @@
 // A task's input or answer, with its pictures shown and its sound ready to play.
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { classes, clean, Code, formatCount, Text } from "../ui/index.ts";
+import { tryParse } from "../verify/json-value.ts";
 import { compactJson, indentJson, objectMembers } from "../verify/text.ts";
 import "./media.css";
 import {
@@ -99,11 +100,16 @@ export function MediaFigures({ found, label, saveAs }: { found: FoundMedia[] } &
 /** Matches a string, or an object of a few strings, once the values are emptied. */
 const ONLY_STRINGS = /^(""|\{("[\w -]{1,32}":"",?){1,6}\})$/;
 
+/** A text keeps its quotes if it could be taken for another value, such as the number 123. */
+const unquoted = (text: string) => (tryParse(text) === undefined ? text : JSON.stringify(text));
+
 /** The texts beside the files, if the value has nothing else. These read better without JSON's escapes. */
 function textsOf(json: string, found: FoundMedia[]) {
   const strings = [...jsonStrings(json)];
   if (!ONLY_STRINGS.test(compactJson(replaceStrings(json, strings, () => "")))) return null;
-  return strings.filter(({ start }) => !found.some((media) => media.start === start));
+  return strings
+    .filter(({ start }) => !found.some((media) => media.start === start))
+    .map(({ path, value }) => ({ path, value: unquoted(value) }));
 }
 
 const FIELDS_MAX = 8;
@@ -114,7 +120,7 @@ function fieldsOf(json: string) {
   if (members.length < 2 || members.length > FIELDS_MAX) return null;
   return members.map(([name, value]) => ({
     path: shortPath(name),
-    value: value.startsWith('"') ? (JSON.parse(value) as string) : indentJson(value),
+    value: value.startsWith('"') ? unquoted(JSON.parse(value) as string) : indentJson(value),
   }));
 }
 

@@ -1,23 +1,14 @@
 /** A saved request with its response, from which receipts are verified. */
 
 import { rawMember } from "./json-reader.ts";
-import { items, member, parseJson } from "./json-value.ts";
+import { items, member, parseJson, tryParse } from "./json-value.ts";
 import { verifyGatewayReceipt, verifyTaskReceipt, type Receipt } from "./receipt.ts";
 import { check, Refusal } from "./refusal.ts";
-import { plainSpaces } from "./text.ts";
 
 /** Two HTTP bodies as text. The output of `ganglion task submit --sample --json` needs no request. */
 export interface Exchange {
   request: string;
   response: string;
-}
-
-function tryParse(text: string): unknown {
-  try {
-    return JSON.parse(plainSpaces(text));
-  } catch {
-    return undefined;
-  }
 }
 
 /** Whether a text is a response with receipts, rather than a request or a proof. */
@@ -45,11 +36,7 @@ function attempt<T>(verify: () => T): T | Refusal {
 }
 
 /** Verifies every receipt in an exchange. Task receipts also cover the task type, which no body names. */
-export function verifyExchange(exchange: Exchange, task: string): (Receipt | Refusal)[] {
-  const request = plainSpaces(exchange.request);
-  const response = exchange.response.trim().startsWith("{")
-    ? plainSpaces(exchange.response)
-    : exchange.response;
+export function verifyExchange({ request, response }: Exchange, task: string): (Receipt | Refusal)[] {
   const json = tryParse(response);
   const answers = member(json, "output_json") === undefined ? items(member(json, "answers")) : [json];
   if (answers.length === 0) return [attempt(() => verifyGatewayReceipt(request, response))];

@@ -1,7 +1,7 @@
 /** Access to parsed JSON of unknown form, and its encoding for receipts (docs/spec/gateway.md, section 9). */
 
 import { compare, u64, utf8 } from "./bytes.ts";
-import { check, Refusal } from "./refusal.ts";
+import { check } from "./refusal.ts";
 
 const DEPTH_MAX = 128;
 
@@ -19,12 +19,19 @@ export function items(value: unknown): unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-export function parseJson(text: string, name: string): unknown {
+/** Undefined for a text that is not JSON. */
+export function tryParse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Refusal("malformed", `${name} is not JSON`);
+    return undefined;
   }
+}
+
+export function parseJson(text: string, name: string): unknown {
+  const value = tryParse(text);
+  check(value !== undefined, "malformed", `${name} is not JSON`);
+  return value;
 }
 
 function* encode(value: unknown, depth: number): Generator<Uint8Array> {

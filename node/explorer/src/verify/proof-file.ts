@@ -8,7 +8,7 @@ import type { Certificate, Committee, Cut, MerklePath } from "./messages.ts";
 import type { Pacer } from "./pacer.ts";
 import { ensure, NotCanonical } from "./protobuf.ts";
 import { check, LEAF_NAMES, Refusal, type LeafName } from "./refusal.ts";
-import { decodeText, plainSpaces } from "./text.ts";
+import { decodeText } from "./text.ts";
 
 export const FILE_BYTES_MAX = 64 << 20;
 export const LINKS_MAX = 65_536;
@@ -240,6 +240,6 @@ export async function parseProof(bytes: Uint8Array, pacer: Pacer): Promise<Proof
   check(bytes.length <= FILE_BYTES_MAX, "size", "the file is larger than 64 MiB");
   const text = decodeText(bytes);
   check(text !== null, "json", "the file is not UTF-8 text");
-  const file = await readJson(plainSpaces(text), pacer);
+  const file = await readJson(text, pacer);
   return file.schema === BACKWARD_SCHEMA ? decodeBackward(file, pacer) : decodeForward(file, pacer);
 }

@@ -4,7 +4,6 @@
 const INDENT_LEVELS_MAX = 32;
 /** A pattern for a string token, which may lack its end. */
 export const STRING = String.raw`"[^"\\]*(?:\\[^][^"\\]*)*"?`;
-const UNUSUAL_SPACE = /[\u0085\u00a0\u1680\u2000-\u200b\u2028\u2029\u202f\u205f\u2060\u3000\ufeff]/;
 
 /** Decodes UTF-8, or UTF-16 with a byte-order mark, and removes the mark. Null for anything else. */
 export function decodeText(bytes: Uint8Array): string | null {
@@ -17,19 +16,9 @@ export function decodeText(bytes: Uint8Array): string | null {
   }
 }
 
-function replaceOutsideStrings(json: string, pattern: RegExp, replacement: string): string {
-  const tokens = new RegExp(`${STRING}|${pattern.source}+`, "g");
-  return json.replace(tokens, (token) => (token.startsWith('"') ? token : replacement));
-}
-
-/** JSON in which no-break and other non-ASCII spaces between tokens are ordinary spaces. */
-export function plainSpaces(json: string): string {
-  return UNUSUAL_SPACE.test(json) ? replaceOutsideStrings(json, UNUSUAL_SPACE, " ") : json;
-}
-
 /** JSON without the white space between its tokens. Numbers and key order are unchanged. */
 export function compactJson(json: string): string {
-  return replaceOutsideStrings(json, /[ \t\r\n]/, "");
+  return json.replace(new RegExp(`(${STRING})|[ \\t\\r\\n]+`, "g"), "$1");
 }
 
 /** Valid JSON with one item per line, as if it stood `depth` levels deep. Only white space changes. */

@@ -3,25 +3,13 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 
-import { audit } from "./support/audit.mjs";
-import { assertInert, MARKUP } from "./support/markup.mjs";
+import { inspect } from "./support/audit.mjs";
+import { MARKUP } from "./support/markup.mjs";
 import { go, openPage, readTable, readVerdict } from "./support/pages.mjs";
 import { startTracks } from "./support/subnets.mjs";
 
-const SCREENSHOTS = process.env.EXPLORER_SCREENSHOTS;
-
 const choose = (page, name) =>
   page.getByRole("group", { name: "Track", exact: true }).getByRole("button", { name }).click();
-
-/** Audits a page at the widths of a phone and a desktop. */
-async function inspect(page, name) {
-  await assertInert(page);
-  for (const width of [390, 1360]) {
-    await page.setViewportSize({ width, height: 1100 });
-    await audit(page);
-    if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `tracks-${name}-${width}.png`) });
-  }
-}
 
 describe("a subnet with tracks", () => {
   let net, node, epoch, large, small;
@@ -56,7 +44,7 @@ describe("a subnet with tracks", () => {
     const [row, ...others] = await readTable(page, "Participants");
     assert.deepEqual([row.uid, row.track, row.rank, others], [String(small.uid), "small", "1", []]);
     assert.match(row.role, /leader/);
-    await inspect(page, "metagraph");
+    await inspect(page, "tracks-metagraph");
 
     await go(page, `/uid/${small.uid}`);
     await page.getByText("Of 1 miner on track small").waitFor();
@@ -70,12 +58,12 @@ describe("a subnet with tracks", () => {
     await page.getByText("the track’s pay is burned").waitFor();
     await choose(page, "small");
     await page.getByRole("heading", { name: `Uid ${small.uid}` }).waitFor();
-    await inspect(page, "leaderboard");
+    await inspect(page, "tracks-leaderboard");
 
     await go(page, "/join");
     await choose(page, "small");
     await page.getByText(/^ganglion join \S+ --mine --track=small --worker-command COMMAND$/).waitFor();
-    await inspect(page, "join");
+    await inspect(page, "tracks-join");
   });
 
   test("the playground asks only the chosen track, with a sample of it", async (t) => {
@@ -115,7 +103,7 @@ describe("a subnet with tracks", () => {
       proposed.map(({ share }) => share),
       ["60%", "40%", "retired"],
     );
-    await inspect(page, "parameters");
+    await inspect(page, "tracks-parameters");
   });
 
   test("an empty or dead track is not healthy, and hides no other track's scores", async (t) => {
@@ -132,6 +120,6 @@ describe("a subnet with tracks", () => {
     await page.getByRole("button", { name: /^large [01]\.\d{4}/ }).click();
     await page.getByRole("link", { name: `Uid ${large.uid}`, exact: true }).waitFor();
     assert.match((await readTable(page, "Leaderboard"))[0].score, /^[01]\.\d{4}$/);
-    await inspect(page, "home");
+    await inspect(page, "tracks-home");
   });
 });

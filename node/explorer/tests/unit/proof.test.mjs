@@ -120,7 +120,6 @@ for (const [name, file] of Object.entries({
   "byte-order marks": `\ufeff\ufeff${short.text}`,
   "UTF-16, little-endian": utf16,
   "UTF-16, big-endian": Buffer.from(utf16).swap16(),
-  "no-break and zero-width spaces": short.text.replaceAll(" ", "\u00a0\u200b"),
   "an escaped key": short.text.replace('"schema"', '"\\u0073chema"'),
 })) {
   test(`a file with ${name} is accepted, as by the command line`, async () => {
@@ -137,6 +136,7 @@ for (const [name, file, code = "json"] of [
   ["deep nesting", short.text.replace('"links": ', `"links": ${"[".repeat(1_000_000)}`)],
   ["a lone surrogate", short.text.replace("proof/1", "proof/\\ud800")],
   ["a line break in a string", short.text.replace("proof/1", "proof/\n")],
+  ["no-break spaces", short.text.replaceAll(" ", "\u00a0")],
   ["a form feed", `\f${short.text}`],
   ["invalid UTF-8", join('{"schema": "', [0xc0, 0x80], short.text.slice(12))],
   ["UTF-16 without a mark", utf16.subarray(2)],

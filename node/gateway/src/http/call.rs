@@ -121,7 +121,7 @@ impl Gateway {
             created: ganglion_base::units::now_ms() / 1_000,
         };
         let renderer = if is_messages {
-            Renderer::Messages(Messages::new(meta))
+            Renderer::Messages(Messages::new(meta, request.tools_without_parameters()))
         } else {
             Renderer::new(&mut request, meta)
         };

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use ganglion_openai::canonical::Received;
 use ganglion_openai::{Finish, Route, canonical, sse};
 use serde::Deserialize;
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use crate::render::messages::{input, stop_reason};
@@ -117,7 +118,9 @@ fn output(message: &Value, inputs: &Inputs) -> Option<Value> {
             "thinking" => thinking.push_str(block["thinking"].as_str()?),
             "tool_use" => {
                 let written = arguments.next()?.as_str()?;
-                let expected = encoded(serde_json::from_str(input(written)).ok()?);
+                // Saved responses of 0.7.0 show `{}` for any incomplete arguments, not only for none.
+                let expected = input(written).map_or("{}", RawValue::get);
+                let expected = encoded(serde_json::from_str(expected).ok()?);
                 let shown = match inputs.get(&index) {
                     Some(json) => serde_json::from_str(json).ok()?,
                     None => block["input"].clone(),
@@ -128,9 +131,20 @@ fn output(message: &Value, inputs: &Inputs) -> Option<Value> {
             _ => return None,
         }
     }
+
+    let left_out: &[Value] = signed["left_out"].as_array().map_or_default(Vec::as_slice);
+    for (position, call) in left_out.iter().enumerate() {
+        let written = arguments.next()?.as_str()?;
+        if position == 0 && input(written).is_some() {
+            return None;
+        }
+        calls.push(json!([call[0], call[1], written]));
+    }
+
     let refusal = message["stop_details"]["explanation"].as_str().unwrap_or_default();
     let finish = Finish::deserialize(&signed["finish_reason"]).ok()?;
-    let agrees = message["stop_reason"] == stop_reason(finish, !refusal.is_empty());
+    let agrees =
+        message["stop_reason"] == stop_reason(finish, !refusal.is_empty(), !left_out.is_empty());
     (agrees && arguments.next().is_none())
         .then(|| json!([text, thinking, refusal, calls, signed["logprobs"], finish]))
 }

@@ -2,12 +2,13 @@
 //!
 //! A stream has one open block at a time, while a model may interleave its tool calls, and agents
 //! run a call as soon as its block ends. Tool calls are therefore sent once the receipt is
-//! verified.
+//! verified. For the same reason, a call without a complete input is not sent at all.
 
+use ganglion_base::json::check_for_clients;
 use ganglion_openai::{Choice, Delta, Finish, ToolCall, sse};
 use serde::Serialize;
 use serde_json::value::RawValue;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::Meta;
 use crate::Answer;
@@ -48,8 +49,7 @@ impl<'a> Block<'a> {
         }
     }
 
-    fn call(call: &'a ToolCall, arguments: &'a str) -> Self {
-        let input = serde_json::from_str(input(arguments)).expect("the input is valid JSON");
+    fn call(call: &'a ToolCall, input: &'a RawValue) -> Self {
         Self::ToolUse { id: &call.id, name: &call.name, input }
     }
 }
@@ -61,25 +61,34 @@ struct Message<'a> {
     rest: Value,
 }
 
-/// Returns a tool call's `input`: the arguments verbatim, to keep their key order, or `{}` if they
-/// are not a complete JSON object.
-pub(crate) fn input(arguments: &str) -> &str {
-    if serde_json::from_str::<Map<String, Value>>(arguments).is_ok() { arguments } else { "{}" }
+/// The tool calls that a message shows, each with its `input`.
+type Calls<'a> = [(&'a ToolCall, &'a RawValue)];
+
+/// Returns a tool call's arguments verbatim, unless they are not a complete JSON object.
+pub(crate) fn input(arguments: &str) -> Option<&RawValue> {
+    check_for_clients(arguments).ok()?;
+    serde_json::from_str(arguments).ok().filter(|input: &&RawValue| input.get().starts_with('{'))
 }
 
-pub(crate) const fn stop_reason(finish: Finish, has_refusal: bool) -> &'static str {
+/// `is_cut_off` says that a tool call was left out. vLLM ends such a call with `tool_calls`.
+pub(crate) const fn stop_reason(
+    finish: Finish,
+    has_refusal: bool,
+    is_cut_off: bool,
+) -> &'static str {
     match (finish, has_refusal) {
-        (Finish::Length, _) => "max_tokens",
-        (Finish::ToolCalls, _) => "tool_use",
+        (Finish::ToolCalls, _) if !is_cut_off => "tool_use",
+        (Finish::Length | Finish::ToolCalls, _) => "max_tokens",
         (Finish::ContentFilter, _) | (Finish::Stop, true) => "refusal",
         (Finish::Stop, false) => "end_turn",
     }
 }
 
-fn stop(choice: &Choice) -> Value {
+fn stop(choice: &Choice, shown: &Calls<'_>) -> Value {
     let has_refusal = !choice.refusal.is_empty();
+    let is_cut_off = shown.len() < choice.tool_calls.len();
     let details = has_refusal.then(|| json!({"type": "refusal", "explanation": choice.refusal}));
-    let reason = choice.finish.map(|finish| stop_reason(finish, has_refusal));
+    let reason = choice.finish.map(|finish| stop_reason(finish, has_refusal, is_cut_off));
     json!({"stop_reason": reason, "stop_sequence": null, "stop_details": details})
 }
 
@@ -98,11 +107,13 @@ fn usage(answer: &Answer) -> Value {
 
 /// Renders the `ganglion` field: the receipt, plus the signed values that a message cannot
 /// represent exactly.
-fn signed(answer: &Answer) -> Value {
+fn signed(answer: &Answer, shown: &Calls<'_>) -> Value {
     let choice = &answer.output.choices()[0];
     let mut signed = json!(answer.signed);
     signed["finish_reason"] = json!(choice.finish);
     signed["arguments"] = choice.tool_calls.iter().map(|call| call.arguments.as_str()).collect();
+    let left_out = choice.tool_calls.iter().skip(shown.len());
+    signed["left_out"] = left_out.map(|call| json!([call.id, call.name])).collect();
     signed["logprobs"] =
         choice.logprobs.iter().map(|entry| json!([entry.token, entry.logprob])).collect();
     signed
@@ -116,6 +127,7 @@ fn event(name: &str, mut event: Value, out: &mut Vec<u8>) {
 #[derive(Debug)]
 pub(crate) struct Messages {
     meta: Meta,
+    tools_without_parameters: Vec<String>,
     is_started: bool,
     /// The index of the open or next content block.
     index: usize,
@@ -123,8 +135,19 @@ pub(crate) struct Messages {
 }
 
 impl Messages {
-    pub(crate) const fn new(meta: Meta) -> Self {
-        Self { meta, is_started: false, index: 0, open: None }
+    pub(crate) const fn new(meta: Meta, tools_without_parameters: Vec<String>) -> Self {
+        Self { meta, tools_without_parameters, is_started: false, index: 0, open: None }
+    }
+
+    /// Returns the calls before the first that has no complete input. Servers send no arguments both
+    /// for a tool that takes none, and for a call that was cut off after its name.
+    fn calls<'a>(&self, choice: &'a Choice) -> Vec<(&'a ToolCall, &'a RawValue)> {
+        let with_input = |call: &'a ToolCall| {
+            let takes_none = call.arguments.trim_ascii().is_empty()
+                && self.tools_without_parameters.contains(&call.name);
+            Some((call, input(if takes_none { "{}" } else { &call.arguments })?))
+        };
+        choice.tool_calls.iter().map_while(with_input).collect()
     }
 
     fn message(&self, mut members: Value) -> Value {
@@ -137,14 +160,15 @@ impl Messages {
 
     pub(super) fn whole(&self, answer: &Answer) -> Vec<u8> {
         let choice = &answer.output.choices()[0];
-        let has_text = !choice.content.is_empty() || choice.tool_calls.is_empty();
+        let calls = self.calls(choice);
+        let has_text = !choice.content.is_empty() || calls.is_empty();
         let thinking = Block::of(Kind::Thinking, &choice.reasoning);
         let mut content = Vec::from_iter((!choice.reasoning.is_empty()).then_some(thinking));
         content.extend(has_text.then_some(Block::of(Kind::Text, &choice.content)));
-        content.extend(choice.tool_calls.iter().map(|call| Block::call(call, &call.arguments)));
-        let mut rest = self.message(stop(choice));
+        content.extend(calls.iter().map(|(call, input)| Block::call(call, input)));
+        let mut rest = self.message(stop(choice, &calls));
         rest["usage"] = usage(answer);
-        rest["ganglion"] = signed(answer);
+        rest["ganglion"] = signed(answer, &calls);
         serde_json::to_vec(&Message { content, rest }).expect("a message is plain data")
     }
 
@@ -158,7 +182,7 @@ impl Messages {
         }
     }
 
-    fn begin_block(&self, block: &Block<'_>, out: &mut Vec<u8>) {
+    fn begin_block(&self, block: &impl Serialize, out: &mut Vec<u8>) {
         event("content_block_start", json!({"index": self.index, "content_block": block}), out);
     }
 
@@ -198,18 +222,21 @@ impl Messages {
 
     pub(super) fn end(&mut self, answer: &Answer, out: &mut Vec<u8>) {
         let choice = &answer.output.choices()[0];
-        if choice.content.is_empty() && choice.tool_calls.is_empty() {
+        let calls = self.calls(choice);
+        if choice.content.is_empty() && calls.is_empty() {
             self.switch(Some(Kind::Text), out);
         }
         self.switch(None, out);
-        for call in &choice.tool_calls {
-            self.begin_block(&Block::call(call, "{}"), out);
-            let delta = json!({"type": "input_json_delta", "partial_json": input(&call.arguments)});
+        for (call, input) in &calls {
+            let block = json!({"type": "tool_use", "id": call.id, "name": call.name, "input": {}});
+            self.begin_block(&block, out);
+            let delta = json!({"type": "input_json_delta", "partial_json": input.get()});
             self.extend_block(&delta, out);
             self.end_block(out);
         }
+        let delta = stop(choice, &calls);
         let end =
-            json!({"delta": stop(choice), "usage": usage(answer), "ganglion": signed(answer)});
+            json!({"delta": delta, "usage": usage(answer), "ganglion": signed(answer, &calls)});
         event("message_delta", end, out);
         event("message_stop", json!({}), out);
     }

@@ -120,11 +120,44 @@ async fn refusals_have_anthropics_shape_and_types() {
     }
 }
 
-#[test]
-fn arguments_that_are_not_an_object_become_an_empty_input() {
-    let input = crate::render::messages::input;
-    assert_eq!(["", r#"{"a":"cut"#, "[1]", r#"{},"x":{}"#].map(input), ["{}"; 4]);
-    assert_eq!(input(r#"{"z": 1, "a": 2}"#), r#"{"z": 1, "a": 2}"#);
+/// Returns the verified response to a model that calls `g`, a tool with these properties.
+async fn call_of(arguments: &'static str, properties: &Value, stream: bool) -> String {
+    let mut request: Value = serde_json::from_str(&request(stream)).unwrap();
+    request["tools"] = json!([{"name": "g", "input_schema": {"properties": properties}}]);
+    let request = request.to_string();
+    let fixture = Fixture::new(&[(Behaviour::CallsWith(arguments), 1)]);
+    let (status, response) = fixture.anthropic("POST", "/v1/messages", &request).await;
+    assert_eq!(status, 200, "{response}");
+    receipt::verify(request.as_bytes(), response.as_bytes()).expect(&response);
+    response
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_without_a_complete_input_is_left_out() {
+    let reserved = r#"{"$serde_json::private::RawValue":1}"#;
+    for stream in [false, true] {
+        for arguments in ["", r#"{"a":"cut"#, "[1]", "null", r#"{},"x":{}"#, reserved] {
+            let response = call_of(arguments, &json!({"a": {}}), stream).await;
+            assert!(response.contains(r#""stop_reason":"max_tokens""#), "{response}");
+            assert!(response.contains(r#""name":"f""#) && !response.contains(r#""name":"g""#));
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_tool_gets_its_input_as_written_and_an_empty_one_if_it_takes_none() {
+    let written = r#"{"z": 15511210043330985984000001, "a": 1.50}"#;
+    for (arguments, properties, input) in
+        [(written, json!({"a": {}}), written), ("", json!({}), "{}")]
+    {
+        let response = call_of(arguments, &properties, false).await;
+        assert!(response.contains(&format!(r#""name":"g","input":{input}"#)), "{response}");
+
+        let events = events(&call_of(arguments, &properties, true).await);
+        let [.., delta, _, end, _] = &events[..] else { panic!("{events:?}") };
+        assert_eq!(delta["delta"]["partial_json"], input);
+        assert_eq!(end["delta"]["stop_reason"], "tool_use");
+    }
 }
 
 fn with_block(kind: &str) -> String {

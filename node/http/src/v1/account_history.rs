@@ -8,16 +8,16 @@ use axum::extract::{Path, Query, State};
 use ganglion_api::account_history::{
     AccountHistory, AccountOperation, AccountPayment, Earnings, EarningsSource,
 };
-use ganglion_api::types::Amount;
+use ganglion_api::types::{Amount, OperationOutcome};
 use ganglion_consensus::ledger::{ResultRow, State as Ledger, TrackState};
-use ganglion_services::view::Snapshot;
+use ganglion_persist::stored::Outcomes;
 use ganglion_storage::Reader;
-use ganglion_types::{Coldkey, Epoch, EpochBundle, Item, Operation};
+use ganglion_types::{Coldkey, Cut, Epoch, EpochBundle, RegistryOp};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::accounts::coldkey_of;
-use super::outcomes::outcome_of;
+use super::outcomes::{describe, target_and_amount};
 use crate::epochs::{
     contiguous_from, cut_time, decode, header, intact_runs, not_kept, result_rows, rows_of_coldkey,
 };
@@ -116,6 +116,8 @@ pub(super) const fn paid_to_owner(row: &ResultRow) -> u64 {
 pub(crate) struct Page {
     /// Last epoch; by default the latest.
     to: Option<u64>,
+    /// The page covers no earlier epoch, so that a client can ask only for what is new.
+    from: Option<u64>,
 }
 
 /// A coldkey's rewards and operations, from one epoch backwards.
@@ -133,17 +135,19 @@ pub(crate) async fn history(
     page: Result<Query<Page>, QueryRejection>,
 ) -> Result<Json<AccountHistory>, ApiError> {
     let coldkey = coldkey_of(&path?.0)?;
-    let Query(Page { to }) = page?;
-    app.read(move |app| read_page(&app.reader()?, &app.now(), coldkey, to).map(Json)).await
+    let Query(page) = page?;
+    app.read(move |app| read_page(&app.reader()?, &app.context.view.state(), coldkey, page))
+        .await
+        .map(Json)
 }
 
 fn read_page(
     reader: &Reader,
-    now: &Snapshot,
+    state: &Ledger,
     coldkey: Coldkey,
-    to: Option<u64>,
+    Page { to, from }: Page,
 ) -> Result<AccountHistory, ApiError> {
-    let last = now.state.epoch();
+    let last = state.epoch();
     let mut page = AccountHistory::default();
     page.to = to.unwrap_or(u64::MAX).min(last.get());
     page.from = page.to + 1;
@@ -157,17 +161,16 @@ fn read_page(
         return Err(not_kept(Epoch::new(page.to)));
     }
 
-    let count = (ROWS_MAX / u64::from(now.state.uid_count()).max(1)).clamp(1, EPOCHS_MAX);
+    let count = (ROWS_MAX / u64::from(state.uid_count()).max(1)).clamp(1, EPOCHS_MAX);
     let first = run.map_or(page.from, |run| *run.start()).max(page.to.saturating_sub(count - 1));
+    let first = first.max(from.unwrap_or(0));
     let mut item_bytes = 0;
     for epoch in (first..=page.to).rev().map(Epoch::new) {
-        page.payments.extend(payment(reader, &now.state, epoch, coldkey)?);
+        page.payments.extend(payment(reader, state, epoch, coldkey)?);
         let bytes = reader.bundle(epoch.get())?.unwrap_or_default();
         // Most bundles do not name the key, and decoding them would cost far more than this search.
         if memchr::memmem::find(&bytes, coldkey.as_bytes()).is_some() {
-            let bundle: EpochBundle = decode(&bytes)?;
-            let own = bundle.items.iter().filter_map(|item| operation(now, &bundle, item, coldkey));
-            page.operations.extend(own);
+            page.operations.extend(operations(reader, state, &decode(&bytes)?, coldkey)?);
         }
         page.from = epoch.get();
         item_bytes += bytes.len();
@@ -203,42 +206,23 @@ fn payment(
     }))
 }
 
-fn operation(
-    now: &Snapshot,
+/// Returns the operations of a cut that the coldkey signed, or that are aimed at it.
+fn operations(
+    reader: &Reader,
+    state: &Ledger,
     bundle: &EpochBundle,
-    item: &Item,
     coldkey: Coldkey,
-) -> Option<AccountOperation> {
-    let op = operation_of(item)?;
-    let signer = Coldkey::new(op.signer);
-    let (target, amount) = match op.operation {
-        Operation::Transfer { to, amount } => (Some(to), Some(amount)),
-        Operation::Register { coldkey, .. } => (Some(coldkey), None),
-        Operation::Stake { hotkey, amount }
-        | Operation::Unstake { hotkey, amount }
-        | Operation::Delegate { hotkey, amount }
-        | Operation::Undelegate { hotkey, amount } => {
-            (Some(Coldkey::new(*hotkey.as_bytes())), Some(amount))
-        }
-        Operation::BurnRegister { hotkey, .. }
-        | Operation::SetTake { hotkey, .. }
-        | Operation::RotateHotkey { to: hotkey, .. } => {
-            (Some(Coldkey::new(*hotkey.as_bytes())), None)
-        }
-        _ => (None, None),
+) -> Result<Vec<AccountOperation>, ApiError> {
+    let Cut { epoch, time, .. } = bundle.cut;
+    let stored = Outcomes::read(reader, epoch)?;
+    let concerns = |op: &RegistryOp| {
+        Coldkey::new(op.signer) == coldkey || target_and_amount(op).0 == Some(coldkey)
     };
-    if signer != coldkey && target != Some(coldkey) {
-        return None;
-    }
-
-    Some(AccountOperation {
-        epoch: bundle.cut.epoch.get(),
-        time: bundle.cut.time,
-        id: item.id().to_hex(),
-        operation: op.operation.name().into(),
-        signer: signer.to_string(),
-        target: target.map(|key| key.to_string()),
-        amount_rao: amount.map(|amount| Amount(amount.get())),
-        outcome: outcome_of(now, bundle.cut.epoch, item),
-    })
+    let own = bundle.items.iter().filter(|item| operation_of(item).is_some_and(concerns));
+    let own = own.filter_map(|item| describe(state, epoch, stored.as_ref(), item));
+    let row = |OperationOutcome { id, operation, signer, target, amount_rao, outcome }| {
+        let epoch = epoch.get();
+        AccountOperation { epoch, time, id, operation, signer, target, amount_rao, outcome }
+    };
+    Ok(own.map(row).collect())
 }

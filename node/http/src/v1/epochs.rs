@@ -7,17 +7,16 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use ganglion_api::TrackOutcome;
 use ganglion_api::history::{EpochCut, EpochGaps};
-use ganglion_api::types::{
-    Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
-};
+use ganglion_api::types::{Amount, EpochDetail, EpochSummary, Offence, ResultRow, WeightsRow};
 use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow, State as Ledger};
+use ganglion_persist::stored::Outcomes;
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
 use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::outcomes::outcome_of;
+use super::outcomes::describe;
 use crate::epochs::{
     Decided, EffectiveWeights, bundle, effective_weights, intact_runs, load, load_summary,
 };
@@ -105,7 +104,8 @@ pub(crate) async fn show(
         let complete = load_complete(app, &now, epoch)?;
         let mut summary = summary(app, &now, &complete.decided, complete.result())?;
         summary.gaps.weights_unknown = complete.weights_unknown().map(|uid| uid.get()).collect();
-        Ok(Json(detail(&now, summary, &complete)))
+        let outcomes = Outcomes::read(&app.reader()?, epoch)?;
+        Ok(Json(detail(&now.state, summary, &complete, outcomes.as_ref())))
     })
     .await
 }
@@ -273,7 +273,12 @@ fn summary(
     })
 }
 
-fn detail(now: &Snapshot, summary: EpochSummary, complete: &CompleteEpoch) -> EpochDetail {
+fn detail(
+    state: &Ledger,
+    summary: EpochSummary,
+    complete: &CompleteEpoch,
+    outcomes: Option<&Outcomes>,
+) -> EpochDetail {
     let decided = &complete.decided;
     let signatures = decided.certificate.iter().flat_map(|certificate| &certificate.signatures);
     let mut item_kinds = BTreeMap::new();
@@ -286,15 +291,8 @@ fn detail(now: &Snapshot, summary: EpochSummary, complete: &CompleteEpoch) -> Ep
         hotkey: complete.result().row(*uid).map_or_default(|row| row.hotkey.to_string()),
         weights: row.entries.clone(),
     });
-    let operations = complete.items.iter().filter_map(|item| {
-        let Body::RegistryOp(op) = item.body() else { return None };
-        Some(OperationOutcome {
-            id: item.id().to_hex(),
-            operation: op.operation.name().into(),
-            signer: ganglion_types::Coldkey::new(op.signer).to_string(),
-            outcome: outcome_of(now, decided.cut.epoch, item),
-        })
-    });
+    let operations =
+        complete.items.iter().filter_map(|item| describe(state, decided.cut.epoch, outcomes, item));
     let evidence = complete.items.iter().filter_map(|item| {
         let Body::Evidence(evidence) = item.body() else { return None };
         Some(Offence {

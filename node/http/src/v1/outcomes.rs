@@ -1,8 +1,8 @@
 //! `GET /v1/ops/ID`: finds the cut that executed an operation, and its outcome.
 //!
-//! Outcomes are not stored. Recent ones are in the view; older ones come from executing the epoch again.
+//! Outcomes are stored with an epoch's result. Where that lacks them, the epoch is executed again.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -10,12 +10,15 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
 use ganglion_api::OutcomeKind;
-use ganglion_api::types::OpStatus;
-use ganglion_consensus::ledger::{VALID_AHEAD_MAX, admissible};
+use ganglion_api::types::{Amount, OpStatus, OperationOutcome};
+use ganglion_consensus::ledger::{State as Ledger, VALID_AHEAD_MAX, admissible};
+use ganglion_persist::stored::Outcomes;
 use ganglion_services::audit::{self, AuditError};
 use ganglion_services::codes::{self, FINAL_REFUSALS};
 use ganglion_services::view::Snapshot;
-use ganglion_types::{Canonical as _, Cut, Epoch, Hotkey, Item, ItemId, Operation};
+use ganglion_types::{
+    Canonical as _, Coldkey, Cut, Epoch, Hotkey, Item, ItemId, Operation, Rao, RegistryOp,
+};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -29,8 +32,6 @@ const REPLAYED_MAX: usize = 16;
 const REPLAY_WAIT: Duration = Duration::from_secs(8);
 const UNKNOWN: &str = "unknown";
 
-type Outcomes = BTreeMap<ItemId, String>;
-
 /// A cache of the operation outcomes of recently replayed epochs.
 #[derive(Debug, Default)]
 pub(crate) struct Replayed(Mutex<VecDeque<(Epoch, Outcomes)>>);
@@ -42,7 +43,7 @@ impl Replayed {
 
     fn get(&self, epoch: Epoch, id: &ItemId) -> Option<String> {
         let epochs = self.epochs();
-        epochs.iter().find(|(cached, _)| *cached == epoch)?.1.get(id).cloned()
+        Some(epochs.iter().find(|(cached, _)| *cached == epoch)?.1.of(id))
     }
 
     fn insert(&self, epoch: Epoch, outcomes: Outcomes) {
@@ -64,7 +65,7 @@ pub(crate) struct Search {
 
 /// The result of looking up an operation without a replay.
 enum Found {
-    /// The epoch of the last cut that includes the operation, and its outcome if the view has it.
+    /// The epoch of the last cut that includes the operation, and its outcome if that is stored.
     Included(Epoch, Option<String>),
     /// No cut in the operation's validity range includes it.
     Absent,
@@ -175,7 +176,8 @@ fn search_cuts(
         let Some(bytes) = reader.cut(epoch)? else { return Ok(Found::Unknown) };
         let cut = Cut::from_bytes(&bytes, usize::MAX).map_err(|e| ApiError::internal(&e))?;
         if cut.items.binary_search(&id).is_ok() {
-            return Ok(Found::Included(cut.epoch, None));
+            let outcome = Outcomes::read(&reader, cut.epoch)?.map(|stored| stored.of(&id));
+            return Ok(Found::Included(cut.epoch, outcome));
         }
     }
     Ok(Found::Absent)
@@ -203,9 +205,7 @@ async fn replayed_outcome(
                     Err(AuditError::Pruned { .. }) => return Ok(UNKNOWN.to_owned()),
                     receipts => receipts?,
                 };
-                let outcomes =
-                    receipts.iter().map(|receipt| (receipt.item, receipt.outcome.to_string()));
-                app.replayed.insert(epoch, outcomes.collect());
+                app.replayed.insert(epoch, Outcomes::new(&receipts));
             }
             Ok(app.replayed.get(epoch, &id).unwrap_or_else(|| UNKNOWN.into()))
         })
@@ -216,22 +216,58 @@ async fn replayed_outcome(
     })?
 }
 
-/// Returns the outcome of an item of a cut, as far as the view or the state shows it, else
-/// `unknown`.
-pub(crate) fn outcome_of(now: &Snapshot, epoch: Epoch, item: &Item) -> String {
-    if let Some((_, outcome)) = now.receipts.get(&item.id()) {
-        return outcome.clone();
+/// Returns the key that an operation is aimed at, and the amount that it moves.
+pub(super) fn target_and_amount(op: &RegistryOp) -> (Option<Coldkey>, Option<Rao>) {
+    match op.operation {
+        Operation::Transfer { to, amount } => (Some(to), Some(amount)),
+        Operation::Register { coldkey, .. } => (Some(coldkey), None),
+        Operation::Stake { hotkey, amount }
+        | Operation::Unstake { hotkey, amount }
+        | Operation::Delegate { hotkey, amount }
+        | Operation::Undelegate { hotkey, amount } => {
+            (Some(Coldkey::new(*hotkey.as_bytes())), Some(amount))
+        }
+        Operation::BurnRegister { hotkey, .. }
+        | Operation::SetTake { hotkey, .. }
+        | Operation::RotateHotkey { to: hotkey, .. } => {
+            (Some(Coldkey::new(*hotkey.as_bytes())), None)
+        }
+        _ => (None, None),
     }
-    let newcomer = match operation_of(item).map(|op| (op.signer, &op.operation)) {
-        Some((signer, Operation::Register { .. })) => Hotkey::new(signer),
-        Some((_, Operation::BurnRegister { hotkey, .. })) => *hotkey,
-        _ => return UNKNOWN.into(),
+}
+
+/// Describes an item of the cut of `epoch`, if it is an operation. `stored` has that epoch's outcomes.
+pub(super) fn describe(
+    state: &Ledger,
+    epoch: Epoch,
+    stored: Option<&Outcomes>,
+    item: &Item,
+) -> Option<OperationOutcome> {
+    let op = operation_of(item)?;
+    let (target, amount) = target_and_amount(op);
+    let outcome = match stored {
+        Some(stored) => stored.of(&item.id()),
+        None if has_registered(state, epoch, op) => "done".into(),
+        None => UNKNOWN.into(),
     };
-    let member = now.state.uid_of(&newcomer).and_then(|uid| now.state.participant(uid));
-    match member {
-        Some(member) if member.registered_at == epoch => "done".into(),
-        _ => UNKNOWN.into(),
-    }
+    Some(OperationOutcome {
+        id: item.id().to_hex(),
+        operation: op.operation.name().into(),
+        signer: Coldkey::new(op.signer).to_string(),
+        target: target.map(|key| key.to_string()),
+        amount_rao: amount.map(|amount| Amount(amount.get())),
+        outcome,
+    })
+}
+
+fn has_registered(state: &Ledger, epoch: Epoch, op: &RegistryOp) -> bool {
+    let newcomer = match op.operation {
+        Operation::Register { .. } => Hotkey::new(op.signer),
+        Operation::BurnRegister { hotkey, .. } => hotkey,
+        _ => return false,
+    };
+    let member = state.uid_of(&newcomer).and_then(|uid| state.participant(uid));
+    member.is_some_and(|member| member.registered_at == epoch)
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use axum::response::{IntoResponse, Response};
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure, TaskSample};
 use ganglion_api::{AskMiners, LeaderAnswer, NoAnswer, NoAnswerCause, TrackPay};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::json;
 use ganglion_consensus::ledger::{State as Ledger, TrackState};
 use ganglion_services::metrics::{Task, task_ended};
 use ganglion_services::tasks::INPUT_BYTES;
@@ -155,17 +156,15 @@ pub(crate) fn body_bytes(state: &Ledger) -> usize {
 }
 
 /// Returns the input verbatim, or as compact JSON if that is needed to fit `limit`.
-fn input(exact: &RawValue, limit: usize) -> Result<Vec<u8>, ApiError> {
-    if exact.get().len() <= limit {
-        return Ok(exact.get().into());
-    }
-    let compact =
-        serde_json::from_str::<serde_json::Value>(exact.get()).map(|value| value.to_string());
-    compact.ok().filter(|text| text.len() <= limit).map(String::into_bytes).ok_or_else(|| {
-        let bytes = exact.get().len();
+fn input(exact: Box<RawValue>, limit: usize) -> Result<Vec<u8>, ApiError> {
+    let bytes = exact.get().len();
+    let text =
+        if bytes <= limit { Box::<str>::from(exact).into() } else { json::compact(exact.get()) };
+    if text.len() > limit {
         let message = format!("the input has {bytes} bytes; this subnet accepts at most {limit}");
-        ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, message)
-    })
+        return Err(ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, message));
+    }
+    Ok(text.into_bytes())
 }
 
 /// Sends a task to the best miners by incentive and waits for their answers.
@@ -200,7 +199,7 @@ pub(crate) async fn call(
         return Err(ApiError::bad_request("`timeout_ms` must be 100 to 600000"));
     }
     let track = find_track(&state, call.track.as_deref())?;
-    let input = input(&call.input, input_bytes(&state))?;
+    let input = input(call.input, input_bytes(&state))?;
 
     // The pay is that of the moment of the call, by which the miners are also chosen.
     let result = app.context.view.read(|now| now.result.clone());
@@ -248,7 +247,7 @@ pub(crate) async fn call(
 
     let asked = app.context.tasks.ask(call.track, input, miners, timeout).await;
     task_ended(if asked.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());
-    let TaskAnswers { answers, failures } = asked.map_err(|error| error_of_call(error, miners))?;
+    let TaskAnswers { answers, failures } = asked.map_err(api_error)?;
     let answers = answers.into_iter().map(send).collect();
     Ok(SentAnswers { answers, failures }.into_response())
 }
@@ -267,14 +266,6 @@ async fn ask_leader(
     let answer = asked.await;
     task_ended(if answer.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());
     answer.map_err(api_error)
-}
-
-/// A call for several miners has only the two statuses that programs have always had to handle.
-fn error_of_call(mut error: NoAnswer, miners: u16) -> ApiError {
-    if miners > 1 && error.cause != NoAnswerCause::InvalidInput {
-        error.cause = NoAnswerCause::Timeout;
-    }
-    api_error(error)
 }
 
 /// Gives a task's failure its status and hint, whether miners or the hosted leader were asked.
@@ -354,15 +345,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_for_several_miners_fails_with_400_or_504() {
-        let status = |cause, miners| {
-            error_of_call(NoAnswer::new(cause, "why"), miners).into_response().status()
-        };
-
-        assert_eq!(status(NoAnswerCause::InvalidInput, 2), 400);
-        assert_eq!(status(NoAnswerCause::ModelFailed, 2), 504);
-        assert_eq!(status(NoAnswerCause::Busy, 2), 504);
-        assert_eq!(status(NoAnswerCause::Busy, 1), 503);
+    fn an_input_that_must_shrink_keeps_its_numbers_and_keys() {
+        let exact = RawValue::from_string(r#"{"z": 1e9, "a": 18446744073709551617}"#.into());
+        let sent = input(exact.unwrap(), 34).ok().unwrap();
+        assert_eq!(sent, br#"{"z":1e9,"a":18446744073709551617}"#);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! JSON schemas in requests. They are forwarded verbatim, because key order affects generation.
 
+use ganglion_base::json::members;
 use serde::de::{Error as _, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
@@ -7,6 +8,19 @@ use serde_json::value::RawValue;
 /// A JSON schema with only local references. A server might fetch a remote one.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Schema(Box<RawValue>);
+
+impl Schema {
+    /// Returns whether it describes any property, itself or through other schemas.
+    pub(super) fn has_properties(&self) -> bool {
+        let text = self.0.get().as_bytes();
+        members(text).any(|(key, place)| match key.as_str() {
+            "properties" | "additionalProperties" | "patternProperties" => {
+                &text[place.clone()] == b"true" || members(&text[place]).next().is_some()
+            }
+            other => ["$ref", "allOf", "anyOf", "oneOf"].contains(&other),
+        })
+    }
+}
 
 impl<'de> Deserialize<'de> for Schema {
     fn deserialize<D: Deserializer<'de>>(input: D) -> Result<Self, D::Error> {

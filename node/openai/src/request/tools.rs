@@ -6,7 +6,8 @@ use serde_json::{Value, json};
 
 use super::generation::{Declaration, Generation};
 use super::ignored::items;
-use super::{Invalid, require};
+use super::schema::Schema;
+use super::{Body, Invalid, Request, require};
 
 const TOOLS_MAX: usize = 128;
 pub(super) const FUNCTION: &str = "function";
@@ -27,6 +28,18 @@ impl Tool {
 /// Returns the function name in a tool choice, in either the chat or the Responses API format.
 fn named(choice: &Value) -> Option<&str> {
     choice[FUNCTION]["name"].as_str().or(choice["name"].as_str())
+}
+
+impl Request {
+    /// Returns the names of the tools that take no arguments.
+    #[must_use]
+    pub fn tools_without_parameters(&self) -> Vec<String> {
+        let Body::Generation(generation) = &self.body else { return Vec::new() };
+        let functions = generation.tools.iter().flatten().filter_map(|tool| tool.function.as_ref());
+        let bare =
+            functions.filter(|it| !it.parameters.as_ref().is_some_and(Schema::has_properties));
+        bare.map(|function| function.name.clone()).collect()
+    }
 }
 
 impl Generation {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use http_body_util::BodyExt as _;
-use hyper::body::{Body as _, Incoming};
+use reqwest::Body;
 
 use super::{DRAIN_TIMEOUT, ERROR_BYTES, JSON_FACTOR, ServerError, broken, read};
 use crate::sse::{self, Event, Kind};
@@ -14,13 +14,13 @@ const KEEP_ALIVE_BYTES: usize = 128;
 #[derive(Debug)]
 pub(super) struct BodyReader {
     /// The response body, or `None` once it has been read to the end.
-    body: Option<Incoming>,
+    body: Option<Body>,
     /// The event parser, created when the first bytes arrive.
     events: Option<sse::Reader>,
 }
 
 impl BodyReader {
-    pub(super) const fn new(body: Option<Incoming>) -> Self {
+    pub(super) const fn new(body: Option<Body>) -> Self {
         Self { body, events: None }
     }
 
@@ -61,7 +61,7 @@ impl BodyReader {
                 (Kind::KeepAlive, _) => {}
                 (_, data @ [b'{', ..]) => add(data, output, deltas)?,
                 (_, b"[DONE]") => {
-                    if let Some(body) = self.body.take().filter(|body| !body.is_end_stream()) {
+                    if let Some(body) = self.body.take() {
                         tokio::spawn(tokio::time::timeout(DRAIN_TIMEOUT, read(body, ERROR_BYTES)));
                     }
                     break;

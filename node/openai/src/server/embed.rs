@@ -117,18 +117,19 @@ impl Batches {
         body["dimensions"] = self.request.dimensions().into();
 
         let body = Some(body.to_string().into_bytes());
-        let (head, body) = match self.server.send(&self.server.at_root(path), body).await {
+        let response = match self.server.send(&self.server.at_root(path), body).await {
             Err(error) if error.kind == ServerErrorKind::NotFound => return Ok(None),
-            response => response?.into_parts(),
+            response => response?,
         };
-        let body = read(body, limit).await?;
+        let tokens = response.headers().get("x-compute-tokens").cloned();
+        let body = read(response, limit).await?;
 
         if is_ollama {
             return Ok(serde_json::from_slice(&body).ok());
         }
         let embeddings = serde_json::from_slice(&body).map_err(|_| OutputError::Malformed)?;
-        let tokens = head.headers.get("x-compute-tokens").and_then(|count| count.to_str().ok());
-        let prompt_eval_count = tokens.and_then(|count| count.parse().ok()).unwrap_or(0);
+        let prompt_eval_count =
+            tokens.and_then(|count| count.to_str().ok()?.parse().ok()).unwrap_or(0);
         Ok(Some(Embedded { embeddings, prompt_eval_count }))
     }
 }

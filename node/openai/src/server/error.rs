@@ -1,6 +1,6 @@
 //! Classifies the errors of model servers.
 
-use hyper::StatusCode;
+use reqwest::StatusCode;
 use serde_json::Value;
 
 use crate::{Output, OutputError};
@@ -89,13 +89,15 @@ impl ServerError {
         Self { kind, message: message.into(), said: None }
     }
 
-    pub(super) fn of_transport(kind: ServerErrorKind, error: &dyn std::error::Error) -> Self {
-        let cause = std::iter::successors(Some(error), |error| error.source()).last();
+    pub(super) fn of_transport(
+        kind: ServerErrorKind,
+        error: &(dyn std::error::Error + 'static),
+    ) -> Self {
         let what = match kind {
             ServerErrorKind::Unreachable => "cannot connect to the server",
             _ => "the connection to the server broke",
         };
-        Self::new(kind, format!("{what}: {}", cause.unwrap_or(error)))
+        Self::new(kind, format!("{what}: {}", ganglion_outbound::describe(error)))
     }
 
     /// Classifies an error event in a 2xx response: by its embedded status before any output, and

@@ -13,14 +13,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_body_util::{BodyExt as _, Full, Limited};
-use hyper::body::Incoming;
-use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HeaderName, HeaderValue};
-use hyper::{HeaderMap, Method, Response, Uri};
-use hyper_rustls::{ConfigBuilderExt as _, HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
+use http_body_util::{BodyExt as _, LengthLimitError, Limited};
+use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+use reqwest::{Body, Client, Response, Url};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -33,9 +28,6 @@ use crate::request::generation::PREFILL;
 use crate::{Delta, Output, OutputError, Request, Route};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Idle timeout of pooled connections, below the 5 s after which `llama-server` and vLLM close
-/// them.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Timeout for draining a finished response, so that its connection can be reused.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 const ERROR_BYTES: usize = 64 << 10;
@@ -49,15 +41,13 @@ const JSON_FACTOR: usize = 5;
 ///
 /// # Errors
 /// Fails unless `url` is an HTTP or HTTPS URL without credentials.
-pub fn check_url(url: &str) -> Result<Uri, &'static str> {
-    let form = "must be a URL such as http://127.0.0.1:8080/v1";
-    let uri: Uri = url.parse().map_err(|_| form)?;
-    let authority = uri.authority().filter(|authority| !authority.host().is_empty()).ok_or(form)?;
-    if authority.as_str().contains('@') {
+pub fn check_url(url: &str) -> Result<Url, &'static str> {
+    let url = ganglion_outbound::parse_url(url)
+        .ok_or("must be a URL such as http://127.0.0.1:8080/v1")?;
+    if url.authority().contains('@') {
         return Err("must not contain a password; put the API key in a file");
     }
-    let has_port = authority.port().is_some() || authority.as_str() == authority.host();
-    if has_port && matches!(uri.scheme_str(), Some("http" | "https")) { Ok(uri) } else { Err(form) }
+    Ok(url)
 }
 
 /// A client for an OpenAI-compatible server. Clones share the connection pool. Dropping a call
@@ -78,7 +68,7 @@ pub fn check_url(url: &str) -> Result<Uri, &'static str> {
 /// ```
 #[derive(Clone)]
 pub struct Server {
-    client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    client: Client,
     url: Arc<str>,
     /// The base URL of OpenAI's paths, which usually ends in `/v1`.
     base: Arc<str>,
@@ -96,36 +86,23 @@ impl Server {
     /// Creates a client for `url`, with or without `/v1`. Does not connect yet.
     ///
     /// # Errors
-    /// Fails if the URL or key is malformed, or for an `https` URL on a system without root
-    /// certificates.
+    /// Fails if the URL, the key or a proxy variable is malformed.
     pub fn new(url: &str, key: Option<&str>) -> Result<Self, String> {
-        let uri = check_url(url).map_err(|rule| format!("the URL {rule}"))?;
-
-        #[allow(deprecated, reason = "see rustls in the workspace's Cargo.toml")]
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let tls = rustls::ClientConfig::builder_with_provider(provider);
-        let tls = tls.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
-        let tls = match uri.scheme_str() {
-            Some("https") => tls.with_native_roots().map_err(|error| error.to_string())?,
-            _ => tls.with_root_certificates(rustls::RootCertStore::empty()),
+        let parsed = check_url(url).map_err(|rule| format!("the URL {rule}"))?;
+        // Without TLS, a proxy would read the prompts and the key, and such a server is the operator's own.
+        let builder = match parsed.scheme() {
+            "http" => Ok(ganglion_outbound::direct()),
+            _ => ganglion_outbound::client_for(&parsed),
         };
-
-        let mut tcp = HttpConnector::new();
-        tcp.enforce_http(false);
-        tcp.set_nodelay(true);
-        tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls.with_no_client_auth());
-        let client = Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_TIMEOUT)
-            .http1_max_buf_size(32 << 10)
-            .build(connector.https_or_http().enable_http1().wrap_connector(tcp));
+        let client = builder
+            .and_then(|client| Ok(client.connect_timeout(CONNECT_TIMEOUT).build()?))
+            .map_err(|error| error.to_string())?;
 
         // Accept the URL of a route in place of the base URL.
         let routes = ["/chat/completions", "/completions", "/embeddings"];
         let base = url.trim_end_matches('/');
         let base = routes.iter().find_map(|route| base.strip_suffix(route)).unwrap_or(base);
-        let base = if uri.path() == "/" { format!("{base}/v1") } else { base.to_owned() };
+        let base = if parsed.path() == "/" { format!("{base}/v1") } else { base.to_owned() };
 
         let json = HeaderValue::from_static("application/json");
         let headers = Arc::new(HeaderMap::from_iter([(CONTENT_TYPE, json)]));
@@ -162,23 +139,19 @@ impl Server {
         format!("{}{path}", self.base.strip_suffix("/v1").unwrap_or(&self.base))
     }
 
-    async fn send(
-        &self,
-        url: &str,
-        body: Option<Vec<u8>>,
-    ) -> Result<Response<Incoming>, ServerError> {
-        let method = if body.is_some() { Method::POST } else { Method::GET };
-        let mut request = hyper::Request::new(Full::from(body.unwrap_or_default()));
-        *request.uri_mut() = url
-            .parse()
-            .map_err(|error| ServerError::of_transport(ServerErrorKind::Failed, &error))?;
-        *request.method_mut() = method;
-        *request.headers_mut() = HeaderMap::clone(&self.headers);
-
-        let response = match self.client.request(request.clone()).await {
+    async fn send(&self, url: &str, body: Option<Vec<u8>>) -> Result<Response, ServerError> {
+        let body = body.map(Bytes::from);
+        let send = || {
+            let request = match &body {
+                Some(body) => self.client.post(url).body(body.clone()),
+                None => self.client.get(url),
+            };
+            request.headers(HeaderMap::clone(&self.headers)).send()
+        };
+        let response = match send().await {
             // Retry once, because the server may have closed a pooled connection just as the
             // request was sent.
-            Err(error) if !error.is_connect() => self.client.request(request).await,
+            Err(error) if !error.is_connect() => send().await,
             response => response,
         };
         let response = response.map_err(|error| {
@@ -194,7 +167,7 @@ impl Server {
         if status.is_success() {
             return Ok(response);
         }
-        let body = read(response.into_body(), ERROR_BYTES).await.unwrap_or_default();
+        let body = read(response, ERROR_BYTES).await.unwrap_or_default();
         Err(ServerError::of_response(status, &body))
     }
 
@@ -211,7 +184,7 @@ impl Server {
     /// # Errors
     /// Any [`ServerError`].
     pub async fn post(&self, body: Vec<u8>, limit: usize) -> Result<Bytes, ServerError> {
-        read(self.send(&self.url, Some(body)).await?.into_body(), limit).await
+        read(self.send(&self.url, Some(body)).await?, limit).await
     }
 
     /// Sends a POST with `body` to `url`, or a GET if there is no body, and parses the JSON
@@ -225,7 +198,7 @@ impl Server {
         body: Option<&Value>,
     ) -> Result<T, ServerError> {
         let response = self.send(url, body.map(|body| body.to_string().into_bytes())).await?;
-        let body = read(response.into_body(), JSON_BYTES).await?;
+        let body = read(response, JSON_BYTES).await?;
         serde_json::from_slice(&body).map_err(|_| OutputError::Malformed.into())
     }
 
@@ -238,7 +211,7 @@ impl Server {
         url: &str,
         body: Vec<u8>,
     ) -> Result<T, ServerError> {
-        let body = read(self.send(url, Some(body)).await?.into_body(), JSON_BYTES).await?;
+        let body = read(self.send(url, Some(body)).await?, JSON_BYTES).await?;
         serde_json::from_slice(&body).map_err(|_| OutputError::Malformed.into())
     }
 
@@ -286,19 +259,19 @@ impl Server {
     }
 
     async fn open(&self, path: &str, body: Vec<u8>) -> Result<BodyReader, ServerError> {
-        Ok(BodyReader::new(Some(self.send(&self.at_base(path), Some(body)).await?.into_body())))
+        Ok(BodyReader::new(Some(self.send(&self.at_base(path), Some(body)).await?.into())))
     }
 }
 
-async fn read(body: Incoming, limit: usize) -> Result<Bytes, ServerError> {
-    match Limited::new(body, limit).collect().await {
+async fn read(body: impl Into<Body>, limit: usize) -> Result<Bytes, ServerError> {
+    match Limited::new(body.into(), limit).collect().await {
         Ok(body) => Ok(body.to_bytes()),
-        Err(error) if error.is::<hyper::Error>() => Err(broken(&*error)),
-        Err(_) => Err(OutputError::TooLarge.into()),
+        Err(error) if error.is::<LengthLimitError>() => Err(OutputError::TooLarge.into()),
+        Err(error) => Err(broken(&*error)),
     }
 }
 
-fn broken(error: &dyn std::error::Error) -> ServerError {
+fn broken(error: &(dyn std::error::Error + 'static)) -> ServerError {
     ServerError::of_transport(ServerErrorKind::Disconnected, error)
 }
 

@@ -50,9 +50,9 @@ fn ids(tokens: Vec<Token>) -> Vec<u32> {
 
 impl Format {
     pub(super) async fn discover(reference: &Reference) -> Result<Self, ServerError> {
-        let prompt = reference.render(members(&json!({"messages": [user("Hi")]}))).await?;
+        let prompt = reference.render(members(&json!({"messages": [user("Hi")]}))?).await?;
         let messages = json!([user("Hi"), {"role": "assistant", "content": ANSWER}, user("Hi")]);
-        let history = reference.render(members(&json!({"messages": messages}))).await;
+        let history = reference.render(members(&json!({"messages": messages}))?).await;
         // A template may reject multi-turn conversations. That is fatal only with vLLM, where the
         // end token is read from one.
         let history = if reference.is_llama() { history.unwrap_or_default() } else { history? };

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ganglion_openai::{Choice, Description, Request, Route, Server, ServerError, ServerErrorKind};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
@@ -103,13 +104,14 @@ pub(super) fn unexpected(what: &str) -> ServerError {
     ServerError::new(ServerErrorKind::Failed, what)
 }
 
-pub(super) fn raw(value: &Value) -> Box<RawValue> {
-    to_raw_value(value).expect("a JSON value serialises")
+fn raw(value: &impl Serialize) -> Result<Box<RawValue>, ServerError> {
+    to_raw_value(value)
+        .map_err(|error| ServerError::new(ServerErrorKind::Invalid, error.to_string()))
 }
 
-pub(super) fn members(object: &Value) -> Members {
+pub(super) fn members(object: &Value) -> Result<Members, ServerError> {
     let members = object.as_object().into_iter().flatten();
-    members.map(|(key, value)| (key.clone(), raw(value))).collect()
+    members.map(|(key, value)| Ok((key.clone(), raw(value)?))).collect()
 }
 
 /// Parses a chat request built by the scorer itself.
@@ -128,7 +130,7 @@ impl Reference {
         path: &str,
         body: Value,
     ) -> Result<T, ServerError> {
-        self.post_members(path, members(&body)).await
+        self.post_members(path, members(&body)?).await
     }
 
     /// Posts `body` with the model name added, which vLLM and `llama-server` in router mode
@@ -141,7 +143,7 @@ impl Reference {
         let url = path
             .strip_prefix("/v1")
             .map_or_else(|| self.server.at_root(path), |path| self.server.at_base(path));
-        body.insert("model".into(), raw(&self.described.model.as_str().into()));
+        body.insert("model".into(), raw(&self.described.model)?);
         let body = serde_json::to_vec(&body).expect("raw JSON fields serialise");
         let answer = timeout(REQUEST_TIMEOUT, self.server.post_json(&url, body)).await;
         answer.map_err(|_| unexpected("the server does not answer"))?

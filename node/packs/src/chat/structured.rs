@@ -193,7 +193,7 @@ async fn render(reference: &Reference, calls: &[ToolCall]) -> Result<String, Ser
         (0..calls.len()).map(|at| json!({"role": "tool", "tool_call_id": id(at), "content": "."}));
     let turns = [user("Hi"), json!({"role": "assistant", "content": "", "tool_calls": made})];
     let messages: Value = turns.into_iter().chain(results).collect();
-    Ok(reference.render(members(&json!({"messages": messages}))).await?.text)
+    Ok(reference.render(members(&json!({"messages": messages}))?).await?.text)
 }
 
 #[cfg(test)]

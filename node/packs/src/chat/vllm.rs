@@ -11,7 +11,7 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use super::reference::{
-    ALTERNATIVES, Candidate, Members, Prediction, Prompt, Reference, Token, raw, unexpected,
+    ALTERNATIVES, Candidate, Members, Prediction, Prompt, Reference, Token, unexpected,
 };
 
 /// Tokens that end an answer in the common model families. vLLM does not report a model's own list.
@@ -61,7 +61,7 @@ pub(super) async fn render(
     reference: &Reference,
     mut request: Members,
 ) -> Result<Prompt, ServerError> {
-    request.insert("add_generation_prompt".into(), raw(&true.into()));
+    request.insert("add_generation_prompt".into(), RawValue::TRUE.to_owned());
     let Tokenized { tokens } = reference.post_members("/tokenize", request).await?;
     let text = match reference.post("/detokenize", json!({"tokens": tokens})).await {
         // Plain answers can be verified without the prompt's text, so `/detokenize` is optional.

@@ -2,19 +2,22 @@
 
 use std::time::Duration;
 
+use backon::{ExponentialBuilder, Retryable as _};
 use ganglion_openai::{Output, Request, Server, ServerError, ServerErrorKind};
 use ganglion_worker::concurrent::Reply;
 use ganglion_worker::printable;
 use ganglion_worker::protocol::{Forward, ForwardReply, INTERNAL_ERROR, INVALID_PARAMS, RpcError};
 use ganglion_worker::serve::raw;
 use serde_json::value::RawValue;
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::is_openai;
 
-/// Initial backoff before retrying a busy server. It doubles up to [`BACKOFF_MAX`].
-const BACKOFF_MIN: Duration = Duration::from_millis(25);
-const BACKOFF_MAX: Duration = Duration::from_millis(400);
+/// The pauses before asking a busy server again.
+const BACKOFF: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_millis(25))
+    .with_max_delay(Duration::from_millis(400))
+    .without_max_times();
 /// Maximum number of characters quoted from the server's error message.
 const QUOTE_CHARS: usize = 300;
 
@@ -33,25 +36,21 @@ impl Miner {
         let request = is_openai(&call.task).then(|| Request::parse_input(&call.task, input));
         let request = request.transpose().map_err(invalid)?;
         let began = Instant::now();
-        let mut backoff = BACKOFF_MIN;
-        loop {
-            let error = match self.ask(request.as_ref(), input).await {
-                Ok(output) => return raw(&ForwardReply { output }),
-                Err(error) => error,
-            };
-            let has_time = began.elapsed() + backoff < Duration::from_millis(call.deadline_ms);
-            let code = match error.kind {
-                ServerErrorKind::Busy | ServerErrorKind::Loading if has_time => {
-                    sleep(backoff).await;
-                    backoff = BACKOFF_MAX.min(backoff * 2);
-                    continue;
-                }
-                ServerErrorKind::Invalid | ServerErrorKind::ContextLength => INVALID_PARAMS,
-                _ => INTERNAL_ERROR,
-            };
-            let quoted = quote(&error, call).unwrap_or_default();
-            return Err(RpcError::new(code, format!("{}: {error}{quoted}", self.server.url())));
-        }
+        let allowed = Duration::from_millis(call.deadline_ms);
+        let output = (|| self.ask(request.as_ref(), input))
+            .retry(BACKOFF)
+            .when(|error| matches!(error.kind, ServerErrorKind::Busy | ServerErrorKind::Loading))
+            .adjust(|_, pause| pause.filter(|pause| began.elapsed() + *pause < allowed))
+            .await
+            .map_err(|error| {
+                let code = match error.kind {
+                    ServerErrorKind::Invalid | ServerErrorKind::ContextLength => INVALID_PARAMS,
+                    _ => INTERNAL_ERROR,
+                };
+                let quoted = quote(&error, call).unwrap_or_default();
+                RpcError::new(code, format!("{}: {error}{quoted}", self.server.url()))
+            })?;
+        raw(&ForwardReply { output })
     }
 
     async fn ask(

@@ -6,9 +6,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use futures::StreamExt as _;
 use ganglion_openai::{Output, Request, Server};
 use ganglion_worker::protocol::{
-    DrawnTask, Findings, Probe, ProbeVerdict, Rejection, Response, Score, ScoreProbe,
+    DrawnTask, Findings, Probe, ProbeVerdict, Rejection, Response, RpcError, Score, ScoreProbe,
 };
-use serde_json::value::{RawValue, to_raw_value};
+use ganglion_worker::serve::raw;
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Duration, Instant, sleep_until, timeout};
@@ -83,10 +84,6 @@ pub(super) struct Scorer {
     pools: Mutex<HashMap<(String, Option<usize>), Pool>>,
 }
 
-fn raw(value: &Value) -> Box<RawValue> {
-    to_raw_value(value).expect("a JSON value serialises")
-}
-
 impl Scorer {
     pub(super) fn new(
         scoring: Scoring,
@@ -149,7 +146,12 @@ impl Scorer {
         })
     }
 
-    pub(super) fn make_task(&self, seed: &str, round: u64, index: u32) -> DrawnTask {
+    pub(super) fn make_task(
+        &self,
+        seed: &str,
+        round: u64,
+        index: u32,
+    ) -> Result<DrawnTask, RpcError> {
         let parts = [seed.as_bytes(), &round.to_be_bytes(), &index.to_be_bytes()];
         let draw = &mut Draw::new(&parts);
         let id = Draw::new(&parts[..2]).seed();
@@ -158,16 +160,16 @@ impl Scorer {
             Scoring::ChatQuiz => quiz::task(draw),
             Scoring::EmbeddingsFidelity => (embeddings::task(draw), id.into()),
         };
-        DrawnTask { input: raw(&input), secret: raw(&secret) }
+        Ok(DrawnTask { input: raw(&input)?, secret: raw(&secret)? })
     }
 
-    pub(super) fn make_probe(&self, seed: &str) -> Probe {
+    pub(super) fn make_probe(&self, seed: &str) -> Result<Probe, RpcError> {
         let draw = &mut Draw::new(&[seed.as_bytes()]);
         let (input, cut_after) = match self.scoring {
             Scoring::EmbeddingsFidelity => (embeddings::probe(draw), None),
             _ => prompts::probe(draw, &self.params),
         };
-        Probe { input: raw(&input), cut_after }
+        Ok(Probe { input: raw(&input)?, cut_after })
     }
 
     /// Parses a request and its answer. Returns `None` if either is malformed.

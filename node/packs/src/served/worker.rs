@@ -165,15 +165,14 @@ impl AsyncWorker for ModelServerWorker {
                 let start = parse_params::<Value>(params)?["start"].as_u64();
                 let start = start.and_then(|start| u32::try_from(start).ok()).unwrap_or(0);
                 let indexes = (start..start.saturating_add(n)).take(TASKS_PER_CALL_MAX as usize);
-                raw(&MakeTaskReply {
-                    tasks: indexes.map(|index| scorer.make_task(&seed, round, index)).collect(),
-                })
+                let tasks = indexes.map(|index| scorer.make_task(&seed, round, index));
+                raw(&MakeTaskReply { tasks: tasks.collect::<Result<_, _>>()? })
             }
             ("score", Some(Ready::Scorer(scorer))) => {
                 raw(&scorer.reply(&parse_params(params)?).await)
             }
             ("make_probe", Some(Ready::Scorer(scorer))) => {
-                raw(&scorer.make_probe(&parse_params::<MakeProbe>(params)?.seed))
+                raw(&scorer.make_probe(&parse_params::<MakeProbe>(params)?.seed)?)
             }
             ("score_probe", Some(Ready::Scorer(scorer))) => {
                 raw(&scorer.score_probe(&parse_params(params)?).await)

@@ -4,31 +4,25 @@
 //! Neither installer reads the other's settings. One that does not know the operator's index would
 //! look for its names in the public one, where anyone can publish a library of the same name.
 
-mod pip;
+mod ask;
+mod confined;
+mod places;
 mod relay;
-mod uv;
 
-use std::collections::BTreeSet;
-use std::os::unix::fs::symlink;
-use std::path::Path;
-use std::{env, fs};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
-use ganglion_base::credentials::url_has_credential;
-use ganglion_config::package::NamedIndex;
-use ganglion_worker::Confinement;
+use ganglion_base::files::shell_word;
+use ganglion_config::package::{NamedIndex, Requirements};
 use tokio::process::Command;
 
-pub(crate) use self::pip::PipSettings;
+use self::places::{Places, Tool, mentioned_in, uv_file_in};
 pub(crate) use self::relay::Relay;
-pub(crate) use self::uv::{UvSettings, package_indexes};
-use crate::allow_list::AllowList;
-use crate::disk::remove_dir;
 use crate::interpreter::Interpreter;
+use crate::programs::path_entries;
 
 /// The default index of both installers, as [`identity`] writes it.
 const PUBLIC: &str = "pypi.org/simple";
-/// The directory beside a virtual environment that links to the user's settings for uv.
-const SETTINGS: &str = "settings";
 
 /// Where one installer looks for libraries. It has no `Debug`, because URLs may have passwords.
 #[derive(Clone, Default)]
@@ -40,7 +34,7 @@ pub(crate) struct Indexes {
     links: Vec<String>,
     /// Whether only `links` are used.
     is_closed: bool,
-    /// The first variable or file that sets any of these.
+    /// The first variable or file that sets any of these, if that is known.
     origin: Option<String>,
 }
 
@@ -56,117 +50,105 @@ pub(crate) enum Choice {
 /// The operator's settings for both installers.
 #[derive(Default)]
 pub(crate) struct InstallerSettings {
-    pub(crate) pip: PipSettings,
-    pub(crate) uv: UvSettings,
+    /// The executable of uv, if `PATH` has one.
+    pub(crate) uv_program: Option<PathBuf>,
+    pub(crate) pip: Indexes,
+    pub(crate) uv: Indexes,
+    /// pip's options for reaching its indexes, such as `cert`.
+    pip_access: BTreeMap<String, String>,
+    pub(crate) pip_places: Places,
+    pub(crate) uv_places: Places,
+    /// Whether a file gives uv an index. It must then not read the package's own `uv.toml` or
+    /// `pyproject.toml`, because a project's file overrides all others.
+    pub(crate) has_uv_index_in_file: bool,
+    /// Whether uv must read no file of settings, because it may not read one of them.
+    pub(crate) are_uv_files_hidden: bool,
 }
 
 impl InstallerSettings {
-    /// Reads the settings that apply to an installation below `dir`.
-    pub(crate) async fn read(python: &Interpreter, dir: &Path) -> Result<Self, String> {
-        Ok(Self { pip: PipSettings::read(python).await?, uv: UvSettings::read(dir) })
+    /// Finds the settings that apply to an installation below `dir`.
+    pub(crate) async fn read(python: &Interpreter, dir: &Path) -> Self {
+        let uv_program = path_entries().iter().map(|dir| dir.join("uv")).find(|uv| uv.is_file());
+        let ask_uv = async { ask::uv(uv_program.as_deref()?, python, dir).await };
+        let pip_places = Places::of_pip(python);
+        let uv_places = Places::of_uv(dir);
+        let (pip, uv) = tokio::join!(ask::pip(python, &pip_places), ask_uv);
+
+        let (pip, pip_access) = pip.unwrap_or_else(|| (pip_places.mentioned(), BTreeMap::new()));
+        let has_uv_index_in_file =
+            uv_places.all_files().any(|file| mentioned_in(file, Tool::Uv).is_configured());
+        Self {
+            uv_program,
+            pip,
+            uv: uv.unwrap_or_else(|| uv_places.mentioned()),
+            pip_access,
+            pip_places,
+            uv_places,
+            has_uv_index_in_file,
+            are_uv_files_hidden: false,
+        }
     }
 
-    /// Names all configured indexes. The text is empty if there are none.
+    /// Names all configured indexes. The text is empty if there are none. It is part of the name of a
+    /// stored environment.
     pub(crate) fn identity(&self) -> String {
-        let both = [&self.pip.indexes(), &self.uv.indexes];
-        let configured = both.into_iter().filter(|it| it.is_configured());
+        let configured = [&self.pip, &self.uv].into_iter().filter(|it| it.is_configured());
         configured.map(|it| format!("{:?}", it.locations())).collect()
     }
 
-    /// Returns the operator's indexes for uv, with those that only the package's settings name.
-    /// These do not count if they would take the installation away from pip's index.
-    pub(crate) fn uv_indexes_with(&self, package: Indexes) -> Indexes {
-        let mut indexes = self.uv.indexes.clone();
-        if self.uv.admits_package_settings() && !self.pip.indexes().has_index() {
-            indexes.add(package);
-        }
-        indexes
-    }
-
-    /// Returns pip's indexes for requirements that name these. pip lets their `--index-url` replace
-    /// the operator's indexes, and `pipenv requirements` always names the public one there.
-    pub(crate) fn pip_indexes_with(&self, named: &[NamedIndex]) -> Indexes {
-        let indexes = self.pip.indexes();
-        if named.iter().any(|index| index.is_main && identity(&index.location) == PUBLIC) {
-            return Indexes { main: None, extra: Vec::new(), ..indexes };
-        }
-        indexes
-    }
-
-    /// Takes all credentials out of these settings, and hides the files that have them. The indexes
-    /// that need them are then reached through the relay that is returned.
-    pub(crate) async fn conceal(
-        &mut self,
-        python: &Interpreter,
-        allowed: &mut AllowList,
-    ) -> Result<Option<Relay>, String> {
-        // pip gets its options as variables anyway, and skips a file that it cannot read.
-        allowed.hide_credentials(&self.pip.files);
-        let uv_files: Vec<_> = self.uv.files.iter().chain(&self.uv.file_above).cloned().collect();
-        if allowed.hide_credentials(&uv_files) {
-            self.uv.forget_files();
-        }
-
-        let options = self.pip.options();
-        let certificate = options.get("client-cert");
-        certificate.inspect(|file| allowed.hide(file.as_ref()));
-        let is_secret = |url: &String| {
-            url.starts_with("http") && (certificate.is_some() || url_has_credential(url))
-        };
-        let mut pip = self.pip.indexes();
-        let all = pip.all_mut().chain(self.uv.indexes.all_mut());
-        let urls: Vec<String> = all.map(|url| url.clone()).filter(is_secret).collect();
-
-        let mut relay = None;
-        if !urls.is_empty() {
-            let started = Relay::start(python, urls, &options).await;
-            relay =
-                Some(started.map_err(|error| format!("cannot relay the package index: {error}"))?);
-        }
-        self.pip.conceal(relay.as_ref());
-        relay.iter().for_each(|relay| self.uv.indexes.redirect(relay));
-        Ok(relay)
-    }
-
-    /// Lets a confined installer find the operator's files of settings, although it has a home
-    /// directory of its own. `rules` must already allow reading them.
-    pub(crate) fn show_to_confined(
-        &self,
-        rules: &mut Confinement,
-        environment: &Path,
-    ) -> Result<(), String> {
-        // uv would skip this file without a word, and use the public index.
-        if let Some(file) = self.uv.file_above.as_ref().and_then(|file| file.canonicalize().ok())
-            && !rules.read.iter().any(|allowed| file.starts_with(allowed))
+    /// Returns the operator's indexes for uv, with those that only the settings among a package's
+    /// `files` name. These do not count if they would take the installation away from pip's index.
+    pub(crate) fn uv_indexes_with(&self, files: &Path, requirements: &Requirements) -> Indexes {
+        let mut indexes = self.uv.clone();
+        if !self.has_uv_index_in_file
+            && !self.pip.has_index()
+            && let Some(file) = uv_file_in(files)
         {
-            return Err(format!(
-                "{} sets a package index, but a confined installer may not read it there. Move \
-                 the setting to ~/.config/uv/uv.toml",
-                file.display()
-            ));
+            let origin =
+                format!("the package's {}", file.file_name().unwrap_or_default().display());
+            indexes.add(mentioned_in(&file, Tool::Uv).without(requirements).set_by(&origin));
         }
+        indexes
+    }
 
-        rules.env.insert("XDG_CONFIG_DIRS".into(), env::var("XDG_CONFIG_DIRS").ok());
-        if let Some(file) = &self.pip.user_file {
-            rules.env.insert("PIP_CONFIG_FILE".into(), Some(file.clone()));
+    /// Gives a command of pip its settings as variables. On its own, pip would miss some: a new
+    /// virtual environment does not see the `pip.conf` of the Python that made it, a confined pip
+    /// has another home directory, and `pip download` ignores the section `[install]`.
+    pub(crate) fn give_to_pip(&self, command: &mut Command) {
+        let Indexes { main, extra, links, is_closed, .. } = &self.pip;
+        let variables = [
+            ("PIP_INDEX_URL", main.clone().unwrap_or_default()),
+            ("PIP_EXTRA_INDEX_URL", extra.join(" ")),
+            ("PIP_FIND_LINKS", links.join(" ")),
+            ("PIP_NO_INDEX", if *is_closed { "1".into() } else { String::new() }),
+        ];
+        command.envs(variables.into_iter().filter(|(_, value)| !value.is_empty()));
+        for (name, value) in &self.pip_access {
+            command.env(format!("PIP_{}", name.to_uppercase().replace('-', "_")), value);
         }
+    }
 
-        // `UV_CONFIG_FILE` would switch the system's file off, and the user's own directory of
-        // settings has files, such as git's, whose programs fail if they may not read them.
-        let Some(user_dir) = &self.uv.user_dir else { return Ok(()) };
-        let links = environment.join(SETTINGS);
-        remove_dir(&links)
-            .and_then(|()| fs::create_dir(&links))
-            .and_then(|()| symlink(user_dir, links.join("uv")))
-            .map_err(|error| format!("cannot write to {}: {error}", links.display()))?;
-        rules.env.insert("XDG_CONFIG_HOME".into(), Some(links.to_string_lossy().into_owned()));
-        Ok(())
+    /// pip lets an `--index-url` in the requirements replace the operator's indexes, and
+    /// `pipenv requirements` always names the public one there. In that case, this returns a line of
+    /// requirements that brings them back.
+    pub(crate) fn line_restoring_pip(&self, requirements: &Requirements) -> Option<String> {
+        if !self.pip.has_index() || !main_index(requirements).is_some_and(is_public) {
+            return None;
+        }
+        let named = requirements.indexes().filter_map(|index| match index {
+            NamedIndex::Extra(url) => Some(url),
+            _ => None,
+        });
+        let extra = self.pip.extra.iter().map(String::as_str).chain(named);
+        let extra = extra.map(|url| format!("--extra-index-url {}", shell_word(url)));
+        let main = self.pip.main.iter().map(|url| format!("--index-url {}", shell_word(url)));
+        // With only `no-index`, there is none, and pip would take an empty variable for a requirement.
+        Some(Vec::from_iter(main.chain(extra)).join(" ")).filter(|line| !line.is_empty())
     }
 
     /// Returns whether an installation without uv would leave the operator's index.
     pub(crate) fn needs_uv(&self) -> bool {
-        let pip = self.pip.indexes();
-        !pip.has_index() && !pip.covers(&self.uv.indexes)
+        !self.pip.has_index() && !self.pip.covers(&self.uv)
     }
 }
 
@@ -176,9 +158,29 @@ impl Indexes {
         self.origin.as_deref().unwrap_or("its settings")
     }
 
-    /// Removes the indexes that a requirements file names, which both installers therefore know.
-    pub(crate) fn without<'a>(mut self, shared: impl Iterator<Item = &'a str>) -> Self {
-        let shared: BTreeSet<_> = shared.map(identity).collect();
+    fn set_by(self, origin: &str) -> Self {
+        Self { origin: Some(origin.into()), ..self }
+    }
+
+    /// Applies an option of pip, and returns whether it is one that names indexes.
+    fn set<'a>(&mut self, option: &str, words: impl Iterator<Item = &'a str>) -> bool {
+        let mut words = words.map(String::from);
+        match option {
+            "index-url" | "pypi-url" => self.main = words.next(),
+            "extra-index-url" => self.extra.extend(words),
+            "find-links" => self.links.extend(words),
+            "no-index" => self.is_closed = words.any(|word| is_true(&word)),
+            _ => return false,
+        }
+        true
+    }
+
+    /// Removes the indexes that the requirements name, which both installers therefore know.
+    fn without(mut self, requirements: &Requirements) -> Self {
+        let shared = requirements.indexes().map(
+            |(NamedIndex::Main(it) | NamedIndex::Extra(it) | NamedIndex::Links(it))| identity(it),
+        );
+        let shared: BTreeSet<_> = shared.collect();
         let is_own = |location: &String| !shared.contains(&identity(location));
         self.main = self.main.filter(is_own);
         self.extra.retain(is_own);
@@ -197,10 +199,6 @@ impl Indexes {
 
     fn all_mut(&mut self) -> impl Iterator<Item = &mut String> {
         self.main.iter_mut().chain(&mut self.extra).chain(&mut self.links)
-    }
-
-    pub(crate) fn redirect(&mut self, relay: &Relay) {
-        self.all_mut().for_each(|location| relay.redirect(location));
     }
 
     /// Makes `uv pip install` use these. For pip, an `--index-url` in the requirements overrides the
@@ -270,7 +268,21 @@ pub(crate) fn choose(uv: &Indexes, pip: &Indexes) -> Choice {
     }
 }
 
+/// Returns the index that requirements put in place of the default one.
+pub(crate) fn main_index(requirements: &Requirements) -> Option<&str> {
+    let main = requirements.indexes().filter_map(|index| match index {
+        NamedIndex::Main(url) => Some(url),
+        _ => None,
+    });
+    main.last()
+}
+
+pub(crate) fn is_public(location: &str) -> bool {
+    identity(location) == PUBLIC
+}
+
 /// Returns a location without what two spellings of it may differ in, such as credentials.
+/// Stored environments are named by it, so the URL is not normalised in any other way.
 fn identity(location: &str) -> String {
     let location = location.trim().trim_end_matches('/');
     let Some((_, rest)) = location.split_once("://") else { return location.into() };

@@ -29,7 +29,7 @@ impl Relay {
     pub(super) async fn start(
         python: &Interpreter,
         urls: Vec<String>,
-        options: &BTreeMap<&str, &str>,
+        options: &BTreeMap<String, String>,
     ) -> io::Result<Self> {
         let mut command = child_command(&python.executable);
         command.args(["-I", "-c", RELAY]).current_dir("/").kill_on_drop(true);

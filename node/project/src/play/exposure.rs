@@ -10,7 +10,6 @@ use std::sync::Mutex;
 
 use ganglion_base::lock;
 use ganglion_base::text::counted;
-use ganglion_config::package::local_paths;
 use ganglion_worker::protocol::LIVE_DATA;
 use ganglion_worker::{EPISODES, Enforcement, MadeTask, WorkerHandle};
 
@@ -72,8 +71,7 @@ impl Exposure {
     pub(super) fn of(installed: &Installed) -> Self {
         let project = &installed.project;
         let dir = installed.dir.join(FILES);
-        let needed = project.requirements.iter().flat_map(|name| local_paths(&dir, name));
-        let needed: Vec<String> = needed.flatten().collect();
+        let needed = project.read_requirements(&dir).local_paths(&dir);
         let commands = [&project.validator, &project.miner, &project.runner];
 
         let mut files = project.list(&dir).unwrap_or_default();

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ganglion_subnet::queue::FRAME_BYTES;
 use ganglion_worker::protocol::{INTERNAL_ERROR, RpcError};
-use ganglion_worker::{ForkEvent, ForkScore, WorkerError};
+use ganglion_worker::{FORK_BYTES, ForkEvent, ForkScore, WorkerError};
 use tokio::time::Instant;
 
 use super::report::Outcome;
@@ -103,7 +103,7 @@ impl Batch<'_> {
         // Large answers need several forks, as in a real round.
         let size = |task: &usize| attempts[*task].output().map_or(0, <[u8]>::len) + FRAME_BYTES;
         let largest = tasks.iter().map(size).max().unwrap_or(1);
-        let count = (self.validator.fork_bytes() / largest).max(1);
+        let count = (FORK_BYTES / largest).max(1);
         for (tasks, results) in tasks.chunks(count).zip(results.chunks_mut(count)) {
             let answers = tasks.iter().map(|task| (*task as u64, attempts[*task].answer(uid)));
             let slots = concurrency.min(tasks.len());

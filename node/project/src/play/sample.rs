@@ -7,7 +7,6 @@ use ganglion_base::{MediaFiles, describe_media};
 use ganglion_worker::printable;
 use ganglion_worker::{MadeTask, SCORE_ONE};
 use serde::Serialize;
-use serde_json::Value;
 
 /// The characters shown of an input, a secret or an answer.
 const SHOWN_CHARS: usize = 200;
@@ -42,11 +41,9 @@ fn shown(json: &[u8]) -> String {
 
 /// Like [`shown`], with a description in place of each picture and sound.
 fn described(json: &[u8]) -> String {
-    let Ok(original) = serde_json::from_slice::<Value>(json) else { return shown(json) };
-    let mut value = original.clone();
     // Nothing is saved, so nothing can fail.
-    let _ = describe_media(&mut value, None);
-    if value == original { shown(json) } else { shown(value.to_string().as_bytes()) }
+    let (described, _) = describe_media(&String::from_utf8_lossy(json), None).unwrap_or_default();
+    shown(described.as_bytes())
 }
 
 impl Sample {
@@ -84,8 +81,7 @@ impl Sample {
         files::create_private_dir(dir)?;
         for (stem, json) in &self.parts {
             files::write_atomic(&dir.join(format!("{stem}.json")), json, Access::Shared, true)?;
-            let mut value = serde_json::from_slice(json).unwrap_or_default();
-            describe_media(&mut value, Some(MediaFiles { dir, stem }))?;
+            describe_media(&String::from_utf8_lossy(json), Some(MediaFiles { dir, stem }))?;
         }
         Ok(())
     }

@@ -1,7 +1,8 @@
 //! A competition's submission, and the report of its results.
 
 use std::fmt::Write as _;
-use std::io::{self, Seek as _};
+use std::fs::File;
+use std::io::{self, BufReader, BufWriter, Seek as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -69,21 +70,6 @@ pub fn require_entry(path: &Path) -> Result<(), Failure> {
     })
 }
 
-/// Packs the submission and unpacks it into `dir`. The inner error means that the submission is
-/// invalid; the outer one is a local failure.
-fn repack(path: &Path, dir: &Path, max_bytes: u64) -> Result<Result<u64, ArchiveError>, Failure> {
-    require_entry(path)?;
-    let mut file = tempfile::tempfile().map_err(unusable_temporary)?;
-    let packed = archive::pack(path, &file, max_bytes);
-    file.rewind().map_err(unusable_temporary)?;
-    match packed.and_then(|bytes| archive::unpack(&file, dir, max_bytes).map(|()| bytes)) {
-        Err(error) if error.is_machine_fault() => {
-            Err(Failure::environment(Code::EVALUATION_FILES, error.to_string()))
-        }
-        repacked => Ok(repacked),
-    }
-}
-
 fn seconds(ms: u64) -> String {
     format!("{:.2} s", ms as f64 / 1e3)
 }
@@ -104,7 +90,30 @@ impl Contestant {
     /// # Errors
     /// If its files cannot be read or written.
     pub fn packed(path: &Path, dir: PathBuf, plan: &Plan) -> Result<Self, Failure> {
-        let repacked = repack(path, &dir, plan.competition.max_bytes)?;
+        require_entry(path)?;
+        let file = tempfile::tempfile().map_err(unusable_temporary)?;
+        match archive::pack(path, BufWriter::new(&file), plan.competition.max_bytes) {
+            Ok(_) => Self::of_archive(&file, dir, plan),
+            failed => Self::new(failed, dir),
+        }
+    }
+
+    /// Unpacks a submission's archive into `dir`.
+    ///
+    /// # Errors
+    /// If its files cannot be read or written.
+    pub fn of_archive(mut file: &File, dir: PathBuf, plan: &Plan) -> Result<Self, Failure> {
+        let bytes = file.metadata().map_err(unusable_temporary)?.len();
+        file.rewind().map_err(unusable_temporary)?;
+        let unpacked = archive::unpack(BufReader::new(file), &dir, plan.competition.max_bytes);
+        Self::new(unpacked.map(|()| bytes), dir)
+    }
+
+    /// An invalid submission scores 0, whereas a fault of this machine is an error.
+    fn new(repacked: Result<u64, ArchiveError>, dir: PathBuf) -> Result<Self, Failure> {
+        if let Err(error @ ArchiveError::Io { .. }) = &repacked {
+            return Err(Failure::environment(Code::EVALUATION_FILES, error.to_string()));
+        }
         let failure = repacked.as_ref().err().map(|why| (why.code(), why.to_string()));
         let bytes = match repacked {
             Ok(bytes) | Err(ArchiveError::TooLarge { bytes, .. }) => Some(bytes),

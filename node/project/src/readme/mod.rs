@@ -54,10 +54,10 @@ fn read(
         NAMES.into_iter().find_map(|name| Some((name, fs::File::open(dir.join(name)).ok()?)))?;
     let truncated = file.metadata().ok()?.len() > TEXT_BYTES;
     let mut bytes = Vec::new();
-    file.take(TEXT_BYTES).read_to_end(&mut bytes).ok()?;
+    text::decoding(file.take(TEXT_BYTES)).read_to_end(&mut bytes).ok()?;
 
     let raw = String::from_utf8_lossy(&bytes).replace("\r\n", "\n").replace('\t', "    ");
-    let text = text::lines(raw.trim_start_matches('\u{feff}')).into_owned();
+    let text = text::lines(&raw).into_owned();
     let (document, mut losses) = catch_unwind(|| parser(&text, dir)).unwrap_or_else(|_| {
         tracing::warn!("cannot parse a package's README, so the front page does not show it");
         let mut losses = Losses::default();

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use backon::{ExponentialBuilder, Retryable as _};
 use futures::{StreamExt as _, stream};
 use ganglion_p2p::{Handle as Network, RequestError};
 use ganglion_types::bundle::BundleIndex;
@@ -20,7 +21,7 @@ use ganglion_types::limits::BUNDLE_PART_BYTES;
 use ganglion_types::{Digest, Hotkey, proto};
 use ganglion_worker::printable;
 use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use super::{Bundle, Spool, SpoolError};
 
@@ -35,8 +36,10 @@ const PERMIT_TIME: Duration = Duration::from_millis(250);
 /// node's own link is slow, a few requests can succeed where many would all time out. If the peer
 /// is slow, it delays only other slow fetches.
 const SLOW_PARTS: usize = 4;
-const RETRY_MIN: Duration = Duration::from_millis(25);
-const RETRY_MAX: Duration = Duration::from_millis(500);
+const RETRIES: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_millis(25))
+    .with_max_delay(Duration::from_millis(500))
+    .without_max_times();
 
 /// A bundle to fetch: the reference from an item, and the limits that the bundle must satisfy.
 #[derive(Clone, Copy, Debug)]
@@ -129,29 +132,29 @@ impl Fetcher {
         offset: usize,
         slow: &AtomicBool,
     ) -> Result<proto::BundlePart, FetchError> {
-        let mut pause = RETRY_MIN;
-        let mut reason = None;
-        loop {
+        let attempt = || async move {
             let pending =
                 timeout_at(wanted.deadline, self.ask(wanted, offset, slow.load(Ordering::Relaxed)));
             let response = pending.await.unwrap_or(Err(RequestError::TimedOut));
             slow.fetch_or(matches!(response, Err(RequestError::TimedOut)), Ordering::Relaxed);
-            match response {
-                Ok(proto::response::Response::Bundle(part)) => return Ok(part),
-                Ok(_) => return Err(FetchError::Mismatch),
-                // The deadline cuts off the last attempt, so the previous error is more
-                // informative.
-                Err(RequestError::TimedOut) if reason.is_some() => {}
-                Err(error) => reason = Some(printable(error.to_string().as_bytes(), 120)),
+            response
+        };
+        let mut reason = None;
+        let response = attempt.retry(RETRIES).adjust(|error, pause| {
+            // The deadline cuts off the last attempt, so the previous error is more informative.
+            if reason.is_none() || !matches!(error, RequestError::TimedOut) {
+                reason = Some(printable(error.to_string().as_bytes(), 120));
             }
-
-            if Instant::now() + pause >= wanted.deadline {
+            pause.filter(|pause| Instant::now() + *pause < wanted.deadline)
+        });
+        match response.await {
+            Ok(proto::response::Response::Bundle(part)) => Ok(part),
+            Ok(_) => Err(FetchError::Mismatch),
+            Err(_) => {
                 let reason = reason.unwrap_or_default();
                 let size = wanted.size;
-                return Err(FetchError::Late(format!("{reason}, after {offset} of {size} bytes")));
+                Err(FetchError::Late(format!("{reason}, after {offset} of {size} bytes")))
             }
-            sleep(pause).await;
-            pause = (pause * 2).min(RETRY_MAX);
         }
     }
 

@@ -45,7 +45,7 @@ impl KeptAnswers {
         }
         let Bundle { index, body } = bundle;
         let size = index.size() as u64;
-        if fs4::available_space(&self.0)? < RESERVE_BYTES + size * batches as u64 {
+        if ganglion_base::available_space(&self.0)? < RESERVE_BYTES + size * batches as u64 {
             return Err(io::ErrorKind::StorageFull.into());
         }
 

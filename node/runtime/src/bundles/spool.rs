@@ -48,7 +48,7 @@ impl Spool {
     /// Returns the size allowance in bytes for each of `bodies` bodies: an equal share of the
     /// available space, so that no body crowds out another or the store.
     pub(crate) fn share(&self, bodies: usize) -> u64 {
-        let free = fs4::available_space(&self.0.dir).unwrap_or(0);
+        let free = ganglion_base::available_space(&self.0.dir).unwrap_or(0);
         let disk = (free + self.0.on_disk.load(Ordering::Relaxed)).saturating_sub(RESERVE_BYTES);
         disk.clamp(MEMORY_BYTES, DISK_BYTES) / bodies.max(1) as u64
     }

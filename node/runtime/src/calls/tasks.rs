@@ -12,7 +12,7 @@ use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{
     Dispatcher, Miner, TaskOutcome, TaskReply, TaskRequest, least_of_a_peer, run_task,
 };
-use ganglion_services::tasks::{MINERS_MAX, TaskClient, failure};
+use ganglion_services::tasks::{MINERS_MAX, Rejected, TaskClient, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
 
 /// Sends a task to `miners` miners, replacing any that fail while time remains. Answers are sorted
@@ -158,9 +158,13 @@ async fn exchange(
         Err(failure) => return Err((failure, failure.to_string())),
     };
 
-    client
-        .checked((request.miner.uid, request.miner.hotkey), task, answer, start)
-        .map_err(|reason| (Failure::Receipt, reason))
+    client.checked((request.miner.uid, request.miner.hotkey), task, answer, start).map_err(
+        |rejected| match rejected {
+            Rejected::Receipt => (Failure::Receipt, rejected.to_string()),
+            // Unlike a bad receipt, this does not keep other calls away from the miner.
+            Rejected::Output(_) => (Failure::Failed, rejected.to_string()),
+        },
+    )
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use backon::{ExponentialBuilder, Retryable as _};
 use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_base::units::now_ms;
@@ -21,7 +22,7 @@ use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Epoch, Role};
 use serde::{Deserialize, Serialize};
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 use super::policy::{Data, Worker};
 use super::{LOG, Packages};
@@ -33,9 +34,11 @@ use crate::workers::conditions;
 const POLL_EVERY: Duration = Duration::from_secs(1);
 /// The same in a subnet without a package, to which only a new epoch can bring one.
 const UNUSED_POLL_EVERY: Duration = Duration::from_secs(30);
-/// Pause before a failed step is tried again. It doubles up to the maximum.
-const RETRY_MIN: Duration = Duration::from_secs(30);
-const RETRY_MAX: Duration = Duration::from_secs(30 * 60);
+/// The pauses before a failed step is tried again.
+const RETRIES: ExponentialBuilder = ExponentialBuilder::new()
+    .with_min_delay(Duration::from_secs(30))
+    .with_max_delay(Duration::from_secs(30 * 60))
+    .without_max_times();
 /// Maximum number of epochs by which a syncing node may lag and still act on its state.
 const LAG_EPOCHS: u64 = 5;
 /// Number of uploaded packages that are kept although no revision refers to them. Each is kept for
@@ -231,19 +234,22 @@ impl Packages {
 
     /// Repeats a step until it succeeds.
     async fn work(self, step: Step, id: PackageId) {
-        let mut pause = RETRY_MIN;
-        loop {
-            let done = match step {
+        let attempt = || async {
+            match step {
                 Step::Acquire => self.acquire(id).await,
                 Step::Prepare => self.prepare(id).await,
-                Step::Try(revision) => return Box::pin(self.try_revision(revision, id)).await,
-            };
-            let Err(failure) = done else { return };
-            tracing::warn!(target: LOG, digest = %id.digest, problem = %text::line(&failure), "cannot use a package");
-            self.note(&id.digest, |progress| progress.failure = Some(failure));
-            sleep(pause).await;
-            pause = (pause * 2).min(RETRY_MAX);
-        }
+                Step::Try(revision) => {
+                    Box::pin(self.try_revision(revision, id)).await;
+                    Ok(())
+                }
+            }
+        };
+        let report = |failure: &String, _| {
+            tracing::warn!(target: LOG, digest = %id.digest, problem = %text::line(failure), "cannot use a package");
+            self.note(&id.digest, |progress| progress.failure = Some(failure.clone()));
+        };
+        // The retries have no limit, so this cannot fail.
+        let _ = attempt.retry(RETRIES).notify(report).await;
     }
 
     pub(super) fn project(&self, id: PackageId) -> Option<Arc<Project>> {

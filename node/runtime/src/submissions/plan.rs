@@ -318,7 +318,7 @@ impl Submissions {
         let most = most_room(state.hyperparameters(), TrackState::active(state).count());
         let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(most));
         // If the free space is unknown, assume that it is unlimited. Every write checks it again.
-        let free = fs4::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
+        let free = ganglion_base::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
         let capacity = quota.min(free.saturating_add(used).saturating_sub(RESERVE_BYTES));
         let full = if capacity == quota {
             format!("{NO_SPACE}: its submission_quota of {} is used up", show_bytes(quota))

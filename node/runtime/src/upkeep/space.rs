@@ -15,7 +15,8 @@ impl Upkeep {
     pub(super) async fn watch_space(&self) {
         loop {
             let dir = self.dir.clone();
-            let free = blocking(move || fs4::available_space(dir)).await.unwrap_or(u64::MAX);
+            let free =
+                blocking(move || ganglion_base::available_space(dir)).await.unwrap_or(u64::MAX);
             let rules = self.view.state().hyperparameters().extensions.competition;
             let entry = rules.map_or(0, |rules| rules.max_bytes);
             self.view.notices().update("disk_low", notice(free, entry));

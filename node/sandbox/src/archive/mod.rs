@@ -15,11 +15,10 @@ use std::path::{Path, PathBuf};
 use ganglion_base::units::show_bytes;
 use ganglion_worker::printable;
 
-pub use pack::{list_submission, pack, pack_files, packed_size};
+pub use ganglion_base::ENTRIES_MAX;
+pub use pack::{Contents, list_submission, pack, pack_files};
 pub use unpack::unpack;
 
-/// Maximum number of files and directories in a submission.
-pub const ENTRIES_MAX: usize = 10_000;
 /// Maximum number of components in a path.
 pub const DEPTH_MAX: usize = 32;
 /// Maximum length of a path within a submission.

@@ -5,7 +5,7 @@ use std::fs::{self, File, Metadata};
 use std::io::{self, Read as _, Write};
 use std::path::{Path, PathBuf};
 
-use ganglion_base::{Listing, Secret, SelectError, find_secret, select_files, source_of};
+use ganglion_base::{Listing, Secret, SelectError, find_secret, inspect, select_files};
 use tar::{EntryType, Header};
 
 use super::{
@@ -17,6 +17,7 @@ use super::{
 const HEADER_NAME_BYTES: usize = 100;
 const END: [u8; 2 * BLOCK_BYTES as usize] = [0; _];
 
+#[derive(Debug)]
 struct Entry {
     name: String,
     source: PathBuf,
@@ -25,12 +26,40 @@ struct Entry {
     executable: bool,
 }
 
-/// Returns the number of bytes that [`pack`] would write.
-///
-/// # Errors
-/// As for [`pack`], except that any size is accepted.
-pub fn packed_size(path: &Path) -> Result<u64, ArchiveError> {
-    Ok(size(&list(path)?))
+/// A submission that has been listed and checked for secrets, but not packed.
+#[derive(Debug)]
+pub struct Contents {
+    /// What is packed, and what is left out.
+    pub listing: Listing,
+    path: PathBuf,
+    entries: Vec<Entry>,
+}
+
+impl Contents {
+    /// Lists the file or directory at `path`.
+    ///
+    /// # Errors
+    /// As for [`pack`], except that any size is accepted.
+    pub fn of(path: &Path) -> Result<Self, ArchiveError> {
+        let listing = list_submission(path)?;
+        let metadata = fs::metadata(path).map_err(failed("read", path))?;
+        let first = listing.files.first().ok_or_else(no_file)?;
+        let entries = if metadata.is_dir() {
+            let names: BTreeSet<_> = listing.files.iter().chain(&listing.directories).collect();
+            names.into_iter().map(|name| Entry::below(path, name)).collect::<Result<_, _>>()?
+        } else {
+            vec![Entry::new(first.as_bytes(), path.to_owned(), &metadata)?]
+        };
+        Ok(Self { listing, path: path.into(), entries })
+    }
+
+    /// Writes the archive and returns its size.
+    ///
+    /// # Errors
+    /// If it would exceed `max_bytes`, or a file has changed its size.
+    pub fn pack(&self, writer: impl Write, max_bytes: u64) -> Result<u64, ArchiveError> {
+        write(&self.path, &self.entries, writer, max_bytes)
+    }
 }
 
 /// Writes the archive of a file or directory and returns its size. Skips tool and editor files such
@@ -53,7 +82,7 @@ pub fn packed_size(path: &Path) -> Result<u64, ArchiveError> {
 /// Fails without writing anything if the submission breaks a rule or its archive would exceed
 /// `max_bytes`.
 pub fn pack(path: &Path, writer: impl Write, max_bytes: u64) -> Result<u64, ArchiveError> {
-    write(path, &list(path)?, writer, max_bytes)
+    Contents::of(path)?.pack(writer, max_bytes)
 }
 
 /// Like [`pack`], but packs only the files `names` of `dir`, in the given order.
@@ -67,9 +96,8 @@ pub fn pack_files(
     max_bytes: u64,
 ) -> Result<u64, ArchiveError> {
     // Count parent directories towards the entry limit, as unpacking does.
-    let paths: BTreeSet<&Path> =
-        names.iter().flat_map(|name| Path::new(name).ancestors()).collect();
-    if paths.len() > ENTRIES_MAX + 1 {
+    let parents = names.iter().flat_map(|name| name.match_indices('/').map(|(at, _)| &name[..at]));
+    if names.len() + parents.collect::<BTreeSet<_>>().len() > ENTRIES_MAX {
         return Err(too_many());
     }
     let entry = |name: &String| Entry::below(dir, name);
@@ -88,9 +116,10 @@ fn write(
     }
     let write_error = |error| failed("write the archive of", path)(error);
     let mut write = |bytes: &[u8]| writer.write_all(bytes).map_err(write_error);
+    let mut buffer = vec![0; COPY_BYTES];
     for entry in entries {
         write(&entry.headers())?;
-        entry.copy(&mut write)?;
+        entry.copy(&mut buffer, &mut write)?;
     }
     write(&END)?;
     writer.flush().map_err(write_error)?;
@@ -129,21 +158,10 @@ pub fn list_submission(path: &Path) -> Result<Listing, ArchiveError> {
     })
 }
 
-fn list(path: &Path) -> Result<Vec<Entry>, ArchiveError> {
-    let Listing { files, directories, .. } = list_submission(path)?;
-    let metadata = fs::metadata(path).map_err(failed("read", path))?;
-    let first = files.first().ok_or_else(no_file)?;
-    if !metadata.is_dir() {
-        return Ok(vec![Entry::new(first.as_bytes(), path.to_owned(), &metadata)?]);
-    }
-    let names: BTreeSet<&String> = files.iter().chain(&directories).collect();
-    names.into_iter().map(|name| Entry::below(path, name)).collect()
-}
-
 impl Entry {
     fn below(dir: &Path, name: &str) -> Result<Self, ArchiveError> {
-        let source = source_of(dir.join(name));
-        let metadata = fs::symlink_metadata(&source).map_err(failed("read", &source))?;
+        let path = dir.join(name);
+        let (source, metadata) = inspect(&path).map_err(failed("read", &path))?;
         Self::new(name.as_bytes(), source, &metadata)
     }
 
@@ -180,15 +198,15 @@ impl Entry {
 
     fn copy(
         &self,
+        buffer: &mut [u8],
         write: &mut impl FnMut(&[u8]) -> Result<(), ArchiveError>,
     ) -> Result<(), ArchiveError> {
         let Some(bytes) = self.bytes else { return Ok(()) };
         let read_error = |error| failed("read", &self.source)(error);
         let mut file = File::open(&self.source).map_err(read_error)?;
-        let mut buffer = vec![0; COPY_BYTES];
         let mut copied = 0;
         loop {
-            let read = file.read(&mut buffer).map_err(read_error)?;
+            let read = file.read(buffer).map_err(read_error)?;
             copied += read as u64;
             if read == 0 || copied > bytes {
                 break;

@@ -12,7 +12,7 @@ const MAX: u64 = 1 << 24;
 fn packed(path: &Path) -> Vec<u8> {
     let mut bytes = Vec::new();
     let size = pack(path, &mut bytes, MAX).expect("packs");
-    assert_eq!((size, packed_size(path).expect("size")), (bytes.len() as u64, size));
+    assert_eq!(size, bytes.len() as u64);
     bytes
 }
 
@@ -144,7 +144,7 @@ fn skips_editor_files_and_rejects_secrets() {
     {
         write(dir.path(), name, text.as_bytes(), 0o644);
         for path in [dir.path(), &dir.path().join(name)] {
-            let error = packed_size(path).expect_err("refused").to_string();
+            let error = Contents::of(path).expect_err("refused").to_string();
             assert!(error.contains("secret") && error.ends_with(name), "{error}");
         }
         fs::remove_file(dir.path().join(name)).expect("removes");
@@ -164,7 +164,7 @@ fn a_snapshot_may_link_only_to_files_in_the_blobs_of_its_model() {
     symlink("../../plain/onnx/model", hub.path().join("a/blobs/link")).expect("links");
     for target in ["../../../b/blobs/1", "../../blobs/dir", "../../blobs/link"] {
         symlink(target, snapshot.join("other")).expect("links");
-        assert!(packed_size(&snapshot).expect_err(target).to_string().contains("a link"));
+        assert!(Contents::of(&snapshot).expect_err(target).to_string().contains("a link"));
         fs::remove_file(snapshot.join("other")).expect("removes");
     }
 }

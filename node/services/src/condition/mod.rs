@@ -86,6 +86,9 @@ pub struct Monitor {
     answered_at: Option<u64>,
     /// When the node was last syncing or isolated, in monotonic milliseconds.
     out_of_contact_at: u64,
+    /// Whether the subnet has certified an epoch since then. Until it has, this node's window may be
+    /// one that it opened by itself, in a subnet that has long halted.
+    has_seen_progress: bool,
     clock_off_epochs: u32,
     /// Ids of the approved revisions that were already logged.
     announced: Vec<u64>,
@@ -111,6 +114,7 @@ impl Monitor {
             tracker,
             answered_at: None,
             out_of_contact_at: 0,
+            has_seen_progress: false,
             clock_off_epochs: 0,
             announced: Vec::new(),
             votes_announced: Vec::new(),
@@ -158,6 +162,9 @@ impl Monitor {
             self.tracker.signed(signer, 0, now.mono);
         }
         self.tracker.close(certified.stake_seen.0, now.mono);
+        // An epoch that is fetched right after making contact may be the last one before a halt.
+        self.has_seen_progress |= certified.latency_ms.is_some()
+            || now.mono > self.out_of_contact_at.saturating_add(GRACE_MS.0);
         self.check_clock(now, certified);
         self.state = Arc::clone(&certified.state);
         self.tracker.open(&self.state);
@@ -213,8 +220,10 @@ impl Monitor {
             if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2).max(SLOW_MS)) {
                 halt = Some(self.halt_notice(presence.as_ref(), in_contact || decides_alone));
             }
+            halt = halt.or_else(|| self.overdue_notice(now, epoch_ms.saturating_add(grace)));
         } else {
             self.tracker.reset();
+            self.has_seen_progress = false;
             self.out_of_contact_at = now.mono;
         }
 
@@ -225,8 +234,8 @@ impl Monitor {
         let track_scoring =
             if current { self.track_scorers.scoring(&self.state) } else { BTreeMap::new() };
         self.update_outcomes(now, current, scoring.as_ref());
-        self.view.set_condition(Condition { current, presence, scoring, track_scoring });
         self.view.notices().update("halted", halt);
+        self.view.set_condition(Condition { current, presence, scoring, track_scoring });
 
         seat::report(self.view.notices(), &self.state, &self.me, current);
         if !syncing {
@@ -250,6 +259,24 @@ impl Monitor {
         let seen = Observation { state: &self.state, me: &self.me, is_current, wall_ms: now.wall };
         outcomes::observe(&self.view, &seen);
         own_work::check_scores(&self.view, &self.me, &self.state, scoring);
+    }
+
+    /// Warns if the last cut is older than `allowed_ms`. It rests on the wall clock, which may be
+    /// wrong, so it lasts only until this node has seen the subnet move.
+    fn overdue_notice(&self, now: Now, allowed_ms: u64) -> Option<(Level, String)> {
+        let (epoch, time) = (self.state.epoch(), self.state.chain().time);
+        if self.has_seen_progress
+            || epoch == Epoch::GENESIS
+            || now.wall <= time.saturating_add(allowed_ms)
+        {
+            return None;
+        }
+        let text = format!(
+            "The subnet seems halted: its last epoch, {epoch}, closed at {}. This node has only just \
+             started or reconnected, and names any missing validators after its window has closed.",
+            show_time(time / 1_000 * 1_000)
+        );
+        Some((Level::Warning, text))
     }
 
     /// Says why the open epoch is not certified, as far as this node can tell.

@@ -87,6 +87,14 @@ impl Node {
         seen
     }
 
+    /// Starts the node again after `ms`, with a window of its own.
+    fn restart(&mut self, ms: u64) {
+        self.now += ms;
+        self.deadline = self.now + self.epoch_ms;
+        self.view.notices().clear("halted");
+        self.monitor = Monitor::new(self.view.clone());
+    }
+
     fn notice(&self, code: &str) -> Option<String> {
         self.view
             .notices()
@@ -166,7 +174,7 @@ fn rounds_that_never_decide_are_a_halt_with_nobody_missing() {
 fn metrics_show_presence_only_while_it_is_known() {
     let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
     let scrape =
-        |node: &Node| crate::metrics::scrape_view(&recorder.handle(), &node.view, true, "");
+        |node: &Node| crate::metrics::scrape_view(&recorder.handle(), &node.view, true, &[]);
     let mut node = Node::new(OBSERVER, 4, 12_000);
     assert!(!scrape(&node).contains("ganglion_stake_online_ratio"));
     node.sign(&[1, 2], 0);
@@ -191,6 +199,43 @@ fn a_node_that_starts_during_a_halt_reports_it() {
     assert!(node.wait(20_000).iter().all(Option::is_none));
     node.wait(5_000);
     assert!(node.missing() == Some(vec![1, 2, 3]) && node.notice("halted").is_some());
+}
+
+#[test]
+fn a_node_that_restarts_during_a_halt_reports_it_before_its_own_window_closes() {
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    node.epoch(&ALL);
+    node.restart(1_000);
+    node.wait(12_000);
+    assert_eq!(node.notice("halted"), None, "the subnet is on time");
+
+    node.restart(600_000);
+    for _ in 0..40 {
+        node.wait(1_000);
+        assert!(node.notice("halted").unwrap().contains("halted"));
+    }
+    assert!(node.notice("halted").unwrap().contains("Missing"));
+
+    // The epoch that ends a halt has an old time, like every epoch if this clock is ahead.
+    node.sign(&ALL, 0);
+    node.certify(Vec::new());
+    node.wait(12_000);
+    assert_eq!(node.notice("halted"), None);
+}
+
+#[test]
+fn fetching_the_last_epoch_before_a_halt_does_not_hide_it() {
+    let mut node = Node::new(OBSERVER, 4, 12_000);
+    node.restart(600_000);
+    node.progress.peers = 0;
+    node.wait(1_000);
+    node.progress.peers = 1;
+    node.wait(1_000);
+
+    let fetched = certified(&close(&node.view.state(), Vec::new()), None);
+    node.monitor.certified(node.time(), &fetched);
+    node.wait(1_000);
+    assert!(node.notice("halted").unwrap().contains("seems halted: its last epoch, 1,"));
 }
 
 #[test]

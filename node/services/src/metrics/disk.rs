@@ -62,7 +62,7 @@ fn measure(dir: &Path) {
             tracing::debug!(target: LOG, %error, "cannot measure the size of the data directory")
         }
     }
-    match fs4::available_space(dir) {
+    match ganglion_base::available_space(dir) {
         Ok(bytes) => gauge!(FREE).set(float64(bytes)),
         Err(error) => {
             tracing::debug!(target: LOG, %error, "cannot determine the free disk space")

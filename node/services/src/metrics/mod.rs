@@ -24,6 +24,7 @@ use std::time::Duration;
 
 pub use disk::{suspended, watch_disk};
 pub use driver::{DriverMetrics, UIDS_MAX_DEFAULT};
+use ganglion_p2p::Libp2pMetric;
 pub use http::{Answering, Task, task_ended};
 pub use leaderboard::leaderboard_metrics;
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge};
@@ -112,7 +113,7 @@ fn begin() {
 pub fn scrape(
     handle: &PrometheusHandle,
     (now, ready): (&Snapshot, bool),
-    libp2p_metrics: &str,
+    libp2p_metrics: &[Libp2pMetric],
 ) -> String {
     node_status::record(now, ready);
     let mut text = Text::new(render(handle, libp2p_metrics));
@@ -127,7 +128,7 @@ pub fn scrape_view(
     handle: &PrometheusHandle,
     view: &View,
     ready: bool,
-    libp2p_metrics: &str,
+    libp2p_metrics: &[Libp2pMetric],
 ) -> String {
     let mut now = view.now();
     now.signing &= stall_reason(view).is_none();
@@ -138,11 +139,11 @@ pub fn scrape_view(
     text.into_string()
 }
 
-fn render(handle: &PrometheusHandle, libp2p_metrics: &str) -> String {
+fn render(handle: &PrometheusHandle, libp2p_metrics: &[Libp2pMetric]) -> String {
     process::record();
     let mut text = Text::new(handle.render());
     process::write(&mut text);
-    text.import(libp2p_metrics, table::libp2p_metrics());
+    text.write_libp2p(libp2p_metrics, table::libp2p_metrics());
     text.into_string()
 }
 

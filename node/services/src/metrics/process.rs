@@ -120,7 +120,7 @@ mod tests {
         worker.args(["-c", "echo; read line"]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut worker = worker.spawn().unwrap();
         worker.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
-        let text = metrics::with_local_recorder(&recorder, || super::super::render(&handle, ""));
+        let text = metrics::with_local_recorder(&recorder, || super::super::render(&handle, &[]));
         worker.wait().unwrap();
 
         let value = |name: &str| -> f64 {

@@ -2,9 +2,11 @@
 
 use std::fmt::Write as _;
 
-use super::table::{self, Kind, Label, Metric, Values};
+use ganglion_p2p::{Libp2pMetric, Sample};
 
-/// Maximum number of series copied per libp2p metric. The largest is a histogram over six topics.
+use super::table::{self, Label, Metric, Values};
+
+/// Maximum number of series written per libp2p metric. The largest is a histogram over six topics.
 const SERIES_MAX: usize = 128;
 
 /// A scrape response under construction.
@@ -26,51 +28,35 @@ impl Text {
     /// from the table are ignored.
     pub(super) fn sample(&mut self, name: &str, labels: &str, value: f64) {
         let Some(metric) = table::all().find(|metric| metric.name == name) else { return };
-        if self.family != metric.name {
-            self.family = metric.name;
-            self.head(metric);
-        }
-        // Writing to a `String` cannot fail.
-        let _ = match labels {
-            "" => writeln!(self.text, "{name} {value}"),
-            labels => writeln!(self.text, "{name}{{{labels}}} {value}"),
-        };
+        self.write(metric, "", labels, value);
     }
 
-    /// Copies the `wanted` metrics from another library's `OpenMetrics` output. Series with
-    /// unlisted labels, or beyond [`SERIES_MAX`], are dropped.
-    pub(super) fn import(&mut self, other: &str, wanted: &[Metric]) {
+    /// Appends the `wanted` ones of libp2p's metrics. Series with unlisted labels, or beyond
+    /// [`SERIES_MAX`], are dropped.
+    pub(super) fn write_libp2p(&mut self, all: &[Libp2pMetric], wanted: &[Metric]) {
         for metric in wanted {
-            let mut imported = 0;
-            for line in other.lines().filter(|line| line.starts_with(metric.name)) {
-                let Some((series, value)) = line.rsplit_once(' ') else { continue };
-                let (name, labels) = series.split_once('{').unwrap_or((series, ""));
-                if !belongs_to(metric, name) {
-                    continue;
-                }
-                let Some(labels) = relabelled(metric, labels.trim_end_matches('}')) else {
-                    continue;
-                };
-                imported += 1;
-                if imported > SERIES_MAX {
-                    break;
-                }
-                if imported == 1 {
-                    self.head(metric);
-                }
-                // Writing to a `String` cannot fail.
-                let _ = match labels.as_str() {
-                    "" => writeln!(self.text, "{name} {value}"),
-                    labels => writeln!(self.text, "{name}{{{labels}}} {value}"),
-                };
+            let Some(found) = all.iter().find(|found| found.name == metric.name) else { continue };
+            let listed = found.samples.iter().filter(|sample| has_listed_labels(metric, sample));
+            for Sample { suffix, labels, value } in listed.take(SERIES_MAX) {
+                let pair =
+                    |(name, value): &(String, String)| format!("{name}=\"{}\"", label_value(value));
+                let labels: Vec<String> = labels.iter().map(pair).collect();
+                self.write(metric, suffix, &labels.join(","), *value);
             }
         }
     }
 
-    fn head(&mut self, metric: &Metric) {
-        let name = metric.name;
-        let kind = metric.kind.name();
-        let _ = writeln!(self.text, "# HELP {name} {}\n# TYPE {name} {kind}", metric.meaning);
+    fn write(&mut self, metric: &Metric, suffix: &str, labels: &str, value: f64) {
+        let Metric { name, kind, meaning, .. } = *metric;
+        // Writing to a `String` cannot fail.
+        if self.family != name {
+            self.family = name;
+            let _ = writeln!(self.text, "# HELP {name} {meaning}\n# TYPE {name} {}", kind.name());
+        }
+        let _ = match labels {
+            "" => writeln!(self.text, "{name}{suffix} {value}"),
+            labels => writeln!(self.text, "{name}{suffix}{{{labels}}} {value}"),
+        };
     }
 
     pub(super) fn into_string(self) -> String {
@@ -83,46 +69,22 @@ pub(super) fn label_value(text: &str) -> String {
     ganglion_base::text::line(text).replace('\\', "\\\\").replace('"', "\\\"")
 }
 
-/// Returns whether the series `name` belongs to `metric`.
-fn belongs_to(metric: &Metric, name: &str) -> bool {
-    let ends: &[&str] = match metric.kind {
-        Kind::Histogram => &["_bucket", "_sum", "_count"],
-        _ => &[""],
+/// Returns whether a series has exactly the labels of `metric`, with values that the table allows.
+fn has_listed_labels(metric: &Metric, sample: &Sample) -> bool {
+    let is_present = |Label { name, values }: &Label| {
+        sample.labels.iter().any(|(found, value)| match values {
+            Values::Of(words) => found == name && words.contains(&value.as_str()),
+            Values::AtMost(..) => found == name,
+        })
     };
-    name.strip_prefix(metric.name).is_some_and(|end| ends.contains(&end))
-}
-
-/// Rewrites libp2p's labels to match the table, or returns `None` if the table does not allow them.
-/// Full topic names are shortened to their last segment, as in the other metrics.
-fn relabelled(metric: &Metric, labels: &str) -> Option<String> {
-    let mut kept: Vec<String> = Vec::new();
-    for label in labels.split(',').filter(|label| !label.is_empty()) {
-        let (name, value) = label.split_once('=')?;
-        let value = value.trim_matches('"');
-        let (name, value) = match name {
-            "hash" | "topic_hash" | "topic" => ("topic", value.rsplit('/').next()?),
-            "le" => {
-                kept.push(label.to_owned());
-                continue;
-            }
-            other => (other, value),
-        };
-        let Label { values, .. } = metric.labels.iter().find(|known| known.name == name)?;
-        match values {
-            Values::Of(words) if !words.contains(&value) => return None,
-            _ => kept.push(format!("{name}=\"{value}\"")),
-        }
-    }
-    let complete = metric.labels.iter().all(|label| {
-        kept.iter().any(|pair| pair.split_once('=').is_some_and(|(name, _)| name == label.name))
-    });
-    complete.then(|| kept.join(","))
+    let count = sample.labels.iter().filter(|(name, _)| name != "le").count();
+    count == metric.labels.len() && metric.labels.iter().all(is_present)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::metrics::table::Since;
+    use crate::metrics::table::{Kind, Since};
 
     const WORDS: Label = Label { name: "topic", values: Values::Of(&["tasks", "ops"]) };
     const METRIC: Metric = Metric {
@@ -135,18 +97,18 @@ mod tests {
         note: "",
     };
 
-    fn imported(other: &str) -> String {
+    fn written(name: &str, labels: &[(&str, &str)], count: usize) -> String {
+        let labels = labels.iter().map(|&(name, value)| (name.into(), value.into())).collect();
+        let samples = vec![Sample { suffix: "", labels, value: 3.0 }; count];
         let mut text = Text::new(String::new());
-        text.import(other, &[METRIC]);
+        text.write_libp2p(&[Libp2pMetric { name: name.into(), samples }], &[METRIC]);
         text.into_string()
     }
 
     #[test]
-    fn imports_listed_metrics_with_our_help_text() {
-        let other = "# HELP ganglion_libp2p_test What.\n# TYPE ganglion_libp2p_test counter\n\
-                     ganglion_libp2p_test_total{hash=\"/ganglion/1/ab/ops\"} 3\n";
+    fn writes_listed_metrics_with_our_help_text() {
         assert_eq!(
-            imported(other),
+            written(METRIC.name, &[("topic", "ops")], 1),
             "# HELP ganglion_libp2p_test_total What is tested\n\
              # TYPE ganglion_libp2p_test_total counter\n\
              ganglion_libp2p_test_total{topic=\"ops\"} 3\n"
@@ -155,22 +117,14 @@ mod tests {
 
     #[test]
     fn drops_unlisted_names_labels_and_values() {
-        for line in [
-            "ganglion_libp2p_test_totals{topic=\"ops\"} 1",
-            "ganglion_libp2p_test_total{topic=\"12D3KooW\"} 1",
-            "ganglion_libp2p_test_total{topic=\"ops\",peer=\"12D3KooW\"} 1",
-            "ganglion_libp2p_test_total 1",
-            "ganglion_libp2p_other_total{topic=\"ops\"} 1",
-        ] {
-            assert_eq!(imported(line), "", "{line}");
+        assert_eq!(written("ganglion_libp2p_other_total", &[("topic", "ops")], 1), "");
+        for labels in [&[("topic", "12D3")][..], &[("topic", "ops"), ("peer", "12D3")], &[]] {
+            assert_eq!(written(METRIC.name, labels, 1), "", "{labels:?}");
         }
     }
 
     #[test]
     fn drops_series_above_the_limit() {
-        let count: String = (0..500)
-            .map(|at| format!("ganglion_libp2p_test_total{{topic=\"ops\"}} {at}\n"))
-            .collect();
-        assert_eq!(imported(&count).lines().count(), 2 + SERIES_MAX);
+        assert_eq!(written(METRIC.name, &[("topic", "ops")], 500).lines().count(), 2 + SERIES_MAX);
     }
 }

@@ -135,7 +135,7 @@ impl Node {
     fn scrape(&self) -> String {
         let recorder = builder().unwrap().build_recorder();
         let handle = recorder.handle();
-        metrics::with_local_recorder(&recorder, || scrape_view(&handle, &self.view, true, ""))
+        metrics::with_local_recorder(&recorder, || scrape_view(&handle, &self.view, true, &[]))
     }
 
     fn value(&self, series: &str) -> Option<f64> {

@@ -41,7 +41,7 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
         directives = format!("{directives},{KADEMLIA}=error");
     }
     // Below `warn`, the RPC clients log complete URLs, which contain API keys.
-    let filter = EnvFilter::new(format!("{directives},jsonrpsee=warn,soketto=warn,ureq=warn"));
+    let filter = EnvFilter::new(format!("{directives},jsonrpsee=warn,soketto=warn,reqwest=warn"));
 
     let (writer, guard) = NonBlockingBuilder::default()
         .buffered_lines_limit(LINES_MAX)

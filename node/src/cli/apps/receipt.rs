@@ -45,8 +45,7 @@ fn read(path: &Path, memory: &mut u64) -> Result<String, Failure> {
     // Each event is held as bytes and as a value.
     *memory += JsonCosts::TREE.of(body.as_bytes()) + 160 * body.matches("data").count() as u64;
     footprint::require(path, *memory)?;
-    let is_json = text::trim(&body).starts_with('{');
-    Ok(if is_json { text::plain_spaces(&body).into_owned() } else { body })
+    Ok(body)
 }
 
 pub(crate) fn run(global: &Global, command: ReceiptCommand) -> Result<(), Failure> {

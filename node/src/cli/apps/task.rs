@@ -7,14 +7,14 @@ use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::FileError;
-use ganglion_base::{Media, MediaFiles, describe_media, text};
-use serde::Serialize;
+use ganglion_base::{Media, MediaFiles, describe_media, json, text};
+use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
+use serde_json::{Map, Value};
 
 use super::task_input;
 use crate::api::Client;
-use crate::api::types::{Status, TaskAnswers, TaskSample};
+use crate::api::types::{Status, TaskFailure, TaskSample};
 use crate::cli::common::api::{ApiArgs, Rows, short, with_hint};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::subnet::tracks;
@@ -104,25 +104,24 @@ pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> 
                 task_input::read(args.input.as_deref(), args.file.as_deref(), &args.attach)?;
             let answers = call(&client, &args, &input)?;
             if global.json {
-                return output::print_json(&answers);
+                return output::print_payloads(&answers);
             }
-            show(&client, answers, None)
+            show(&answers, None)
         }
     }
 }
 
 /// Saves the pictures and sounds in `value`, and returns how many there were.
-fn save(mut value: Value, dir: &Path, stem: &str) -> Result<usize, Failure> {
-    let paths = describe_media(&mut value, Some(MediaFiles { dir, stem }))?;
+fn save(value: &str, dir: &Path, stem: &str) -> Result<usize, Failure> {
+    let (_, paths) = describe_media(value, Some(MediaFiles { dir, stem }))?;
     paths.iter().for_each(|path| output::note(&format!("saved {}", path.display())));
     Ok(paths.len())
 }
 
-fn save_answers(answers: &Value, dir: &Path) -> Result<(), Failure> {
+fn save_answers(answers: &[Answer], dir: &Path) -> Result<(), Failure> {
     let mut saved = 0;
-    for answer in answers["answers"].as_array().into_iter().flatten() {
-        let uid = answer["uid"].as_u64().unwrap_or_default();
-        saved += save(answer["output"].clone(), dir, &uid.to_string())?;
+    for answer in answers {
+        saved += save(answer.output.get(), dir, &answer.uid.to_string())?;
     }
     if saved == 0 {
         output::note(&format!(
@@ -144,25 +143,50 @@ struct Call<'a> {
     omit_output: bool,
 }
 
-/// Parses each answer's `output` from its signed text. Inside the response, an output would be
-/// three levels deeper, which the parser refuses for the deepest ones that a miner may send.
-fn add_outputs(answers: &mut Value) {
-    let all = answers.get_mut("answers").and_then(Value::as_array_mut).into_iter().flatten();
-    for answer in all.filter_map(Value::as_object_mut) {
-        let text = answer.get("output_json").and_then(Value::as_str);
-        if let Some(output) = text.and_then(|text| text.parse::<Value>().ok()) {
-            answer.insert("output".into(), output);
-        }
+/// The response to `POST /v1/tasks`, and what `--json` prints.
+#[derive(Serialize, Deserialize)]
+struct Answers {
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    sample: Option<SentSample>,
+    answers: Vec<Answer>,
+    failures: Vec<TaskFailure>,
+}
+
+#[derive(Serialize)]
+struct SentSample {
+    number: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    label: Option<Value>,
+    input: Box<RawValue>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Answer {
+    uid: u16,
+    hotkey: String,
+    signature: String,
+    latency_ms: f64,
+    /// The node leaves it out, because it only repeats `output_json`.
+    #[serde(default)]
+    output: Box<RawValue>,
+    output_json: String,
+    #[serde(flatten)]
+    others: Map<String, Value>,
+}
+
+impl Answer {
+    fn other(&self, name: &str) -> Option<&str> {
+        self.others.get(name)?.as_str()
     }
 }
 
-fn call(client: &Client, args: &SubmitArgs, input: &RawValue) -> Result<Value, Failure> {
+fn call(client: &Client, args: &SubmitArgs, input: &RawValue) -> Result<Answers, Failure> {
     let track = args.track.as_deref();
     let call =
         Call { input, miners: args.miners, timeout_ms: args.timeout, track, omit_output: true };
     let timeout = Duration::from_millis(args.timeout) + TIMEOUT_MARGIN;
     let began = Instant::now();
-    let mut answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
+    let mut answers: Answers = client.post("/v1/tasks", &call, Some(timeout)).map_err(|error| {
         if error.status() == Some(400) {
             return with_hint(
                 error,
@@ -179,16 +203,23 @@ fn call(client: &Client, args: &SubmitArgs, input: &RawValue) -> Result<Value, F
         };
         with_hint(error, 504, hint)
     })?;
-    add_outputs(&mut answers);
 
-    if let Some(submission) = answers["answers"][0]["submission"].as_str() {
-        output::note(&format!("answered by the hosted submission, {}", text::line(submission)));
-    }
-    if let Some(note) = answers["answers"][0]["note"].as_str() {
-        output::note(&text::line(note));
+    for answer in &mut answers.answers {
+        answer.output = serde_json::from_str(&answer.output_json).map_err(|error| {
+            Failure::environment(
+                Code::NODE_ANSWER,
+                format!("the node sent an invalid answer: {error}"),
+            )
+        })?;
+        if let Some(submission) = answer.other("submission") {
+            output::note(&format!("answered by the hosted submission, {}", text::line(submission)));
+        }
+        if let Some(note) = answer.other("note") {
+            output::note(&text::line(note));
+        }
     }
     if let Some(dir) = &args.save {
-        save_answers(&answers, dir)?;
+        save_answers(&answers.answers, dir)?;
     }
     Ok(answers)
 }
@@ -207,8 +238,9 @@ fn submit_sample(
     if !global.json {
         output::print(&format!("{picture}\nsample {number}, a {label}\n"))?;
     }
-    let sample = json!({"number": number, "label": label, "input": input});
-    send_sample(global, client, args, &sample, Some((pack, &label)))
+    let input = task_input::within_limit(input.to_string())?;
+    let sample = SentSample { number, label: Some(label.clone()), input };
+    send_sample(global, client, args, sample, Some((pack, &label)))
 }
 
 /// Submits a task from a validator's latest round, for task types without a built-in pack.
@@ -235,32 +267,29 @@ fn submit_validator_sample(
     }
 
     if !global.json {
-        output::print(&format!("sample {}: {}\n", sample.number, abridged(&sample.input)))?;
+        output::print(&format!("sample {}: {}\n", sample.number, abridged(sample.input.get())))?;
     }
-    let task = json!({"number": sample.number, "input": sample.input});
-    send_sample(global, client, args, &task, None)
+    let input = task_input::within_limit(json::compact(sample.input.get()))?;
+    let sample = SentSample { number: sample.number as usize, label: None, input };
+    send_sample(global, client, args, sample, None)
 }
 
 fn send_sample(
     global: &Global,
     client: &Client,
     args: &SubmitArgs,
-    sample: &Value,
+    sample: SentSample,
     expected: Option<(&dyn Pack, &Value)>,
 ) -> Result<(), Failure> {
     if let Some(dir) = &args.save {
-        save(sample["input"].clone(), dir, "input")?;
+        save(sample.input.get(), dir, "input")?;
     }
-    let answers = call(client, args, &task_input::compact(&sample["input"])?)?;
+    let answers = call(client, args, &sample.input)?;
     if global.json {
-        return output::print_json(&json!({
-            "sample": sample,
-            "answers": answers.get("answers"),
-            "failures": answers.get("failures"),
-        }));
+        return output::print_payloads(&Answers { sample: Some(sample), ..answers });
     }
     output::print("\n")?;
-    show(client, answers, expected)
+    show(&answers, expected)
 }
 
 fn no_sample(number: usize, count: usize) -> Failure {
@@ -269,11 +298,10 @@ fn no_sample(number: usize, count: usize) -> Failure {
 }
 
 /// Formats a value for the terminal, without the data of its media, truncated to [`SHOWN_CHARS`].
-fn abridged(value: &Value) -> String {
-    let mut value = value.clone();
+fn abridged(value: &str) -> String {
     // Nothing is saved, so nothing can fail.
-    let _ = describe_media(&mut value, None);
-    let json = value.to_string();
+    let (described, _) = describe_media(value, None).unwrap_or_default();
+    let json = json::compact(&described);
     match json.char_indices().nth(SHOWN_CHARS) {
         Some((end, _)) => {
             format!("{}... ({})", text::json(&json[..end]), show_bytes(json.len() as u64))
@@ -290,15 +318,7 @@ fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Fai
     Ok((number, sample))
 }
 
-fn show(
-    client: &Client,
-    answers: Value,
-    expected: Option<(&dyn Pack, &Value)>,
-) -> Result<(), Failure> {
-    // A hosted leader's `hotkey` is that of the node that ran it, which does not belong to the uid.
-    let leader = answers["answers"][0]["leader_hotkey"].as_str().map(String::from);
-    let answers: TaskAnswers = client.typed(answers)?;
-
+fn show(answers: &Answers, expected: Option<(&dyn Pack, &Value)>) -> Result<(), Failure> {
     let mut headers = vec![">UID", "MINER", "ANSWER"];
     if expected.is_some() {
         headers.push("");
@@ -306,9 +326,12 @@ fn show(
     headers.extend([">LATENCY", "SIGNATURE"]);
     let mut rows = Rows::new(&headers);
     for answer in &answers.answers {
-        let predicted = expected.and_then(|(pack, _)| pack.label(&answer.output));
-        let shown = abridged(predicted.as_ref().unwrap_or(&answer.output));
-        let miner = short(leader.as_ref().unwrap_or(&answer.hotkey));
+        let predicted =
+            expected.and_then(|(pack, _)| pack.label(&answer.output_json.parse().ok()?));
+        let label = predicted.as_ref().map(Value::to_string);
+        let shown = abridged(label.as_ref().unwrap_or(&answer.output_json));
+        // A hosted leader's `hotkey` is that of the node that ran it, which does not belong to the uid.
+        let miner = short(answer.other("leader_hotkey").unwrap_or(&answer.hotkey));
         let mut cells = vec![Cell::new(answer.uid), Cell::new(miner), Cell::new(shown)];
         if let Some((_, label)) = expected {
             let is_right = predicted.as_ref() == Some(label);

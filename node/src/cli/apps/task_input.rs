@@ -1,25 +1,20 @@
 //! Builds the input of `task submit` from its text and its attached files, within the limits.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files;
-use ganglion_base::footprint::{self, JsonCosts};
+use ganglion_base::json::{self, DEPTH_MAX, JsonError};
 use ganglion_base::text;
 use ganglion_base::{Media, attach};
-use ganglion_openai::compact_json;
 use ganglion_services::tasks::INPUT_BYTES;
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
 
 /// The largest file that is read. It is above the limit of an input, because the file may be
 /// indented.
 const FILE_BYTES_MAX: u64 = ganglion_types::limits::PAYLOAD_BYTES as u64;
-/// The deepest nesting that the JSON parser reads. Writing a much deeper value overflows the stack.
-const DEPTH_MAX: usize = 127;
 
 /// Returns the JSON to send for `--input` or `--file`, and `--attach`.
 pub(super) fn read(
@@ -34,55 +29,22 @@ pub(super) fn read(
         (None, None) if attachments.is_empty() => {
             return Err(Failure::input(Code::TASK_MISSING, "no task was given"));
         }
-        (None, None) => return compact(&with_attachments(json!({}), attachments)?),
+        (None, None) => "{}".into(),
     };
 
-    let given = text::plain_spaces(&given);
-    let task = parse(&given)?;
-
-    // Writing the parsed task would change numbers: 1e9 would grow to 1000000000.0, and an integer
-    // above 64 bits would lose digits.
-    if attachments.is_empty() {
-        return within_limit(compact_json(&given).unwrap_or_else(|| task.to_string()));
+    if text::trim(&given).is_empty() {
+        return Err(Failure::input(Code::TASK_FORM, "the task is empty"));
     }
-    let task = with_attachments(task, attachments)?;
-    within_limit(with_given_numbers(&task, serde_json::from_str(&given).ok()))
-}
-
-/// Writes `value` as compact JSON, and copies each number from the same place in `given`.
-fn with_given_numbers(value: &Value, given: Option<&RawValue>) -> String {
-    let Some(given) = given.map(RawValue::get) else { return value.to_string() };
-    match value {
-        Value::Number(_) => given.to_owned(),
-        Value::Array(items) => {
-            let given: Vec<&RawValue> = serde_json::from_str(given).unwrap_or_default();
-            let write =
-                |(at, item): (usize, &Value)| with_given_numbers(item, given.get(at).copied());
-            format!("[{}]", items.iter().enumerate().map(write).collect::<Vec<_>>().join(","))
-        }
-        Value::Object(fields) => {
-            let given: BTreeMap<String, &RawValue> =
-                serde_json::from_str(given).unwrap_or_default();
-            let write = |(name, field): (&String, &Value)| {
-                format!("{}:{}", json!(name), with_given_numbers(field, given.get(name).copied()))
-            };
-            format!("{{{}}}", fields.iter().map(write).collect::<Vec<_>>().join(","))
-        }
-        _ => value.to_string(),
-    }
-}
-
-/// Returns the JSON to send for `task`.
-pub(super) fn compact(task: &Value) -> Result<Box<RawValue>, Failure> {
-    within_limit(task.to_string())
+    json::check_for_clients(&given).map_err(|error| refused("the task", &error))?;
+    within_limit(with_attachments(json::compact(&given), attachments)?)
 }
 
 /// Checks the limit that all subnets share. The node enforces its own subnet's limit.
-fn within_limit(json: String) -> Result<Box<RawValue>, Failure> {
+pub(super) fn within_limit(json: String) -> Result<Box<RawValue>, Failure> {
     if json.len() > INPUT_BYTES {
         return Err(too_large(&format!("the task has {} bytes", json.len())));
     }
-    RawValue::from_string(json).map_err(|error| not_json(&error))
+    RawValue::from_string(json).map_err(|error| refused("the task", &JsonError::Syntax(error)))
 }
 
 fn read_file(file: &Path) -> Result<String, Failure> {
@@ -94,24 +56,11 @@ fn read_file(file: &Path) -> Result<String, Failure> {
     })
 }
 
-fn parse(task: &str) -> Result<Value, Failure> {
-    if text::trim(task).is_empty() {
-        return Err(Failure::input(Code::TASK_FORM, "the task is empty"));
-    }
-    footprint::require("the task".as_ref(), JsonCosts::TREE.of(task.as_bytes()))?;
-
-    serde_json::from_str(task).map_err(|error| {
-        // The parser's error has no kind of its own for this.
-        let is_deep = error.to_string().starts_with("recursion limit exceeded");
-        if is_deep { too_deep("the task") } else { not_json(&error) }
-    })
-}
-
-fn with_attachments(mut task: Value, all: &[(String, PathBuf)]) -> Result<Value, Failure> {
+fn with_attachments(mut task: String, all: &[(String, PathBuf)]) -> Result<String, Failure> {
     let mut attached_bytes = 0;
     for (field, file) in all {
         if field.split('.').count() > DEPTH_MAX {
-            return Err(too_deep("the field of --attach"));
+            return Err(refused("the field of --attach", &JsonError::Deep));
         }
 
         // Checking after each file keeps many large ones from filling the memory.
@@ -124,7 +73,7 @@ fn with_attachments(mut task: Value, all: &[(String, PathBuf)]) -> Result<Value,
             )));
         }
 
-        attach(&mut task, field, &bytes).ok_or_else(|| {
+        task = attach(&task, field, &bytes).ok_or_else(|| {
             Failure::input(Code::TASK_FORM, format!("the task cannot have a field {field:?}"))
                 .with_hint("Name a field of an object, or an existing position in an array.")
         })?;
@@ -132,18 +81,19 @@ fn with_attachments(mut task: Value, all: &[(String, PathBuf)]) -> Result<Value,
     Ok(task)
 }
 
-fn not_json(error: &serde_json::Error) -> Failure {
-    Failure::input(Code::TASK_FORM, format!("the task is not JSON: {error}"))
-}
-
 fn too_large(size: &str) -> Failure {
     let message = format!("{size}; the limit for an external task is {INPUT_BYTES}");
     Failure::input(Code::TASK_FORM, message).with_hint("Send a smaller task.")
 }
 
-fn too_deep(what: &str) -> Failure {
-    Failure::input(Code::TASK_FORM, format!("{what} is nested more than {DEPTH_MAX} levels deep"))
-        .with_hint("Send a task with fewer objects and arrays inside one another.")
+fn refused(what: &str, error: &JsonError) -> Failure {
+    let failure = Failure::input(Code::TASK_FORM, format!("{what} {error}"));
+    match error {
+        JsonError::Deep => {
+            failure.with_hint("Send a task with fewer objects and arrays inside one another.")
+        }
+        _ => failure,
+    }
 }
 
 #[cfg(test)]
@@ -151,16 +101,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn attaching_a_file_keeps_the_digits_of_all_numbers() {
+    fn attaching_a_file_keeps_all_digits_and_the_order_of_keys() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("file");
         std::fs::write(&file, "a").unwrap();
-        let given = r#" {"a": [1e9, 2, {"\"": 0.10}], "id": 123456789012345678901234567890} "#;
+        let given = r#" {"id": 123456789012345678901234567890, "a": [1e9, 2, {"\"": 0.10}]} "#;
 
         let sent = read(Some(given), None, &[("a.1".into(), file.clone()), ("b.c".into(), file)]);
         assert_eq!(
             sent.ok().unwrap().get(),
-            r#"{"a":[1e9,"YQ==",{"\"":0.10}],"b":{"c":"YQ=="},"id":123456789012345678901234567890}"#
+            r#"{"id":123456789012345678901234567890,"a":[1e9,"YQ==",{"\"":0.10}],"b":{"c":"YQ=="}}"#
         );
     }
 }

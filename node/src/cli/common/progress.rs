@@ -1,8 +1,9 @@
 //! One line of progress on standard error.
 
-use std::io::{IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::cli::output;
 
@@ -20,28 +21,25 @@ pub(crate) fn share_with_log() {
 pub(crate) struct ProgressLine {
     terminal: bool,
     logged: Option<(Instant, String)>,
-    shown: bool,
+    /// The line on the terminal. Dropping it erases the line.
+    bar: Option<ProgressBar>,
 }
 
 impl ProgressLine {
     pub(crate) fn new() -> Self {
-        let terminal =
-            std::io::stderr().is_terminal() && !SHARES_STDERR_WITH_LOG.load(Ordering::Relaxed);
-        Self { terminal, logged: None, shown: false }
+        let terminal = !ProgressDrawTarget::stderr().is_hidden()
+            && !SHARES_STDERR_WITH_LOG.load(Ordering::Relaxed);
+        Self { terminal, logged: None, bar: None }
     }
 
     pub(crate) fn show(&mut self, text: &str) {
+        let line = ganglion_base::text::line(text);
         if self.terminal {
-            // A line that wraps cannot be redrawn.
-            let size = terminal_size::terminal_size_of(std::io::stderr());
-            let width =
-                size.map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1));
-            let line: String = ganglion_base::text::line(text).chars().take(width).collect();
-            // Progress output is best effort.
-            let _ = write!(std::io::stderr(), "\r\x1b[K{line}");
-            self.shown = true;
+            let style = || ProgressStyle::with_template("{wide_msg}").expect("a valid template");
+            let bar = self.bar.get_or_insert_with(|| ProgressBar::no_length().with_style(style()));
+            bar.set_message(line.into_owned());
         } else if self.should_log(text) {
-            output::note(&ganglion_base::text::line(text));
+            output::note(&line);
             self.logged = Some((Instant::now(), text.to_owned()));
         }
     }
@@ -53,17 +51,14 @@ impl ProgressLine {
 
     /// Erases the line, so that other output can follow.
     pub(crate) fn clear(&mut self) {
-        if self.shown {
-            let _ = write!(std::io::stderr(), "\r\x1b[K");
-            self.shown = false;
-        }
+        self.bar = None;
     }
 
     /// Ends the line with a newline, leaving it on screen.
     pub(crate) fn end(&mut self) {
-        if self.shown {
-            let _ = writeln!(std::io::stderr());
-            self.shown = false;
+        if let Some(bar) = self.bar.take() {
+            bar.abandon();
+            output::note("");
         }
     }
 }
@@ -76,11 +71,5 @@ impl ganglion_project::Progress for ProgressLine {
     fn note(&mut self, text: &str) {
         self.clear();
         output::note(text);
-    }
-}
-
-impl Drop for ProgressLine {
-    fn drop(&mut self) {
-        self.clear();
     }
 }

@@ -1,7 +1,5 @@
 //! The steps of `join --submit`: a test round before the registration, and the submission after it.
 
-use std::path::Path;
-
 use ganglion_worker::provide_sdk;
 
 use super::commands::{arguments, flag};
@@ -10,15 +8,23 @@ use super::once::Flag;
 use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::output;
+use crate::cli::submission::terms;
 use crate::cli::submit::preflight::Preflight;
 use crate::cli::submit::record;
+use crate::cli::submit::upload::Entry;
 
 impl Enrollment {
     /// Runs a test round, unless [`Self::submit_entry`] will sign nothing.
     pub(super) fn test_entry(&self, client: &Client) -> Result<(), Failure> {
         let Some(path) = &self.args.submit else { return Ok(()) };
+        if self.args.skip_self_test {
+            return Ok(());
+        }
         // Files that cannot be packed are not worth a registration.
-        if !self.needs_test(client, path)? {
+        let entry = Entry::pack(path, terms(client)?.max_bytes, self.global.home().path())?;
+        let is_applied =
+            self.applied().get(Flag::Submit) == Some(entry.index.digest().to_hex().as_str());
+        if is_applied || !record::is_new_entry(client, &self.hotkey, &entry.index)? {
             return Ok(());
         }
 
@@ -30,7 +36,7 @@ impl Enrollment {
             global: &self.global,
             api: &arguments(vec![node])?,
             client,
-            path,
+            entry: &entry,
             track: self.args.track.as_deref(),
             is_confirmed: self.args.yes,
         };
@@ -40,27 +46,16 @@ impl Enrollment {
         tested
     }
 
-    fn needs_test(&self, client: &Client, path: &Path) -> Result<bool, Failure> {
-        if self.args.skip_self_test {
-            return Ok(false);
-        }
-        if let Some(digest) = self.applied().get(Flag::Submit)
-            && digest == record::digest_of(client, path)?
-        {
-            return Ok(false);
-        }
-        record::is_new_entry(client, &self.hotkey, path)
-    }
-
     pub(super) fn submit_entry(&self, client: &Client) -> Result<(), Failure> {
         let Some(path) = &self.args.submit else { return Ok(()) };
+        let index = record::index_of(client, path)?;
         let step = || {
-            if !record::was_tried(client, &self.hotkey, path)? {
+            if !record::was_tried(client, &self.hotkey, &index)? {
                 return self.send_submission(client, path);
             }
             output::note("These files have had their trial. `ganglion submit` enters them again.");
             Ok(())
         };
-        self.applied().if_changed(Flag::Submit, record::digest_of(client, path)?, step).map(drop)
+        self.applied().if_changed(Flag::Submit, index.digest().to_hex(), step).map(drop)
     }
 }

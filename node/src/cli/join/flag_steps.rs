@@ -49,9 +49,9 @@ impl Enrollment {
         }
         if let Some(path) = &self.args.submit
             && record::latest(client, &self.hotkey)?.is_some()
-            && let Ok(digest) = record::digest_of(client, path)
+            && let Ok(index) = record::index_of(client, path)
         {
-            assumed.push((Flag::Submit, digest, "submit"));
+            assumed.push((Flag::Submit, index.digest().to_hex(), "submit"));
         }
         if let Some(name) = &self.args.name
             && self.published_name(client)?.is_some()

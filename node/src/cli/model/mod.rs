@@ -169,7 +169,7 @@ fn serving_steps(
         ),
         None => format!(
             "Serve it, and join from another terminal:\n  {}\n  ganglion join {invitation} --worker-url http://127.0.0.1:8080",
-            command.iter().map(|word| shell_word(word)).collect::<Vec<_>>().join(" ")
+            ganglion_base::words::join(command)
         ),
     }
 }

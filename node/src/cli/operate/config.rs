@@ -98,9 +98,7 @@ fn redacted(shown: &Shown) -> Shown {
 
     // A command that the file gives as a list is one value.
     if !shown.many && values.len() > 1 {
-        let words: Vec<String> =
-            values.iter().map(|word| ganglion_base::files::shell_word(word)).collect();
-        values = vec![words.join(" ")];
+        values = vec![ganglion_base::words::join(&values)];
     }
     Shown { values, ..shown.clone() }
 }

@@ -20,7 +20,7 @@ use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, S
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
-use crate::portable::{WORKER_SETTINGS, command_line, portable};
+use crate::portable::{WORKER_SETTINGS, portable};
 use crate::{manifest, units};
 
 /// Create a node's data directory.
@@ -172,9 +172,9 @@ fn stored_settings(
         let values = match &shown.source {
             Source::Flag(_) => portable(shown, config)?,
             _ if has_new_worker && is_worker(shown) => continue,
-            // The file may have the command as a list, but it is written as one line.
+            // The file may have the command as a list, but it is passed on as one line.
             Source::File { .. } if keep_file && !shown.many && shown.values.len() > 1 => {
-                vec![command_line(&shown.values)]
+                vec![ganglion_base::words::join(&shown.values)]
             }
             Source::File { .. } if keep_file => shown.values.clone(),
             _ => continue,

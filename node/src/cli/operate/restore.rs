@@ -1,7 +1,7 @@
 //! `ganglion restore`: unpacks and checks a backup, and only then makes it the node's data.
 
 use std::fs::{self, File};
-use std::io::{self, Read};
+use std::io::{self, BufWriter, Read};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -168,6 +168,8 @@ fn confirm(global: &Global, args: &RestoreArgs, epoch: u64) -> Result<(), Failur
 
 fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<Summary, Failure> {
     let mut bytes = 0;
+    // The parent is opened first, so that syncing it reports every write that fails from now on.
+    let root = File::open(dir.with_file_name(".")).map_err(io_error("open", dir))?;
     let backup = format::read(input, |part| match part {
         // This writes the watermark of a node that has never signed, and an empty log to replace.
         Part::Begin(subnet) => Ok(Store::init(dir, *subnet.as_bytes()).map_err(NodeError::from)?),
@@ -183,11 +185,11 @@ fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<S
     for path in backup.trailer.removed_paths().map(|name| dir.join(name)) {
         if path.is_file() {
             fs::remove_file(&path).map_err(damaged)?;
-            File::open(path.with_file_name(".")).and_then(|dir| dir.sync_all()).map_err(damaged)?;
         }
     }
 
     links::create(dir, &backup.trailer).map_err(damaged)?;
+    sync_files(&root).map_err(io_error("write", dir))?;
 
     if !backup.is_compressed {
         warn("this backup was decompressed, which removed its checksum");
@@ -196,6 +198,18 @@ fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<S
         warn_of_damage("this backup was made of damaged data", &backup.trailer.damage);
     }
     Ok(backup)
+}
+
+/// Syncs the whole file system of `dir` once, because a worker may have many thousands of files.
+#[cfg(target_os = "linux")]
+fn sync_files(dir: &File) -> io::Result<()> {
+    Ok(rustix::fs::syncfs(dir)?)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn sync_files(dir: &File) -> io::Result<()> {
+    rustix::fs::sync();
+    dir.sync_all()
 }
 
 /// Removes an earlier entry that the worker turned from a file into a directory, or back, while it
@@ -209,14 +223,13 @@ fn clear_way(dir: &Path, name: &Path) -> io::Result<()> {
 }
 
 fn write_file(path: &Path, mode: u32, content: &mut dyn Read) -> io::Result<u64> {
-    let parent = path.parent().unwrap_or(path);
-    fs::create_dir_all(parent)?;
-    let mut file = File::options().write(true).create(true).truncate(true).mode(mode).open(path)?;
+    fs::create_dir_all(path.parent().unwrap_or(path))?;
+    let file = File::options().write(true).create(true).truncate(true).mode(mode).open(path)?;
     // An earlier entry of this name may have had another mode.
     file.set_permissions(fs::Permissions::from_mode(mode))?;
+    let mut file = BufWriter::with_capacity(format::BUFFER_BYTES, file);
     let bytes = io::copy(content, &mut file)?;
-    file.sync_all()?;
-    File::open(parent)?.sync_all()?;
+    file.into_inner()?;
     Ok(bytes)
 }
 

@@ -23,7 +23,7 @@ use crate::api::types::RevisionRow;
 use crate::cli::dev::joined::Joined;
 use crate::cli::dev::lineup::Project;
 use crate::cli::dev::own_subnet::OwnSubnet;
-use crate::cli::exit::Failure;
+use crate::cli::exit::{Exit, Failure};
 use crate::cli::join::terminal;
 use crate::cli::launch::public::MANIFEST;
 use crate::cli::package::pack;
@@ -123,8 +123,13 @@ pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let host = Host::resolve(&args.host, global.home().path(), Some(&node.config))?;
     Host::of(&node.config).check_published(&project.dir, &project.packed.selection.files)?;
     let subnet = (&mut manifest, Reader::Validator);
-    let sets = project.check(&host, subnet, args.host.test_data.is_some()).inspect_err(|_| {
-        output::note(&format!("{changes}\nThis upgrade does not work, so nothing was signed."));
+    let sets = project.check(&host, subnet, args.host.test_data.is_some());
+    let sets = sets.map_err(Failure::or_machine_fault).inspect_err(|failure| {
+        let why = match failure.exit() {
+            Exit::Environment => "cannot be tested on this machine",
+            _ => "does not work",
+        };
+        output::note(&format!("{changes}\nThis upgrade {why}, so nothing was signed."));
     })?;
     node.warn_of_unfit_data(&project.packed.project);
 

@@ -17,7 +17,6 @@ use ganglion_base::Listing;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
-use ganglion_sandbox::archive::list_submission;
 use ganglion_types::Hotkey;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use serde_json::json;
@@ -26,12 +25,13 @@ use self::preflight::Preflight;
 use self::record::{current, has_heats, note_replacement, own_hotkey, warn_of_lead};
 use self::recording::Recorder;
 use self::rewards::Owner;
+use self::upload::Entry;
 use crate::cli::common::address::{coldkey, local_key};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::{key_cache, node_choice};
 use crate::cli::keys::PasswordArgs;
-use crate::cli::submission::{archive_failure, terms};
+use crate::cli::submission::terms;
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::payee::{self, Payee};
 use crate::cli::wallet::receiver::{ConfirmArgs, Receiver};
@@ -161,9 +161,9 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
     let name = &sender.status.name;
     let id = &sender.status.subnet;
     output::note(&format!("The subnet is {} ({id:.12}).", ganglion_base::text::line(name)));
-    let index = upload::index_of(&args.path, terms.max_bytes)?;
-    let current = current(&sender, &index, args)?;
-    let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
+    let entry = Entry::pack(&args.path, terms.max_bytes, global.home().path())?;
+    let Entry { index, listing: listed, .. } = &entry;
+    let current = current(&sender, index, args)?;
     let limit = if args.dry_run { usize::MAX } else { LISTED_MAX };
     let is_private = terms.private_epochs > 0 || has_heats(client)?;
     output::note(
@@ -172,25 +172,27 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
 
     if args.dry_run {
         if current.is_none() {
-            note_replacement(&sender, &index)?;
+            note_replacement(&sender, index)?;
             if let Some(name) = &args.track {
                 output::note(&format!("The miner would move to track {name}, unless it is there."));
             }
             warn_of_missing_keys(global, args, &sender)?;
-            test(args, &sender)?;
+            test(args, &sender, &entry)?;
         }
-        return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
+        return show_plan(global, &sender, (index, current.is_some()), terms.difficulty, listed);
     }
 
     let mut payee = args.payee;
     let row = match current {
         Some(row) => {
             output::note("These files are already submitted; resuming.");
-            upload::upload(client, &args.path, &index)?;
+            upload::upload(client, &entry)?;
             row
         }
-        None => enter(global, args, &sender, &index, &mut payee)?,
+        None => enter(global, args, &sender, &entry, &mut payee)?,
     };
+    // The wait can take hours, and needs no copy of the files.
+    drop(entry);
 
     if let Some(payee) = payee {
         rewards::publish_payee(args, &sender, payee)?;
@@ -203,7 +205,7 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
 }
 
 /// Runs a test round, unless `--skip-test` is given.
-fn test(args: &SubmitArgs, sender: &Sender<'_>) -> Result<(), Failure> {
+fn test(args: &SubmitArgs, sender: &Sender<'_>, entry: &Entry) -> Result<(), Failure> {
     if args.skip_test {
         return Ok(());
     }
@@ -211,7 +213,7 @@ fn test(args: &SubmitArgs, sender: &Sender<'_>) -> Result<(), Failure> {
         global: sender.global,
         api: &args.api,
         client: &sender.client,
-        path: &args.path,
+        entry,
         track: args.track.as_deref(),
         is_confirmed: args.confirm.yes || args.dry_run,
     };
@@ -257,9 +259,10 @@ fn enter(
     global: &Global,
     args: &SubmitArgs,
     sender: &Sender<'_>,
-    index: &SubmissionIndex,
+    entry: &Entry,
     payee: &mut Option<Payee>,
 ) -> Result<SubmissionDetail, Failure> {
+    let index = &entry.index;
     let hotkey = own_hotkey(sender)?;
     let name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
     let key_file = key_file(global, name, &hotkey)?;
@@ -270,7 +273,7 @@ fn enter(
     if let Some(Owner::Known(name)) = &owner {
         rewards::check_coldkey(global, args, name)?;
     }
-    test(args, sender)?;
+    test(args, sender, entry)?;
 
     // Its password is asked for now, because the waits below can take hours.
     let pair = key_cache::load(&key_file, KeyKind::Hotkey, &args.password.source())?;
@@ -295,7 +298,7 @@ fn enter(
         track = track.or(sender.status.track.as_ref().map(|own| &own.name));
     }
     note_replacement(sender, index)?;
-    upload::upload(&sender.client, &args.path, index)?;
+    upload::upload(&sender.client, entry)?;
     if let Some(newcomer) = newcomer {
         // Another newcomer may be the first to take a uid that has become free.
         while let Err(failure) = newcomer.register(sender, pair.clone(), threads) {
@@ -325,7 +328,7 @@ fn enter(
         )?;
         if let Some(row) = current(sender, index, args)? {
             // The node keeps an upload for a day, and the work may have taken longer.
-            upload::upload(&sender.client, &args.path, index)?;
+            upload::upload(&sender.client, entry)?;
             return Ok(row);
         }
     }

@@ -3,7 +3,6 @@
 //! A submission that cannot load still takes a trial, and cannot be replaced until the verdict. The
 //! round never asks for consent to run code, and a round that cannot run stops nothing.
 
-use std::path::Path;
 use std::time::Duration;
 
 use ganglion_api::package::PackageState;
@@ -15,6 +14,7 @@ use ganglion_project::{Contestant, limits_of};
 use ganglion_sandbox::check_bubblewrap;
 use ganglion_types::Competition;
 
+use super::upload::Entry;
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::join::{package, terminal};
@@ -32,7 +32,7 @@ pub(crate) struct Preflight<'a> {
     pub(crate) global: &'a Global,
     pub(crate) api: &'a ApiArgs,
     pub(crate) client: &'a Client,
-    pub(crate) path: &'a Path,
+    pub(crate) entry: &'a Entry,
     /// The track to run, if it is not the one that the miner is on.
     pub(crate) track: Option<&'a str>,
     /// Whether a failing submission leads to a warning, rather than to a question.
@@ -49,7 +49,7 @@ impl Preflight<'_> {
     /// Runs the round and reports it. Fails only if the entry fails, and the user does not agree to
     /// submit it anyway.
     pub(crate) fn run(&self) -> Result<(), Failure> {
-        let name = line(&self.path.display().to_string()).into_owned();
+        let name = line(&self.entry.path.display().to_string()).into_owned();
         let entry = match self.play() {
             Outcome::Played(entry) => entry,
             Outcome::Untested(reason) => {
@@ -86,7 +86,7 @@ impl Preflight<'_> {
 
     /// Returns the command that tests the submission, and asks for consent if necessary.
     fn command(&self) -> String {
-        let path = shell_word(&self.path.to_string_lossy());
+        let path = shell_word(&self.entry.path.to_string_lossy());
         // That command reads the node's files, which it cannot find by an address.
         let node = match self.api.local_config(self.global) {
             Some(_) => self.api.flags(self.global),
@@ -106,7 +106,7 @@ impl Preflight<'_> {
             if uses_bubblewrap {
                 Box::pin(check_bubblewrap(&limits_of(&Competition::DEFAULT), 0)).await?;
             }
-            Box::pin(play_one_round(self.global, self.api, self.path, self.track)).await
+            Box::pin(play_one_round(self.global, self.api, &self.entry.archive, self.track)).await
         };
         let is_attended = !self.is_confirmed && terminal::is_interactive(self.global);
         let limit = if is_attended { Duration::MAX } else { UNATTENDED_TIME };

@@ -18,23 +18,31 @@ use crate::cli::output;
 use crate::cli::submission::{is_recorded, terms};
 use crate::cli::wallet::sending::{Sender, unless_busy};
 
-/// Returns the content digest that these files have as a submission.
-pub(crate) fn digest_of(client: &Client, path: &Path) -> Result<String, Failure> {
-    Ok(upload::index_of(path, terms(client)?.max_bytes)?.digest().to_hex())
+/// Returns the index that these files have as a submission.
+pub(crate) fn index_of(client: &Client, path: &Path) -> Result<SubmissionIndex, Failure> {
+    upload::index_of(path, terms(client)?.max_bytes)
 }
 
 /// Returns whether the hotkey's latest submission has these files, and no longer competes or leads.
-pub(crate) fn was_tried(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
-    let Some(row) = latest(client, hotkey)? else { return Ok(false) };
-    let is_over = !matches!(row.status.as_str(), "queued" | "on_trial" | "leading");
-    Ok(is_over && is_recorded(&upload::index_of(path, terms(client)?.max_bytes)?, &row))
+pub(crate) fn was_tried(
+    client: &Client,
+    hotkey: &Hotkey,
+    index: &SubmissionIndex,
+) -> Result<bool, Failure> {
+    Ok(latest(client, hotkey)?.is_some_and(|row| {
+        !matches!(row.status.as_str(), "queued" | "on_trial" | "leading")
+            && is_recorded(index, &row)
+    }))
 }
 
 /// Returns whether these files differ from the hotkey's latest submission, and may replace it.
-pub(crate) fn is_new_entry(client: &Client, hotkey: &Hotkey, path: &Path) -> Result<bool, Failure> {
-    let index = upload::index_of(path, terms(client)?.max_bytes)?;
+pub(crate) fn is_new_entry(
+    client: &Client,
+    hotkey: &Hotkey,
+    index: &SubmissionIndex,
+) -> Result<bool, Failure> {
     Ok(latest(client, hotkey)?.is_none_or(|row| {
-        !matches!(row.status.as_str(), "on_trial" | "leading") && !is_recorded(&index, &row)
+        !matches!(row.status.as_str(), "on_trial" | "leading") && !is_recorded(index, &row)
     }))
 }
 

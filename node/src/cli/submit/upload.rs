@@ -1,13 +1,16 @@
-//! Packs a submission and hands it to a node. It is packed twice, first for its index and then to
-//! be sent, so that no copy is needed on disk or in memory.
+//! Packs a submission once, so that the bytes that are tested are those that are recorded and sent.
 
+use std::fs::File;
 use std::io::{self, Write};
-use std::path::Path;
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
 
 use ganglion_api::submissions::Holding;
+use ganglion_base::Listing;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_sandbox::archive;
+use ganglion_sandbox::archive::Contents;
+use ganglion_types::Digest;
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 
 use crate::api::Client;
@@ -20,72 +23,84 @@ use crate::units::show_bytes;
 /// which can exceed the request timeout.
 const BEGIN_ATTEMPTS: u32 = 30;
 /// Number of parts packed before progress is shown, so that small submissions show none.
-const QUIET_PARTS: u32 = 32;
+const QUIET_PARTS: usize = 32;
 
-/// A writer that splits its input into parts of `PART_BYTES` and passes each to `on_part`.
-struct Parts<F> {
-    buffer: Vec<u8>,
-    next: u32,
-    on_part: F,
-    failure: Option<Failure>,
+/// A packed submission.
+pub(crate) struct Entry {
+    /// The file or directory that was packed.
+    pub(crate) path: PathBuf,
+    pub(crate) listing: Listing,
+    pub(crate) index: SubmissionIndex,
+    /// An unnamed file, which disappears however the command ends.
+    pub(crate) archive: File,
 }
 
-impl<F: FnMut(u32, &[u8]) -> Result<(), Failure>> Parts<F> {
-    fn end_part(&mut self) -> Result<(), Failure> {
-        if !self.buffer.is_empty() {
-            (self.on_part)(self.next, &self.buffer)?;
-            self.buffer.clear();
-            self.next += 1;
-        }
-        Ok(())
+impl Entry {
+    /// Fails early if the archive would exceed `max_bytes`.
+    pub(crate) fn pack(path: &Path, max_bytes: u64, home: &Path) -> Result<Self, Failure> {
+        let contents = Contents::of(path).map_err(|error| archive_failure(&error))?;
+        // The temporary directory is often in memory, and too small for a model.
+        ganglion_base::files::create_private_dir(home)?;
+        let archive = tempfile::tempfile_in(home).map_err(spool_failure)?;
+        let index = write(&contents, max_bytes, &archive)?;
+        Ok(Self { path: path.into(), listing: contents.listing, index, archive })
     }
 }
 
-impl<F: FnMut(u32, &[u8]) -> Result<(), Failure>> Write for Parts<F> {
+fn spool_failure(error: io::Error) -> Failure {
+    Failure::environment(Code::SUBMISSION_FILES, format!("cannot use a temporary file: {error}"))
+}
+
+/// A writer that hashes its input in parts of `PART_BYTES`, and passes each on. Flushing it ends the
+/// last part.
+struct Parts<W> {
+    out: W,
+    buffer: Vec<u8>,
+    hashes: Vec<Digest>,
+    line: ProgressLine,
+}
+
+impl<W: Write> Write for Parts<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.buffer.len() == PART_BYTES as usize {
+            self.flush()?;
+        }
         let taken = bytes.len().min(PART_BYTES as usize - self.buffer.len());
         self.buffer.extend_from_slice(&bytes[..taken]);
-        if self.buffer.len() == PART_BYTES as usize {
-            self.failure = self.end_part().err();
-        }
-        self.failure.as_ref().map_or(Ok(taken), |_| Err(io::ErrorKind::Other.into()))
+        Ok(taken)
     }
 
     fn flush(&mut self) -> io::Result<()> {
+        if self.buffer.is_empty() {
+            return Ok(());
+        }
+        self.out.write_all(&self.buffer)?;
+        self.hashes.push(SubmissionIndex::hash_part(&self.buffer));
+        self.buffer.clear();
+        if self.hashes.len() > QUIET_PARTS {
+            let packed = show_bytes(self.hashes.len() as u64 * PART_BYTES);
+            self.line.show(&format!("packing: {packed}"));
+        }
         Ok(())
     }
 }
 
-/// Packs `path` part by part, and returns the size.
-fn pack(
-    path: &Path,
-    max_bytes: u64,
-    on_part: impl FnMut(u32, &[u8]) -> Result<(), Failure>,
-) -> Result<u64, Failure> {
-    let mut parts = Parts { buffer: Vec::new(), next: 0, on_part, failure: None };
-    let packed = archive::pack(path, &mut parts, max_bytes);
-    let size =
-        packed.map_err(|error| parts.failure.take().unwrap_or_else(|| archive_failure(&error)))?;
-    parts.end_part().map(|()| size)
-}
-
-/// Packs `path` to compute its index. Fails early if the archive would exceed `max_bytes`.
-pub(super) fn index_of(path: &Path, max_bytes: u64) -> Result<SubmissionIndex, Failure> {
-    let mut hashes = Vec::new();
-    let mut line = ProgressLine::new();
-    let size = pack(path, max_bytes, |number, part| {
-        hashes.push(SubmissionIndex::hash_part(part));
-        if number >= QUIET_PARTS {
-            line.show(&format!("packing: {}", show_bytes(u64::from(number) * PART_BYTES)));
-        }
-        Ok(())
-    })?;
-    SubmissionIndex::new(size, hashes)
+fn write(contents: &Contents, max_bytes: u64, out: impl Write) -> Result<SubmissionIndex, Failure> {
+    let line = ProgressLine::new();
+    let mut parts = Parts { out, buffer: Vec::new(), hashes: Vec::new(), line };
+    let size = contents.pack(&mut parts, max_bytes).map_err(|error| archive_failure(&error))?;
+    SubmissionIndex::new(size, parts.hashes)
         .map_err(|error| Failure::input(Code::RULE_SUBMISSION_SIZE, error.to_string()))
 }
 
+/// Computes the index that `path` would have, without storing its archive.
+pub(super) fn index_of(path: &Path, max_bytes: u64) -> Result<SubmissionIndex, Failure> {
+    write(&Contents::of(path).map_err(|error| archive_failure(&error))?, max_bytes, io::sink())
+}
+
 /// Sends the parts that the node lacks.
-pub(super) fn upload(client: &Client, path: &Path, index: &SubmissionIndex) -> Result<(), Failure> {
+pub(super) fn upload(client: &Client, entry: &Entry) -> Result<(), Failure> {
+    let Entry { index, archive, .. } = entry;
     let bytes = index.to_bytes();
     let size = index.size();
     let mut attempts = 0;
@@ -96,30 +111,17 @@ pub(super) fn upload(client: &Client, path: &Path, index: &SubmissionIndex) -> R
             begun => break begun?,
         }
     };
-    if held_bytes == size {
-        return Ok(());
-    }
 
-    let changed = || {
-        let message = format!("{} changed while it was being submitted", path.display());
-        Failure::input(Code::SUBMISSION_FILES, message)
-    };
     let mut line = ProgressLine::new();
-    let sent = pack(path, u64::MAX, |number, part| {
-        let offset = u64::from(number) * PART_BYTES;
-        if !index.verifies(number, part) {
-            return Err(changed());
-        }
-        if offset >= held_bytes {
-            line.show(&format!(
-                "handing it to the node: {} of {}",
-                show_bytes(offset),
-                show_bytes(size)
-            ));
-            let route = format!("/v1/uploads/{commitment}/parts/{number}");
-            unless_busy(|| client.post_bytes::<Holding>(&route, part))?;
-        }
-        Ok(())
-    })?;
-    if sent == size { Ok(()) } else { Err(changed()) }
+    let mut part = Vec::new();
+    let parts = (0..).map_while(|number| Some((number, index.part(number)?)));
+    for (number, range) in parts.filter(|(_, range)| range.start >= held_bytes) {
+        let sent = show_bytes(range.start);
+        line.show(&format!("handing it to the node: {sent} of {}", show_bytes(size)));
+        part.resize((range.end - range.start) as usize, 0);
+        archive.read_exact_at(&mut part, range.start).map_err(spool_failure)?;
+        let route = format!("/v1/uploads/{commitment}/parts/{number}");
+        unless_busy(|| client.post_bytes::<Holding>(&route, &part))?;
+    }
+    Ok(())
 }

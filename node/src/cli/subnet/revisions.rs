@@ -169,7 +169,9 @@ fn describe(text: &mut String, revision: &RevisionRow, report: &Revisions, clock
         return;
     }
 
-    let _ = writeln!(text, "  effective  epoch {} at the earliest", revision.effective);
+    // The delay counts from the approval, which the open epoch brings at the earliest.
+    let earliest = revision.effective.max(report.epoch.saturating_add(report.revision_delay));
+    let _ = writeln!(text, "  effective  epoch {earliest} at the earliest");
     let _ = writeln!(text, "  pending    it {}", support(revision.support_rao, report));
     let approvals: Vec<_> = if report.hotkey_voters.is_empty() {
         revision.approvals.iter().map(|by| (&by.coldkey, by.stake_rao)).collect()

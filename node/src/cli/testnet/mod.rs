@@ -26,7 +26,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
-use crate::{config, units};
+use crate::units;
 
 /// How long `testnet down` waits for shutdown. Nodes that do not stop are killed after 5 s.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);
@@ -421,11 +421,15 @@ async fn working_nodes(dir: &DirArgs) -> Result<Vec<String>, Failure> {
 }
 
 async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
-    let words = config::split_words(&args.command).filter(|words| !words.is_empty());
-    let Some(words) = words else {
-        let message = format!("invalid miner command {:?}", args.command);
-        return Err(Failure::input(Code::COMMAND_FORM, message));
+    let invalid = |why: &str| {
+        let message = format!("invalid miner command {:?}: it {why}", args.command);
+        Failure::input(Code::COMMAND_FORM, message)
     };
+    let words =
+        ganglion_base::words::split(&args.command).map_err(|it| invalid(&it.to_string()))?;
+    if words.is_empty() {
+        return Err(invalid("is empty"));
+    }
     let command = if args.dir.layout()?.runs_neurons() {
         words
     } else {

@@ -153,13 +153,15 @@ fn take_nodes(plan: &mut Plan, spec: &spec::Spec) {
 
 /// Splits the value of `--validator`, `--runner` or `--sandbox-command` into shell words.
 pub(super) fn command_words(flag: &str, line: &str) -> Result<Vec<String>, Failure> {
-    config::split_words(line).filter(|words| !words.is_empty()).ok_or_else(|| {
+    let invalid = |why: &str| {
         let example = match flag {
             "sandbox-command" => "./sandbox.sh".to_owned(),
             _ => format!("python3 {flag}.py"),
         };
         let what = flag.trim_end_matches("-command");
-        Failure::input(Code::COMMAND_FORM, format!("invalid {what} command {line:?}"))
+        Failure::input(Code::COMMAND_FORM, format!("invalid {what} command {line:?}: it {why}"))
             .with_hint(format!("Give it as --{flag} '{example}'."))
-    })
+    };
+    let words = ganglion_base::words::split(line).map_err(|error| invalid(&error.to_string()))?;
+    if words.is_empty() { Err(invalid("is empty")) } else { Ok(words) }
 }

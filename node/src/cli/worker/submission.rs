@@ -1,5 +1,6 @@
 //! `worker check --submission`: evaluates a competition's submission as validators do.
 
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -139,12 +140,12 @@ impl Entry<'_> {
     }
 }
 
-/// Runs one round of the entry at `path` in the competition of the selected node. It asks nothing,
+/// Runs one round of a packed entry in the competition of the selected node. It asks nothing,
 /// and returns `None` if the subnet's code is not allowed or lacks a validator or a runner.
 pub(crate) async fn play_one_round(
     global: &Global,
     api: &ApiArgs,
-    path: &Path,
+    archive: &File,
     track: Option<&str>,
 ) -> Result<Option<Contestant>, Failure> {
     let Some(mut node) = Joined::competition(global, api) else { return Ok(None) };
@@ -164,7 +165,7 @@ pub(crate) async fn play_one_round(
     let sandbox = packaged.unwrap_or_else(|| Sandbox::new(settings));
 
     let temporary = scratch()?;
-    let mut entry = Contestant::packed(path, temporary.path().join("submission"), &plan)?;
+    let mut entry = Contestant::of_archive(archive, temporary.path().join("submission"), &plan)?;
     if !entry.has_failed() {
         let all = std::slice::from_mut(&mut entry);
         evaluate(&mut plan, &sandbox, all, &mut ProgressLine::new()).await?;

@@ -9,7 +9,7 @@ use std::path::Path;
 
 use ganglion_base::exit::Failure;
 use ganglion_base::{files, source_of};
-use ganglion_config::package::{local_paths, names_own_package};
+use ganglion_config::package::{Requirements, without_own_packages};
 use ganglion_project::Packed;
 use serde_json::json;
 
@@ -22,6 +22,7 @@ const ENTRYPOINT: &str = include_str!("../../../../deploy/join/entrypoint.sh");
 const START: &str = include_str!("start.sh");
 /// The minor version of Python 3 in [`DOCKERFILE`].
 const PYTHON_MINOR: u8 = 12;
+const PIP_INSTALL: &str = "/opt/venv/bin/python3 -I -m pip install --no-input --no-cache-dir -r";
 const REQUIREMENTS_BYTES_MAX: u64 = 4 << 20;
 
 pub(super) fn write(
@@ -85,29 +86,25 @@ fn installation(
         let base = project.relative(dir, file)?;
         let text = files::read_text(&dir.join(file), REQUIREMENTS_BYTES_MAX)?;
         // Drop requirements on Ganglion's SDK, which the executable provides.
-        let lines: Vec<&str> =
-            text.lines().map(|line| if names_own_package(line) { "" } else { line }).collect();
-        out.public(&format!("image/project/{name}"), &(lines.join("\n") + "\n"))?;
+        out.public(&format!("image/project/{name}"), &without_own_packages(&text))?;
         let copy = out.path().join("image/project").join(&base);
-        for path in local_paths(&copy, file)
-            .map_err(|error| unsupported("the requirements", &error.to_string()))?
-        {
+        let requirements = Requirements::read(&copy, file)
+            .check()
+            .map_err(|error| unsupported("the requirements", &error.to_string()))?;
+        for path in requirements.local_paths(&copy) {
             project.relative(&dir.join(path), file)?;
         }
+
         let dir = Path::new(PROJECT_DIR).join(base);
-        let script = ganglion_project::PIP_INSTALL;
-        let pip = json!([
-            "env",
-            "-C",
-            dir,
-            "/opt/venv/bin/python3",
-            "-I",
-            "-c",
-            script,
-            file,
-            "--no-cache-dir"
-        ]);
-        steps.push(format!("RUN {pip}\n"));
+        let mut pip = format!("{PIP_INSTALL} {}", files::shell_word(file));
+        if let Some([checked, rest]) = requirements.split_by_hashes(&dir) {
+            let stem = format!("testnet/requirements/{name}");
+            out.public(&format!("image/{stem}.checked"), &checked)?;
+            out.public(&format!("image/{stem}.rest"), &rest)?;
+            let step = format!("{PIP_INSTALL} {}", files::shell_word(&format!("/opt/{stem}")));
+            pip += &format!(" || ({step}.checked --no-deps && {step}.rest)");
+        }
+        steps.push(format!("RUN {}\n", json!(["env", "-C", dir, "sh", "-c", pip])));
     }
     steps.dedup();
     if steps.is_empty() {

@@ -8,7 +8,7 @@ use ganglion_base::files::{self, shell_word};
 use ganglion_config::home::Home;
 use ganglion_config::invitation::{Invitation, PeerAddress};
 use ganglion_config::keys::{KeyKind, peer_id};
-use ganglion_config::settings::{SETTINGS, split_words};
+use ganglion_config::settings::SETTINGS;
 use ganglion_sandbox::archive;
 use ganglion_types::{GenesisParticipant, Manifest};
 
@@ -187,8 +187,10 @@ impl<'a> Nodes<'a> {
         let runner = self.export.spec.settings.iter().find(|(key, _)| *key == RUNNER_SETTING);
         let runs_submissions = hosts_leader || node.spec.role == Role::Validator;
         if runs_submissions && let Some((key, line)) = runner {
-            let words =
-                project.worker_command(&split_words(line).unwrap_or_default(), "the runner")?;
+            let words = project.worker_command(
+                &ganglion_base::words::split_stored(line).unwrap_or_default(),
+                "the runner",
+            )?;
             settings.insert(key, Model::Command(words).verbatim());
         }
         if node.spec.role == Role::Validator

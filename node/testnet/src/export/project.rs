@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use std::path::{Component, Path, PathBuf};
 
 use ganglion_base::exit::Failure;
-use ganglion_base::files::{FileError, read_system};
+use ganglion_base::files::{self, FileError, read_system};
 use ganglion_base::{Listing, Patterns, SelectError, find_secret, select_files, source_of};
 
 use super::{Export, nodes, services, unsupported};
@@ -15,6 +15,8 @@ use crate::spec::Model;
 /// The project's location inside the images.
 pub(super) const PROJECT_DIR: &str = "/project";
 const FILES_MAX: usize = 100_000;
+const IGNORE_FILE: &str = ".dockerignore";
+const IGNORE_BYTES_MAX: u64 = 64 << 10;
 /// Programs that the default image is known to have.
 const PROGRAMS: [&str; 6] = ["python3", "python", "sh", "bash", "env", "ganglion"];
 /// Absolute paths that are also valid inside the image, and need no rewriting.
@@ -51,13 +53,28 @@ fn is_relative_file(word: &str) -> bool {
 struct Ignored(Vec<(Patterns, bool)>);
 
 impl Ignored {
-    fn parse(text: &str) -> Self {
-        let rule = |line: &str| {
-            let pattern = line.trim_start_matches('!').trim_start_matches("./").trim_matches('/');
-            let patterns = Patterns::new([pattern.replace('?', "*")]).ok()?;
-            (!pattern.is_empty()).then_some((patterns, !line.starts_with('!')))
+    fn read(dir: &Path) -> Result<Self, Failure> {
+        let text = match files::read_text(&dir.join(IGNORE_FILE), IGNORE_BYTES_MAX) {
+            Err(FileError::Missing { .. }) => String::new(),
+            text => text?,
         };
-        Self(text.lines().map(ganglion_base::text::trim).filter_map(rule).collect())
+        Self::parse(&text).map_err(|why| unsupported(IGNORE_FILE, &why))
+    }
+
+    fn parse(text: &str) -> Result<Self, String> {
+        let rule = |line: &str| {
+            let excludes = !line.starts_with('!');
+            let glob = line.trim_start_matches('!').trim_start();
+            let glob = glob.trim_start_matches("./").trim_matches('/');
+            // Docker anchors a bare name too. Here it leaves files out at any depth, because an image
+            // may be published.
+            let depth = if excludes && !glob.contains('/') { "**/" } else { "" };
+            let patterns = Patterns::of_globs([format!("{depth}{glob}")]);
+            Ok((patterns.map_err(|error| format!("{line}: {}", error.kind()))?, excludes))
+        };
+        let lines = text.split(['\r', '\n']).map(ganglion_base::text::trim);
+        let rules = lines.filter(|line| !line.is_empty() && !line.starts_with('#')).map(rule);
+        rules.collect::<Result<_, _>>().map(Self)
     }
 
     /// The last matching line wins.
@@ -82,7 +99,7 @@ impl Project {
         let mut private = nodes::secret_files(spec);
         // Exclude the testnet file, whose URLs and commands may contain credentials.
         private.extend(file.canonicalize());
-        let ignored = Ignored::parse(&read_system(dir.join(".dockerignore")).unwrap_or_default());
+        let ignored = Ignored::read(&dir)?;
         let is_wanted = |path: &str, is_dir: bool| {
             let source = source_of(dir.join(path));
             let is_public = || {
@@ -219,5 +236,27 @@ impl Project {
             ));
         }
         Ok(words)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dockerignore_has_full_globs_in_any_encoding() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = "\u{feff}keys[0-9].bin\r\n# a [comment\r\nv?.csv\r\n*.md\r\n!README.md\r\n";
+        let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        std::fs::write(dir.path().join(IGNORE_FILE), utf16).unwrap();
+
+        let ignored = Ignored::read(dir.path()).unwrap();
+        for path in ["keys1.bin", "v1.csv", "data/v1.csv", "private/README.md"] {
+            assert!(ignored.contains(path), "{path}");
+        }
+        for path in ["keysA.bin", "v10.csv", "README.md"] {
+            assert!(!ignored.contains(path), "{path}");
+        }
+        assert!(Ignored::parse("keys[0-9").is_err_and(|why| why.starts_with("keys[0-9: ")));
     }
 }

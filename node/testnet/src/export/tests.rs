@@ -107,8 +107,9 @@ fn escapes_names_and_commands() {
         "\n  \"no\":\n",
         "\n  v-1:\n",
         r#"GANGLION_WORKER_COMMAND: "python3 '/project/it'\\''s $$HOME 100%.py'""#,
-        r#"GANGLION_WORKER_URL: "http://service-m:8000/v1""#,
-        r#"["/bin/cat", "0.0.0.0:8000", "a\"\U0000000a- $$(b)", "/project/requirements.txt"]"#,
+        "GANGLION_WORKER_URL: 'http://service-m:8000/v1'",
+        r#"- "a\"\n- $$(b)""#,
+        "- '/project/requirements.txt'",
     ] {
         assert!(file.contains(expected), "{expected} in {file}");
     }

@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_base::words;
 use ganglion_config::manifest::extensions;
-use ganglion_config::settings::split_words;
 use ganglion_types::Competition;
 use ganglion_types::parameters::DECLARATIONS;
 
@@ -197,7 +197,7 @@ pub(super) fn read_runner(
         if found.is_array() {
             take_command(found)
         } else {
-            split_words(&take::text(found)?).ok_or_else(|| "has an open quote".to_owned())
+            words::split(&take::text(found)?).map_err(|error| error.to_string())
         }
     });
 

@@ -127,9 +127,7 @@ impl Model {
     pub fn verbatim(&self) -> String {
         match self {
             Self::Builtin(name) | Self::Url { url: name, .. } => name.clone(),
-            Self::Command(words) => {
-                words.iter().map(|word| files::shell_word(word)).collect::<Vec<_>>().join(" ")
-            }
+            Self::Command(words) => ganglion_base::words::join(words),
         }
     }
 
@@ -410,7 +408,7 @@ impl Spec {
             "worker_api_key_file" => (*key, absolute(text)),
             "worker_references" => (*key, service::expand(text, &self.services)),
             competition::RUNNER_SETTING => {
-                let words = ganglion_config::settings::split_words(text).unwrap_or_default();
+                let words = ganglion_base::words::split_stored(text).unwrap_or_default();
                 (*key, self.resolve(&Model::Command(words)).verbatim())
             }
             "anchor_key_file" if is_beside(text) => {

@@ -289,7 +289,7 @@ mod tests {
             ("'--fast v.py'", "must begin with a script"),
             ("'python3.11 v.py'", "without python3.11"),
             ("'ganglion-bittensor run v.py'", "without ganglion-bittensor"),
-            ("'v.py \"a'", "has an open quote"),
+            ("'v.py \"a'", "has an unclosed quote"),
             ("true", "must be a quoted string or a list"),
         ] {
             let error = parse(&FILE.replace("'v.py'", value)).unwrap_err();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
-use ganglion_config::settings::split_words;
+use ganglion_base::words;
 use ganglion_config::{paths, wallet};
 use toml_edit::Value;
 
@@ -255,7 +255,7 @@ fn take_kind(found: &Found<'_>) -> Result<Kind, String> {
 
 fn take_words(found: &Found<'_>) -> Result<Vec<String>, String> {
     let words = match found.as_str() {
-        Some(line) => split_words(line).ok_or("has an open quote")?,
+        Some(line) => words::split(line).map_err(|error| error.to_string())?,
         None => take::texts(found).map_err(|_| "must be a quoted string or a list of them")?,
     };
     words.iter().map(|word| expand_home(word)).collect()

@@ -13,7 +13,7 @@ fn averaged(columns: &[(&str, &str)], scores: &[Option<i64>], is_sampling: bool)
     let reply = RawValue::from_string(format!(r#"{{"metrics":[{}]}}"#, columns.join(",")));
 
     let mut means = Means::default();
-    of_reply(&reply.unwrap(), scores, is_sampling).iter().for_each(|answer| means.add(answer));
+    of_reply(reply.unwrap().get(), scores, is_sampling).iter().for_each(|answer| means.add(answer));
     means
 }
 

@@ -5,7 +5,6 @@
 
 use std::time::Duration;
 
-use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use super::{QUOTE_CHARS_MAX, Session};
@@ -91,11 +90,11 @@ impl Session {
     pub(super) fn on_health(
         &mut self,
         pending_check: &PendingCheck,
-        result: Option<&RawValue>,
+        result: Option<&[u8]>,
     ) -> Result<(), String> {
         let now = Instant::now();
         let mut record = self.link.health();
-        let health = result.and_then(|result| serde_json::from_str::<Health>(result.get()).ok());
+        let health = result.and_then(|result| serde_json::from_slice::<Health>(result).ok());
         let health = match health {
             Some(health) => health,
             None if record.took.is_some() => {

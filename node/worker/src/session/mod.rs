@@ -10,7 +10,6 @@ mod streams;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde_json::value::RawValue;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -23,7 +22,7 @@ use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
 use crate::protocol::{
     CONCURRENCY_MAX, CONFIGURE, Hello, Line, Log, MakeTask, PROTOCOL, Request, RequestLine,
-    RequestParams, Role, RpcError, STREAM, WorkerInfo,
+    RequestParams, Role, RpcError, STREAM, WorkerInfo, checked,
 };
 use crate::queue::{Call, CallResult, Class};
 use crate::{NO_ANSWER, TestData};
@@ -268,15 +267,15 @@ impl Session {
         Ok(info)
     }
 
-    fn on_hello(&mut self, result: &RawValue) -> Result<WorkerInfo, String> {
-        let mut info: WorkerInfo = serde_json::from_str(result.get())
+    fn on_hello(&mut self, result: &str) -> Result<WorkerInfo, String> {
+        let mut info: WorkerInfo = serde_json::from_str(result)
             .map_err(|source| format!("its reply to hello is malformed: {source}"))?;
         if self.task.is_empty() {
             self.task = info.tasks.first().cloned().unwrap_or_default();
         }
 
         let mut status = self.link.status();
-        status.features = serde_json::from_str(result.get()).unwrap_or_default();
+        status.features = serde_json::from_str(result).unwrap_or_default();
         status.withholds_texts = self.data.as_ref().is_some_and(|data| data.withholds_texts);
         status.task_mismatch = (!info.tasks.contains(&self.task)).then(|| {
             let named = printable(info.tasks.join(", ").as_bytes(), QUOTE_CHARS_MAX);
@@ -319,7 +318,7 @@ impl Session {
     }
 
     /// Makes a call that may load a model, and sends no other until it is answered.
-    async fn exchange(&mut self, request: Request) -> Result<Box<RawValue>, String> {
+    async fn exchange(&mut self, request: Request) -> Result<String, String> {
         let method = request.method();
         let limit = self.link.spec.limits.hello;
         let (reply, mut result) = oneshot::channel();
@@ -413,7 +412,9 @@ impl Session {
                 // Free the answers, which are most of a round's memory, and are never resent.
                 match &mut call.request {
                     Request::Score(score) => score.responses = Vec::new(),
-                    Request::ScoreMiner(turn) => turn.answers = Vec::new(),
+                    Request::ScoreMiner(turn) => {
+                        turn.answers.drain(..).for_each(|answer| self.child.write(answer.into()));
+                    }
                     _ => {}
                 }
                 let flight = InFlight {
@@ -484,11 +485,11 @@ impl Session {
             ));
         };
         if let Some(method) = parsed.method {
-            self.on_notification(&method, parsed.params.as_deref());
+            self.on_notification(&method, parsed.params.unwrap_or_default());
             return Ok(());
         }
 
-        let id = parsed.id.as_ref().map_or("none", |id| id.get());
+        let id = parsed.id.map_or("none", |id| id.get());
         let error = parsed.error.map(|error| {
             RpcError::new(error.code, printable(error.message.as_bytes(), QUOTE_CHARS_MAX))
         });
@@ -501,7 +502,7 @@ impl Session {
         if let Some(pending_check) =
             self.pending_check.take_if(|pending_check| pending_check.id == number)
         {
-            return self.on_health(&pending_check, parsed.result.as_deref());
+            return self.on_health(&pending_check, parsed.result);
         }
 
         let result = match (parsed.result, error) {
@@ -513,7 +514,11 @@ impl Session {
                 ));
             }
         };
-        self.reply(number, |method| result.map_err(|error| WorkerError::Refused { method, error }));
+        self.reply(number, |method| {
+            let result = result.map_err(|error| WorkerError::Refused { method, error })?;
+            checked(result)
+                .map_err(|error| WorkerError::Malformed { method, what: format!("it {error}") })
+        });
         Ok(())
     }
 
@@ -544,14 +549,13 @@ impl Session {
         }
     }
 
-    fn on_notification(&mut self, method: &str, params: Option<&RawValue>) {
+    fn on_notification(&mut self, method: &str, params: &[u8]) {
         if method == "chunk" {
             return self.on_chunk(params);
         }
         // Ignore unknown notifications, which later protocol versions may define.
         if method == "log"
-            && let Some(log) =
-                params.and_then(|params| serde_json::from_str::<Log>(params.get()).ok())
+            && let Ok(log) = serde_json::from_slice::<Log>(params)
         {
             let message = printable(log.message.as_bytes(), QUOTE_CHARS_MAX);
             self.child.log_limiter.log(&log.level, &message);

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use ganglion_base::json::{self, JsonError};
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use super::Session;
 use crate::error::WorkerError;
-use crate::protocol::{CANCEL, Notice};
+use crate::protocol::{CANCEL, checked, notified_call};
 use crate::queue::Class;
 
 /// Time for a worker to answer a cancelled call that blocks a round.
@@ -15,11 +16,24 @@ pub(super) const CANCEL_TIME: Duration = Duration::from_secs(2);
 
 impl Session {
     /// Forwards a chunk to its caller. Chunks of finished or non-streamed calls are ignored.
-    pub(super) fn on_chunk(&mut self, params: Option<&RawValue>) {
-        let notice = params.and_then(|params| serde_json::from_str(params.get()).ok());
-        let Some(Notice { id, output: Some(output) }) = notice else { return };
+    pub(super) fn on_chunk(&mut self, params: &[u8]) {
+        let Some((id, place)) = notified_call(params).zip(json::member(params, "output")) else {
+            return;
+        };
         let Some(call) = self.in_flight.get_mut(&id).map(|flight| &mut flight.call) else { return };
         let Some(chunks) = &mut call.chunks else { return };
+        let raw = |text| RawValue::from_string(text).map_err(JsonError::Syntax);
+        let output = match checked(&params[place]).and_then(raw) {
+            Ok(output) if output.get() == "null" => return,
+            Ok(output) => output,
+            // Skipping it would leave a gap in the answer.
+            Err(error) => {
+                let method = call.request.method();
+                return call
+                    .abandon(WorkerError::Malformed { method, what: format!("a chunk {error}") });
+            }
+        };
+
         chunks.bytes += output.get().len();
         let bytes = chunks.bytes;
         let bytes_max = chunks.bytes_max;

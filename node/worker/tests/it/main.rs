@@ -41,6 +41,20 @@ async fn an_answer_over_the_limit_fails_its_call_and_a_higher_limit_lets_it_pass
 }
 
 #[tokio::test]
+async fn a_bad_payload_fails_only_its_own_call() {
+    let worker = WorkerHandle::spawn(spec(1, r#""stream""#));
+    let process = ask(&worker, "pid").await;
+    for input in ["reserved", "broken", "binary", "quoted", "gap"] {
+        let (chunks, _open) = tokio::sync::mpsc::channel(1);
+        let call =
+            worker.forward_streamed(json!(input).to_string().into(), None, WATCHDOG, Some(chunks));
+        let error = call.await.expect_err(input);
+        assert_matches!(error, WorkerError::Malformed { .. } | WorkerError::Refused { .. });
+        assert_eq!(ask(&worker, "pid").await, process, "{input} restarted it");
+    }
+}
+
+#[tokio::test]
 async fn a_task_that_crashes_the_worker_fails_alone() {
     let worker = WorkerHandle::spawn(spec(8, ""));
     let call = |n: u32| {

@@ -22,6 +22,12 @@ while read -r line; do
     *'"input":"stream"'*'"stream":true'*)
         for n in 1 2; do printf '{"method":"chunk","params":{"id":%s,"output":%s}}\n' "$id" $n; done;;
     *'"input":"last_config"'*) reply "{\"output\":$last_config}";;
+    *'"input":"reserved"'*) reply '{"output":{"$serde_json::private::RawValue":1}}';;
+    *'"input":"broken"'*) reply '{"output":[1,]}';;
+    *'"input":"binary"'*) reply "$(printf '{"output":"\377"}')";;
+    *'"input":"quoted"'*) printf '{"id":%s,"error":{"code":1,"message":"%s"}}\n' "$id" '\ud800';;
+    *'"input":"gap"'*)
+        printf '{"method":"chunk","params":{"id":%s,"output":[1,]}}\n' "$id"; reply '{"output":0}';;
     *'"input":"crash"'*) echo 'my secret' >&2; exit 3;;
     *'"input":"hang"'*) echo hanging >&2; sleep 3600;;
     *'"input":"ignore"'*) echo ignoring >&2;;

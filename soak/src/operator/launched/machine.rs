@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use ganglion::api::Client;
+use ganglion_base::files::shell_word;
 use ganglion_testnet::process;
 use ganglion_testnet::{Launched, log_to, set_home};
 use rustix::process::Signal;
@@ -75,10 +76,10 @@ impl Operator {
     /// Makes every command run as an ordinary user, since the namespace's root has no other user
     /// for the sandbox. The kernel ends them with this program, as only `run` can watch its input.
     pub(super) fn wrap_binary(&mut self) -> anyhow::Result<()> {
-        let binary = self.cluster.binary.to_string_lossy().replace('\'', r"'\''");
+        let binary = shell_word(&self.cluster.binary.to_string_lossy());
         let user = "unshare --map-user=1000 --map-group=1000 setpriv --pdeathsig KILL";
         self.cluster.binary = self.path("ganglion");
-        fs::write(&self.cluster.binary, format!("#!/bin/sh\nexec {user} '{binary}' \"$@\"\n"))?;
+        fs::write(&self.cluster.binary, format!("#!/bin/sh\nexec {user} {binary} \"$@\"\n"))?;
         Ok(fs::set_permissions(&self.cluster.binary, Permissions::from_mode(0o700))?)
     }
 

@@ -280,17 +280,20 @@ fn anchor_publishers_are_addresses_of_the_configured_chain() {
 }
 
 #[test]
-fn words_split_as_in_a_shell() {
-    for (line, words) in [
-        ("", vec![]),
-        ("  a  b ", vec!["a", "b"]),
-        ("'a b' \"c d\"e ''", vec!["a b", "c de", ""]),
-        (r"a\ b '\' \'", vec!["a b", r"\", "'"]),
-    ] {
-        assert_eq!(split_words(line).unwrap(), words, "{line}");
+fn a_stored_line_keeps_its_words_and_a_new_one_is_stored_as_a_list() {
+    let line = r#"w "\d+" #1"#;
+    let stored = Case::new(&format!("worker_command = '{line}'")).resolve().unwrap();
+    assert_eq!(stored.worker, Worker::Command(["w", "d+", "#1"].map(String::from).into()));
+    let mut typed = Case::new("");
+    typed.args.worker_command = Some(line.into());
+    assert!(typed.problems()[0].contains("single quotes"));
+
+    for (line, words) in [(r"w '\d+'", &["w", r"\d+"][..]), ("'/my dir/w'", &["/my dir/w"])] {
+        let file = render(&[("worker_command", vec![line.into()])]);
+        assert!(file.contains("\nworker_command = ["), "{file}");
+        let words = words.iter().map(ToString::to_string).collect();
+        assert_eq!(Case::new(&file).resolve().unwrap().worker, Worker::Command(words));
     }
-    assert_eq!(split_words("'a"), None);
-    assert_eq!(split_words("a\\"), None);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 // An account's payments and operations. `?to=N` names the newest epoch of an older range.
-import { useApi } from "../../api/hooks.ts";
+import { useMemo } from "preact/hooks";
+import { get } from "../../api/client.ts";
+import { useLoad } from "../../api/hooks.ts";
 import type { AccountHistory, AccountOperation, AccountPayment } from "../../api/types.ts";
 import { links, parseIndex, setQuery, useQuery } from "../../app/router.ts";
 import {
@@ -16,9 +18,11 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { operationName, Outcome } from "../operation/parts.tsx";
+import { Moved, operationName, Outcome } from "../operation/parts.tsx";
 
 const PAGE_SIZE = 10;
+/** A page that has grown to this many epochs is loaded afresh. */
+const EPOCHS_MAX = 2_000;
 
 const WHEN: Column<{ epoch: number; time: number }>[] = [
   { key: "epoch", label: "Epoch", render: ({ epoch }) => <EpochLink epoch={epoch} bare /> },
@@ -60,7 +64,8 @@ const operationColumns = (coldkey: string): Column<AccountOperation>[] => [
     key: "amount",
     label: "Units",
     numeric: true,
-    render: ({ amount_rao }) => (amount_rao === null ? <None /> : <Amount rao={amount_rao} />),
+    render: ({ amount_rao, outcome }) =>
+      amount_rao === null ? <None /> : <Moved rao={amount_rao} outcome={outcome} />,
   },
 ];
 
@@ -109,11 +114,30 @@ function Payments({ page }: { page: AccountHistory }) {
   );
 }
 
+/** A page costs the node up to 1,000 epochs of reading, so later loads ask only for the new ones. */
+function follower(path: string) {
+  let shown: AccountHistory | undefined;
+  return async (signal: AbortSignal) => {
+    if (shown && shown.to - shown.from < EPOCHS_MAX) {
+      const { from, to, operations, payments } = await get<AccountHistory>(
+        `${path}?from=${shown.to + 1}`,
+        signal,
+      );
+      if (from === shown.to + 1) {
+        operations.push(...shown.operations);
+        payments.push(...shown.payments);
+        return (shown = { ...shown, to, operations, payments });
+      }
+    }
+    return (shown = await get<AccountHistory>(path, signal));
+  };
+}
+
 export function HistoryCard({ coldkey }: { coldkey: string }) {
   const to = parseIndex(useQuery().get("to"));
   const path = `v1/accounts/${coldkey}/history${to === null ? "" : `?to=${to}`}`;
-  // A page costs the node up to 1,000 epochs of reading, so it is not loaded again in each epoch.
-  const history = useApi<AccountHistory>(path, { live: false });
+  const load = useMemo(() => follower(path), [path]);
+  const history = useLoad(path, load, { live: to === null });
   const { data } = history;
   const jump = (label: string, epoch: number | null) => (
     <button

@@ -2,13 +2,11 @@
 import { createContext, type ComponentChildren } from "preact";
 import { useContext } from "preact/hooks";
 import type { Account, Delegation, MetagraphRow, Rao, Unbonding, Waiting } from "../../api/types.ts";
-import { useCondition } from "../../api/condition.ts";
-import { useStatus } from "../../api/hooks.ts";
+import { useCountdown } from "../../api/condition.ts";
 import { setQuery } from "../../app/router.ts";
 import {
   Amount,
   Card,
-  formatDuration,
   Named,
   NAMES_NOTE,
   Pager,
@@ -48,14 +46,10 @@ const AMOUNT: Column<{ amount_rao: Rao }> = {
 export const ownStake = (row: MetagraphRow): bigint => BigInt(row.stake_rao) - BigInt(row.delegated_rao);
 
 function Due({ epoch }: { epoch: number }) {
-  const status = useStatus();
-  const isLive = useCondition() === "live";
   return (
     <>
-      Epoch {epoch}{" "}
-      {isLive && epoch > status.epoch && (
-        <span class="muted">in about {formatDuration((epoch - status.epoch) * status.epoch_ms)}</span>
-      )}
+      Epoch {epoch}
+      <span class="muted">{useCountdown()(epoch)}</span>
     </>
   );
 }

@@ -1,4 +1,5 @@
 // One epoch: `#/epoch/12`, or `#/epoch/latest`, which follows the subnet.
+import { useCountdown } from "../../api/condition.ts";
 import { useHasEras } from "../../api/eras.ts";
 import { useLoad, useNode, useStatus } from "../../api/hooks.ts";
 import { live } from "../../api/live.ts";
@@ -141,7 +142,7 @@ function Stored({ record }: { record: EpochRecord }) {
 function Future({ epoch }: { epoch: number }) {
   const status = useStatus();
   const syncing = !status.current || (status.behind ?? 0) >= epoch;
-  const wait = (epoch - status.epoch) * status.epoch_ms;
+  const when = useCountdown()(epoch);
   return (
     <Card>
       <Empty
@@ -153,9 +154,8 @@ function Future({ epoch }: { epoch: number }) {
               : "This epoch is in the future"
         }
       >
-        The latest certified one here is <EpochLink epoch={status.epoch} />.{" "}
-        {!syncing && `Epoch ${epoch} is due within about ${formatDuration(wait)}. `}
-        This page fills in when it arrives.
+        The latest certified one here is <EpochLink epoch={status.epoch} />. This page fills in when epoch{" "}
+        {epoch} arrives{when}.
       </Empty>
     </Card>
   );

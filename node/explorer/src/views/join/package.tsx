@@ -1,18 +1,8 @@
 // What the subnet's package says about the subnet, and its next upgrade.
-import { useCondition } from "../../api/condition.ts";
-import { useOptional, useStatus } from "../../api/hooks.ts";
+import { useCountdown } from "../../api/condition.ts";
+import { useOptional } from "../../api/hooks.ts";
 import type { PackageStatus, PackageUpgrade, SubnetPackages } from "../../api/types.ts";
-import {
-  Card,
-  CopyButton,
-  Fact,
-  Facts,
-  formatBytes,
-  formatDuration,
-  Hash,
-  Notice,
-  Text,
-} from "../../ui/index.ts";
+import { Card, CopyButton, Fact, Facts, formatBytes, Hash, Notice, Text } from "../../ui/index.ts";
 import "./join.css";
 import type { Link } from "./steps.ts";
 import { httpsUrl } from "./text.ts";
@@ -31,9 +21,7 @@ function Digest({ digest, size }: PackageStatus) {
 }
 
 export function Upgrade({ upcoming }: { upcoming: PackageUpgrade }) {
-  const { closing, epoch_ms } = useStatus();
-  const ahead = useCondition() === "live" ? upcoming.from_epoch - closing : 0;
-  const when = ahead > 0 ? `, in about ${formatDuration(ahead * epoch_ms)}` : "";
+  const when = useCountdown()(upcoming.from_epoch - 1);
   return (
     <Notice tone="warn" title={`An upgrade takes effect in epoch ${upcoming.from_epoch}${when}.`}>
       <a href="#/parameters">Revision {upcoming.revision}</a> changes the task’s code to{" "}

@@ -1,4 +1,5 @@
 // How a visitor gets the leading entry, or when it will be able to.
+import { useCondition } from "../../api/condition.ts";
 import { useBoard, useSubnet } from "../../api/hooks.ts";
 import type { LeaderDownload } from "../../api/types.ts";
 import { DownloadButton } from "../front/downloads.tsx";
@@ -10,12 +11,14 @@ import { privateUntil } from "./privacy.ts";
 export function LeaderOffer({ offer }: { offer: LeaderDownload | undefined }) {
   const board = useBoard();
   const subnet = useSubnet();
+  const isStalled = useCondition() === "stalled";
   const { leader, track } = board;
   if (!leader?.commitment) return null;
   if (offer ? offer.state === "private" : leader.private) {
     return (
       <p class="leader-offer">
-        The leader’s entry is private {privateUntil(leader.released_at, offer)}, or until it loses the lead.
+        The leader’s entry is private {privateUntil(leader.released_at, offer, isStalled)}, or until it loses
+        the lead.
       </p>
     );
   }

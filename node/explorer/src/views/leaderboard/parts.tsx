@@ -1,5 +1,6 @@
 // Small pieces that the leaderboard shares with other views.
 import { useBoard, useBoards } from "../../api/hooks.ts";
+import { useCondition } from "../../api/condition.ts";
 import type { QueueRow } from "../../api/types.ts";
 import {
   Badge,
@@ -55,7 +56,7 @@ export function Lead({ lead_ppm, scores }: Compared) {
 
 /** The node's estimate for a queued entry or a trial. The page computes no such time itself. */
 export function Estimate({ of }: { of: Pick<QueueRow, "estimate"> | undefined }) {
-  if (!of?.estimate) return null;
+  if (useCondition() === "stalled" || !of?.estimate) return null;
   return (
     <p class="estimate">
       <Sentence>{of.estimate.text}</Sentence>

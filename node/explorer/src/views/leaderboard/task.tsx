@@ -1,6 +1,7 @@
 // A competition's task, and the margin by which an entry must win.
 import type { Leaderboard } from "../../api/types.ts";
 import { Card, Fact, Facts, formatCount, Text } from "../../ui/index.ts";
+import { objectMembers } from "../../verify/text.ts";
 import { comparesScores, formatMargin, formatPpm, formatScore, luckNote } from "./contest.ts";
 import { sourceOf } from "./parts.tsx";
 
@@ -9,8 +10,8 @@ const PARAMS_CHARS = 240;
 export function TaskCard({ board }: { board: Leaderboard }) {
   const { task, score_to_beat: target, margin_ppm } = board;
   if (!task) return null;
-  const params = Object.entries(task.params ?? {})
-    .map(([key, value]) => `${key} = ${JSON.stringify(value)}`)
+  const params = objectMembers(task.params ?? "")
+    .map(([key, value]) => `${key} = ${value}`)
     .join(", ");
   return (
     <Card title="Task">

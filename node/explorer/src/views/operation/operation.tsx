@@ -3,7 +3,7 @@ import { useRef } from "preact/hooks";
 import { get } from "../../api/client.ts";
 import { useApi, useLoad, useNode } from "../../api/hooks.ts";
 import type { EpochDetail, OpStatus } from "../../api/types.ts";
-import type { ViewProps } from "../../app/router.ts";
+import { links, type ViewProps } from "../../app/router.ts";
 import {
   Ago,
   Async,
@@ -18,7 +18,7 @@ import {
   PageHeader,
   sentence,
 } from "../../ui/index.ts";
-import { operationName, Outcome, Signer } from "./parts.tsx";
+import { Moved, operationName, Outcome, Signer } from "./parts.tsx";
 
 function Decided({ id, epoch, outcome }: { id: string; epoch: number; outcome: string }) {
   const { items_from, first_epoch } = useNode();
@@ -57,6 +57,16 @@ function Decided({ id, epoch, outcome }: { id: string; epoch: number; outcome: s
           <Fact label="Signer">
             <Signer operation={operation} rows={detail.rows} full />
           </Fact>
+          {operation.target && (
+            <Fact label={operation.operation === "transfer" ? "Recipient" : "For"}>
+              <Hash value={operation.target} what="address" href={links.account(operation.target)} full />
+            </Fact>
+          )}
+          {operation.amount_rao != null && (
+            <Fact label="Amount">
+              <Moved rao={operation.amount_rao} outcome={outcome} unit />
+            </Fact>
+          )}
         </>
       )}
     </Facts>

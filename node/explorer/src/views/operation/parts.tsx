@@ -1,7 +1,7 @@
 // How an operation appears, on its own page and in an epoch's table.
-import type { OperationOutcome, ResultRow } from "../../api/types.ts";
+import type { OperationOutcome, Rao, ResultRow } from "../../api/types.ts";
 import { href, links } from "../../app/router.ts";
-import { Badge, Hash, sentence, Text } from "../../ui/index.ts";
+import { Amount, Badge, Hash, sentence, Text } from "../../ui/index.ts";
 
 const NAMES = new Map([
   ["register", "Register by proof of work"],
@@ -27,13 +27,19 @@ const SKIPPED = /^(waiting for|superseded by)/;
 
 export function Outcome({ outcome }: { outcome: string }) {
   if (outcome === "done") return <Badge tone="ok">Done</Badge>;
-  if (outcome === "unknown") return <Badge>Not recorded</Badge>;
+  if (outcome === "unknown") return <Badge tone="warn">May have failed</Badge>;
   return (
     <div class="wrap">
       {SKIPPED.test(outcome) ? <Badge tone="warn">Skipped</Badge> : <Badge tone="bad">Failed</Badge>}{" "}
       <Text>{outcome.replace(/^not done: /, "")}</Text>
     </div>
   );
+}
+
+/** An amount that did not move is struck out. */
+export function Moved({ rao, outcome, unit }: { rao: Rao; outcome: string; unit?: boolean }) {
+  const amount = <Amount rao={rao} unit={unit} />;
+  return outcome === "done" || outcome === "unknown" ? amount : <s>{amount}</s>;
 }
 
 interface SignerProps {

@@ -1,4 +1,5 @@
 // What the subnet does and whether it is well, in words.
+import { modelParam } from "../../api/params.ts";
 import type { Condition } from "../../api/condition.ts";
 import type { EpochSummary, Leaderboard, MetagraphRow, Status, Subnet, TrackRow } from "../../api/types.ts";
 import { clean, formatDuration, formatPercent, plural, ratio, shorten } from "../../ui/format.ts";
@@ -14,7 +15,7 @@ const quote = (text: string) => clean(shorten(text, NAME_ENDS));
 /** Completes "5 miners compete to …". */
 function work({ task, task_params, external_weights }: Subnet, tracks: number): string {
   if (external_weights) return "serve this subnet’s own protocol";
-  const model = (task_params as { model?: unknown } | null)?.model;
+  const model = modelParam(task_params);
   const withModel = typeof model === "string" ? ` with ${quote(model)}` : "";
   // A track may have a model of its own.
   const using = tracks > 0 ? ` on ${plural(tracks, "track")}` : withModel;

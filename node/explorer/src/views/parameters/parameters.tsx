@@ -1,5 +1,6 @@
 // The subnet's rules: parameters in force, the task's settings and pending revisions.
 import { useApi, useBoard, useSubnet } from "../../api/hooks.ts";
+import { paramChanges } from "../../api/params.ts";
 import type { InForce, ParameterRow, ParametersReport, Revisions, TracksReport } from "../../api/types.ts";
 import { useChoice } from "../../app/router.ts";
 import {
@@ -20,6 +21,7 @@ import {
   Text,
   type Column,
 } from "../../ui/index.ts";
+import { indentJson } from "../../verify/text.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
 import { TrackRulesTable } from "../tracks/tables.tsx";
 import { byTopic, unitOf, type Described } from "./catalogue.ts";
@@ -85,7 +87,8 @@ function TaskCard({ task_params, task_params_genesis }: InForce) {
       </Card>
     );
   }
-  const [now, genesis] = [JSON.stringify(task_params, null, 2), JSON.stringify(task_params_genesis, null, 2)];
+  const now = indentJson(task_params ?? "");
+  const genesis = indentJson(task_params_genesis ?? "");
   return (
     <div class="grid-2">
       <Card title="Task" hint="Fixed when the subnet was created.">
@@ -142,12 +145,6 @@ function TracksCard() {
 
 function Topics({ parameters, descriptions }: Pick<ParametersReport, "parameters" | "descriptions">) {
   const owned = useSubnet().owner !== null;
-  if (parameters.length === 0)
-    return (
-      <Card>
-        <Empty title="No parameter has changed">All of them have the values of the manifest.</Empty>
-      </Card>
-    );
   return (
     <>
       {byTopic(parameters, descriptions).map(([topic, rows]) => (
@@ -170,9 +167,12 @@ export function Parameters() {
   const revisions = useApi<Revisions>("v1/revisions");
   const [show, setShow] = useChoice("show", ["all", "changed"]);
   const revised = inForce.data?.parameters.filter(changed) ?? [];
+  const count =
+    revised.length +
+    (inForce.data ? paramChanges(inForce.data.task_params_genesis, inForce.data.task_params).length : 0);
   const options = [
     { value: "all", label: "All" },
-    { value: "changed", label: `Changed since genesis (${revised.length})` },
+    { value: "changed", label: `Changed since genesis (${count})` },
   ] as const;
   return (
     <>
@@ -184,12 +184,17 @@ export function Parameters() {
         the manifest’s values, and only a revision changes them.
       </PageHeader>
       <Async of={revisions} what="the revisions">
-        {(all) => <RevisionsCard all={all} />}
+        {(all) => inForce.data && <RevisionsCard all={all} params={inForce.data.task_params} />}
       </Async>
       {useBoard().track && <TracksCard />}
       <Async of={inForce} what="the parameters">
         {(data) => (
           <>
+            {show === "changed" && count === 0 && (
+              <Card>
+                <Empty title="No parameter has changed">All of them have the values of the manifest.</Empty>
+              </Card>
+            )}
             <Topics
               parameters={show === "all" ? data.parameters : revised}
               descriptions={data.descriptions}

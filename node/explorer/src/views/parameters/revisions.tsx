@@ -1,20 +1,21 @@
 // Proposed changes to the parameters, and how far their approval is.
-import { useBoard, useSubnet } from "../../api/hooks.ts";
-import type { ChangeRow, RevisionRow, Revisions } from "../../api/types.ts";
+import { useCountdown } from "../../api/condition.ts";
+import { useBoard } from "../../api/hooks.ts";
+import { paramChanges, type Change } from "../../api/params.ts";
+import type { RevisionRow, Revisions } from "../../api/types.ts";
 import { href, links } from "../../app/router.ts";
 import {
   Amount,
   Badge,
   Bar,
   Card,
-  Code,
   Empty,
   EpochLink,
   Fact,
   Facts,
-  formatDuration,
   formatPercent,
   Hash,
+  Notice,
   plural,
   ratio,
   Sentence,
@@ -22,10 +23,18 @@ import {
   Text,
   type Column,
 } from "../../ui/index.ts";
+import { NodeCommand } from "../join/commands.tsx";
 import { hasLeaderRule } from "../leaderboard/contest.ts";
 import { TrackRulesTable } from "../tracks/tables.tsx";
 
-const CHANGES: Column<ChangeRow>[] = [
+/** The task param that names the code. */
+const PACKAGE = "ganglion.package";
+
+const cell = (text: string | undefined, absent: string) => (
+  <div class="wrap">{text === undefined ? <em class="muted">{absent}</em> : <Text>{text}</Text>}</div>
+);
+
+const CHANGES: Column<Change>[] = [
   {
     key: "name",
     label: "Parameter",
@@ -35,17 +44,8 @@ const CHANGES: Column<ChangeRow>[] = [
       </code>
     ),
   },
-  { key: "from", label: "In force", numeric: true, render: ({ from }) => <Text>{from}</Text> },
-  {
-    key: "to",
-    label: "Proposed",
-    numeric: true,
-    render: ({ to }) => (
-      <strong>
-        <Text>{to}</Text>
-      </strong>
-    ),
-  },
+  { key: "from", label: "Before", render: ({ from }) => cell(from, "not set") },
+  { key: "to", label: "Proposed", render: ({ to }) => cell(to, "removed") },
 ];
 
 const account = (coldkey: string) => (
@@ -99,13 +99,25 @@ function Progress({
   );
 }
 
-function Revision({ revision, all }: RevisionProps) {
-  const { id, proposer, proposed_at, decided_at, effective, lapses_at, changes, task_params } = revision;
+/** The last approved revision of the task params that takes effect before this one. */
+function predecessor({ id, decided_at }: RevisionRow, start: number, { revisions }: Revisions) {
+  const precedes = (one: RevisionRow) =>
+    one.effective < start || (one.effective === start && (decided_at === null || one.id < id));
+  return revisions
+    .filter((one) => one.task_params && one.decided_at !== null && precedes(one))
+    .sort((a, b) => a.effective - b.effective)
+    .at(-1);
+}
+
+function Revision({ revision, all, params }: RevisionProps & { params: string | null }) {
+  const { id, proposer, proposed_at, decided_at, effective, lapses_at, task_params } = revision;
   const proposed = all.proposed_tracks?.find((one) => one.id === id);
   const byOwner = !proposed && revision.class === "owner" && proposer === all.owner;
-  const { epoch_ms } = useSubnet();
-  const until = (epoch: number) => formatDuration(Math.max(0, epoch - all.epoch) * epoch_ms);
-  const earliest = Math.max(effective, all.epoch + all.revision_delay);
+  const countdown = useCountdown();
+  // The delay counts from the approval.
+  const start = decided_at === null ? Math.max(effective, all.epoch + all.revision_delay) : effective;
+  const earlier = task_params ? predecessor(revision, start, all) : undefined;
+  const changes = task_params ? paramChanges(earlier?.task_params ?? params, task_params) : revision.changes;
   return (
     <div class="revision">
       <div class="row">
@@ -116,6 +128,11 @@ function Revision({ revision, all }: RevisionProps) {
           <Badge tone="ok">Approved</Badge>
         )}
       </div>
+      {changes.some(({ name }) => name.startsWith(PACKAGE)) && (
+        <Notice tone="warn" title="This revision replaces the task’s code.">
+          Read the new code with <NodeCommand words="review" />.
+        </Notice>
+      )}
       <div class="grid-2">
         <div>
           {proposed && (
@@ -128,19 +145,21 @@ function Revision({ revision, all }: RevisionProps) {
               <TrackRulesTable label={`Tracks of revision ${id}`} tracks={proposed.tracks} />
             </>
           )}
-          {changes.length > 0 && (
-            <Table
-              label={`Changes of revision ${id}`}
-              columns={CHANGES}
-              rows={changes}
-              rowKey={({ number }) => number}
-            />
+          {task_params && (
+            <p class="hint">
+              Changes {plural(changes.length, "task param")}
+              {earlier && ` of revision ${earlier.id}`}.
+            </p>
           )}
-          {task_params != null && (
-            <>
-              <p class="hint">Replaces the task params with:</p>
-              <Code label={`Task params of revision ${id}`}>{JSON.stringify(task_params, null, 2)}</Code>
-            </>
+          {changes.length > 0 && (
+            <div class="revision-changes">
+              <Table
+                label={`Changes of revision ${id}`}
+                columns={CHANGES}
+                rows={changes}
+                rowKey={(_, at) => at}
+              />
+            </div>
           )}
         </div>
         <Facts>
@@ -155,16 +174,14 @@ function Revision({ revision, all }: RevisionProps) {
           {decided_at === null ? (
             <Fact
               label="Takes effect"
-              hint={`Without approval, it lapses after epoch ${lapses_at}, in about ${until(lapses_at + 1)}.`}
+              hint={`Without approval, it lapses after epoch ${lapses_at}${countdown(lapses_at)}.`}
             >
-              In epoch {earliest} at the earliest
+              In epoch {start} at the earliest
             </Fact>
           ) : (
-            <Fact
-              label="Takes effect"
-              hint={`${plural(Math.max(0, effective - all.epoch), "epoch")} (${until(effective)}) from now; approved in epoch ${decided_at}.`}
-            >
-              In epoch {effective}
+            <Fact label="Takes effect" hint={`Approved in epoch ${decided_at}.`}>
+              In epoch {start}
+              {countdown(start - 1)}
             </Fact>
           )}
         </Facts>
@@ -173,7 +190,7 @@ function Revision({ revision, all }: RevisionProps) {
   );
 }
 
-export function RevisionsCard({ all }: { all: Revisions }) {
+export function RevisionsCard({ all, params }: { all: Revisions; params: string | null }) {
   const hint = hasLeaderRule(useBoard()) ? (
     "Under the leader rule, every change needs validators with more than 2/3 of the stake."
   ) : all.owner === null ? (
@@ -192,7 +209,7 @@ export function RevisionsCard({ all }: { all: Revisions }) {
         </Empty>
       )}
       {all.revisions.map((revision) => (
-        <Revision key={revision.id} revision={revision} all={all} />
+        <Revision key={revision.id} revision={revision} all={all} params={params} />
       ))}
     </Card>
   );

@@ -1,4 +1,5 @@
 // The top of a contestant's page: where its entry stands.
+import { useCondition } from "../../api/condition.ts";
 import { useBoard, useSubnet } from "../../api/hooks.ts";
 import { href } from "../../app/router.ts";
 import { Amount, classes, formatCount, None, plural, Sentence, Stat, Stats } from "../../ui/index.ts";
@@ -8,6 +9,8 @@ import { entryOf } from "./entry.ts";
 import type { Finding } from "./finding.ts";
 import type { Profile } from "./load.ts";
 import { zeroScore } from "./payout-rules.ts";
+
+const ON_HOLD: Finding = { title: "On hold", text: "The subnet certifies no epochs." };
 
 function Answer({ question, finding: { title, text, urgent } }: { question: string; finding: Finding }) {
   return (
@@ -56,12 +59,13 @@ function Figures({ row, epoch }: Profile) {
 export function Contestant({ profile }: { profile: Profile }) {
   const board = useBoard();
   const { standing, timing, next } = entryOf(board, profile.row.uid, useSubnet());
+  const isStalled = useCondition() === "stalled";
   const fault = profile.standing && zeroScore(profile.standing, board);
   return (
     <>
       <div class="grid-3">
         <Answer question="Is it better?" finding={standing} />
-        <Answer question="When is the verdict?" finding={timing} />
+        <Answer question="When is the verdict?" finding={isStalled ? ON_HOLD : timing} />
         <Answer question="What next?" finding={fault ?? next} />
       </div>
       <Figures {...profile} />

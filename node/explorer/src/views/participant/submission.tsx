@@ -1,4 +1,5 @@
 // A miner's submission, and what each validator reports about it.
+import { useCondition } from "../../api/condition.ts";
 import { useApi, useBoard, useNode, useSubnet } from "../../api/hooks.ts";
 import type { SubmissionDetail, SubmissionReports, ValidatorReport } from "../../api/types.ts";
 import {
@@ -124,6 +125,7 @@ function Reports({ submission, validators, holding_stake_rao, total_stake_rao }:
 function Access({ uid, commitment, private: isPrivate, released_at, status, sealed }: SubmissionDetail) {
   const subnet = useSubnet();
   const offer = useOffers(status === "leading").leader;
+  const isStalled = useCondition() === "stalled";
   if (!isPrivate) {
     return (
       <Fact label="Download" hint="Run another miner’s code only in the sandbox.">
@@ -141,7 +143,7 @@ function Access({ uid, commitment, private: isPrivate, released_at, status, seal
       }
     >
       {sealed ? "Sealed" : "Private"}
-      {released_at !== null && ` ${privateUntil(released_at, offer)}`}
+      {released_at !== null && ` ${privateUntil(released_at, offer, isStalled)}`}
     </Fact>
   );
 }

@@ -1,5 +1,6 @@
 // The conversation. It is kept outside the view, so that it survives a visit to another page.
 import { ApiError, toApiError } from "../../api/client.ts";
+import { modelParam } from "../../api/params.ts";
 import { Store } from "../../api/store.ts";
 import type { Leaderboard, Subnet } from "../../api/types.ts";
 import { EventReader } from "../../verify/event-stream.ts";
@@ -25,7 +26,7 @@ let running: AbortController | undefined;
 
 /** With tracks, the gateway knows each model by the name of its track. */
 export function modelOf({ task_params, task }: Subnet, { track }: Leaderboard): string {
-  const model = track?.name ?? member(task_params, "model");
+  const model = track?.name ?? modelParam(task_params);
   return typeof model === "string" ? model : task;
 }
 

@@ -4,6 +4,7 @@ import { Store, useStore } from "../../api/store.ts";
 import { Card, Empty, Field, Text } from "../../ui/index.ts";
 import { clearConversation, modelOf, retry, send, stop, turns, type Turn } from "./chat-session.ts";
 import { ChatTurn } from "./chat-turn.tsx";
+import { singleClick } from "./task-controls.tsx";
 import { KeyField } from "./key-field.tsx";
 
 /** The log follows new text while it is scrolled to within this many pixels of its end. */
@@ -69,7 +70,7 @@ function Composer({ last }: { last: Turn | undefined }) {
           }
         />
       </Field>
-      <button type="button" class="button primary" onClick={isStreaming ? stop : submit}>
+      <button type="button" class="button primary" onClick={singleClick(isStreaming ? stop : submit)}>
         {isStreaming ? "Stop" : "Send"}
       </button>
     </div>

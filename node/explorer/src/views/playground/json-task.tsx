@@ -7,10 +7,26 @@ import { MediaFigure, shortPath } from "../../media/payload.tsx";
 import { Card, clean, Field, formatBytes, Notice, Text } from "../../ui/index.ts";
 import { usePackages } from "../join/package.tsx";
 import { Answers, Output } from "./answers.tsx";
-import { draft, fromSample, readChosen, roomFor, slotsOf, toJson, withText, type Slot } from "./draft.ts";
+import {
+  draft,
+  fromSample,
+  readChosen,
+  roomFor,
+  slotsOf,
+  toJson,
+  withText,
+  type Draft,
+  type Slot,
+} from "./draft.ts";
 import { prepareInput } from "./json-text.ts";
 import { resetTask, usePackageSample } from "./task-call.ts";
 import { AskControls, useSample } from "./task-controls.tsx";
+
+/** Answers about the previous input would be misleading, so they are removed. */
+function edit(next: Draft): void {
+  resetTask();
+  draft.set(next);
+}
 
 function Problem({ children }: { children: string }) {
   return (
@@ -36,9 +52,7 @@ function FilePicker({ slot }: { slot: Slot }) {
     // The figure describes the file, and the same one can be chosen again.
     field.value = "";
     if (typeof chosen === "string") return setProblem(chosen);
-    // Answers about the previous file would be misleading.
-    resetTask();
-    draft.set({ ...draft.value, files: draft.value.files.map((one) => (one === media ? chosen : one)) });
+    edit({ ...draft.value, files: draft.value.files.map((one) => (one === media ? chosen : one)) });
   };
   return (
     <div class="play-file">
@@ -73,10 +87,7 @@ export function JsonTask() {
   useEffect(() => {
     if (example && draft.value.text === "") draft.set(fromSample(example));
   }, [example]);
-  const sample = useSample((input) => {
-    resetTask();
-    draft.set(fromSample(input));
-  });
+  const sample = useSample((input) => edit(fromSample(input)));
   const prepare = () => {
     const prepared = prepareInput(toJson(current), max_input_bytes);
     if ("input" in prepared) return prepared.input;
@@ -105,7 +116,7 @@ export function JsonTask() {
               spellcheck={false}
               aria-invalid={problem !== null}
               value={current.text}
-              onInput={(event) => draft.set(withText(current, event.currentTarget.value))}
+              onInput={(event) => edit(withText(current, event.currentTarget.value))}
             />
           </Field>
           {problem && <Problem>{problem}</Problem>}

@@ -1,7 +1,7 @@
 // JSON as the user types it.
 import { formatCount } from "../../ui/format.ts";
 import { utf8 } from "../../verify/bytes.ts";
-import { compactJson, plainSpaces } from "../../verify/text.ts";
+import { compactJson } from "../../verify/text.ts";
 
 /** The node's limit for the input of an external task, whatever the manifest allows. */
 const INPUT_BYTES_MAX = (2 << 20) - 4_096;
@@ -12,8 +12,7 @@ export const inputLimit = (maxBytes: number): number => Math.min(maxBytes, INPUT
  * The text to send for a typed input, or what is wrong with it. An input that is too large is compacted
  * here: the node would otherwise rewrite it, and the receipts would cover bytes that this page never saw.
  */
-export function prepareInput(typed: string, maxBytes: number): { input: string } | { problem: string } {
-  const text = plainSpaces(typed);
+export function prepareInput(text: string, maxBytes: number): { input: string } | { problem: string } {
   if (text.trim() === "") return { problem: "The input is empty. Type a JSON value or load a sample." };
   try {
     JSON.parse(text);

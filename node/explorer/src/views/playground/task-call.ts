@@ -43,6 +43,11 @@ export function resetTask(): void {
   taskCall.set({ state: "idle" });
 }
 
+export function cancelTask(): void {
+  resetTask();
+  taskCall.set({ state: "failed", error: toApiError("you cancelled the call") });
+}
+
 /** `input` is JSON text. It is sent unchanged, because the receipts cover its exact bytes. */
 export async function callTask(
   input: string,
@@ -52,8 +57,12 @@ export async function callTask(
 ): Promise<Answered> {
   const options = JSON.stringify({ miners, timeout_ms: timeoutMs, track });
   const body = `{"input":${input},${options.slice(1)}`;
+  // Parsing has rounded the numbers of `output`, which only repeats `output_json`.
   const check = (answer: TaskAnswer) =>
-    checkReceipt({ request: body, response: JSON.stringify(answer, null, 2) }, subnet);
+    checkReceipt(
+      { request: body, response: JSON.stringify({ ...answer, output: undefined }, null, 2) },
+      subnet,
+    );
   const response = await postWithKey("v1/tasks", body, signal);
   const { answers, failures } = (await response.json()) as TaskAnswers;
   return { answers: answers.map((answer) => ({ ...answer, checked: check(answer) })), failures };

@@ -7,10 +7,14 @@ import { useChoice } from "../../app/router.ts";
 import { Field, formatDuration, Notice, Sentence, sentence } from "../../ui/index.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
 import { KeyField } from "./key-field.tsx";
-import { fetchSample, resetTask, sendTask, taskCall } from "./task-call.ts";
+import { cancelTask, fetchSample, resetTask, sendTask, taskCall } from "./task-call.ts";
 
 const MINERS = ["3", "1", "2", "5", "8", "16"] as const;
 const TIMEOUT_SECONDS = ["10", "1", "5", "30", "60", "300", "600"] as const;
+
+/** For a button that turns into its own undoing, which a double click would trigger. */
+export const singleClick = (act: (event: Event) => void) => (event: MouseEvent) =>
+  event.detail < 2 && act(event);
 
 export function ErrorNotice({ title, error }: { title: string; error: ApiError }) {
   return (
@@ -73,7 +77,7 @@ export function AskControls({ prepare }: { prepare: () => string | null }) {
           format={(value) => formatDuration(value * 1_000)}
           onChange={setSeconds}
         />
-        <button type="button" class="button primary" onClick={isWaiting ? resetTask : ask}>
+        <button type="button" class="button primary" onClick={singleClick(isWaiting ? cancelTask : ask)}>
           {isWaiting ? "Cancel" : isHosted ? "Ask the leader" : "Ask miners"}
         </button>
       </div>

@@ -45,7 +45,7 @@ const RULES: Column<TrackRule>[] = [
     label: "Own params",
     render: ({ params }) => (
       <code class="wrap">
-        <Text>{JSON.stringify(params)}</Text>
+        <Text>{params ?? ""}</Text>
       </code>
     ),
   },

@@ -109,7 +109,8 @@ function JobState({ job }: { job: Job | null }) {
       {job?.error ? (
         <div role="alert">
           <Empty title="No proof to verify">
-            {sentence(job.error.message)} {job.error.hint && sentence(job.error.hint)}
+            {/* The node's hints are about the command line. */}
+            {sentence(job.error.message)}
           </Empty>
         </div>
       ) : (

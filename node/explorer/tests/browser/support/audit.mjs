@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
+import { join } from "node:path";
 
 import axe from "axe-core";
+
+import { assertInert } from "./markup.mjs";
+
+const SCREENSHOTS = process.env.EXPLORER_SCREENSHOTS;
 
 /** Runs in the page. */
 async function findViolations() {
@@ -17,4 +22,15 @@ export async function audit(page) {
   const excess = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
   if (excess > 0) problems.push(`the page is ${excess} px wider than the window`);
   assert.deepEqual(problems, [], `${page.url()}\n${problems.join("\n")}`);
+}
+
+/** Audits a page at the widths of a phone and a desktop. */
+export async function inspect(page, name) {
+  await assertInert(page);
+  for (const width of [390, 1360]) {
+    await page.setViewportSize({ width, height: 1100 });
+    await audit(page);
+    if (SCREENSHOTS)
+      await page.screenshot({ path: join(SCREENSHOTS, `${name}-${width}.png`), fullPage: true });
+  }
 }

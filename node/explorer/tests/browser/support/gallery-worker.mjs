@@ -19,6 +19,7 @@ const HOSTILE = {
 await serve({
   hello: () => ({ name: "gallery", version: "1", tasks: ["gallery"] }),
   forward({ input }) {
+    if (input.refused) throw new Error("no such picture");
     if (input.hostile) return { output: HOSTILE };
     return { output: "number" in input ? { number: input.number + (isWeak ? 3 : 1) } : input };
   },

@@ -124,6 +124,32 @@ export async function startGallery() {
   }
 }
 
+/** The gallery with params that parsing would change. It halts without `validator`. */
+export function startRevisable(project) {
+  const params = { seed: JSON.rawJSON("9007199254740993"), 9: "nine", 10: "ten", gone: true };
+  const tables = [
+    ["", { package: project }],
+    ...schedule(2.5),
+    ["[manifest.task]", { type: "gallery", scorer: "gallery", batch_size: 2 }],
+    ["[manifest.task.params]", params],
+    node("validator", "validator", { command: GALLERY, stake: "1000" }),
+    node("minority", "validator", { command: GALLERY, stake: "100" }),
+    node("miner", "miner", { command: GALLERY }),
+    node("site", "observer"),
+  ];
+  return Testnet.start(tables, (net) => net.nodes.site.untilEpoch(1));
+}
+
+/** The task "echo" with a prize in an escrow on anvil, whose one referee is `validator`. */
+export function startEscrow(port) {
+  const tables = [
+    ...echoTables.filter(([, { behaviour }]) => behaviour !== "offline"),
+    ["[chain]", { block_time: "500ms", port }],
+    ["[prize]", { amount: "3600", for: "1h", slice: "20s" }],
+  ];
+  return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(1));
+}
+
 async function answersChat(gateway) {
   const request = {
     method: "POST",

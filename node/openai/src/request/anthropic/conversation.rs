@@ -5,7 +5,6 @@ use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use crate::compact::compact_json;
 use crate::request::message::Content;
 use crate::request::{Ignored, Invalid, require};
 
@@ -155,7 +154,7 @@ impl Conversation {
                 to.reasoning.extend(block.thinking.filter(|text| !text.is_empty()));
             }
             ("tool_use", Speaker::Assistant) => {
-                let arguments = block.input.and_then(|input| compact_json(input.get()));
+                let arguments = block.input.map(|input| ganglion_base::json::compact(input.get()));
                 let arguments = arguments.filter(|text| text.starts_with('{')).ok_or_else(lacks)?;
                 let (id, name) = block.id.zip(block.name).ok_or_else(lacks)?;
                 let function = json!({"name": name, "arguments": arguments});

@@ -138,7 +138,7 @@ async fn a_schema_reaches_the_template_in_the_users_order() {
 async fn a_round_does_not_wait_for_a_real_call() {
     let (scorer, model) = scorer(Scoring::ChatFidelity, hello()).await;
     let stalling = call(&json!({"messages": [{"role": "user", "content": STALLS}]}), &text(HELLO));
-    let task = scorer.make_task("seed", 0, 0);
+    let task = scorer.make_task("seed", 0, 0).unwrap();
     let response = json!({"uid": 0, "hotkey": "h", "output": HELLO, "latency_ms": 1});
     let score = json!({"task": "chat", "input": task.input, "secret": task.secret, "responses": [response]});
     let score: Score = serde_json::from_str(&score.to_string()).unwrap();

@@ -212,7 +212,7 @@ impl OpenBatch {
             Isolation::Shared
         };
         let call_bytes = if isolation == Isolation::Forking {
-            self.worker.fork_bytes()
+            ganglion_worker::FORK_BYTES
         } else {
             let task_bytes =
                 self.tasks.iter().map(|task| self.task_bytes(*task)).max().unwrap_or(0);

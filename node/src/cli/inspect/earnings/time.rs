@@ -1,7 +1,7 @@
 //! Parses the `--from` and `--to` times of `ganglion earnings`.
 
 use ganglion_base::text;
-use ganglion_base::units::{now_ms, parse_ms, parse_time};
+use ganglion_base::units::{now_ms, parse_date, parse_ms};
 
 /// Unix milliseconds, or `None` for the start or the end of the subnet's history.
 #[derive(Clone, Copy, Debug)]
@@ -17,11 +17,11 @@ impl Bound {
     }
 
     fn read(text: &str, word: &str) -> Result<Self, String> {
-        let text = text::plain_spaces(text::trim(text));
+        let text = text::trim(text);
         if text.eq_ignore_ascii_case(word) {
             return Ok(Self(None));
         }
-        parse_instant(&text, now_ms()).map(|time| Self(Some(time))).ok_or_else(|| {
+        parse_instant(text, now_ms()).map(|time| Self(Some(time))).ok_or_else(|| {
             format!(
                 "must be a date such as 2026-01-31, a time such as 2026-01-31T12:00 (UTC) or \
                  2026-01-31T12:00+01:00, an age such as 7d, or `{word}`"
@@ -42,17 +42,7 @@ fn parse_instant(text: &str, now: u64) -> Option<u64> {
     if let Ok(age) = parse_ms(text.strip_suffix(" ago").unwrap_or(text)) {
         return Some(now.saturating_sub(age));
     }
-    let (date, rest) = text.split_once(['T', 't', ' ']).unwrap_or((text, "00:00"));
-    let is_zone = |c: char| !matches!(c, '0'..='9' | ':' | '.');
-    let (clock, zone) = rest.split_at(rest.find(is_zone).unwrap_or(rest.len()));
-    let seconds = if clock.len() == "00:00".len() { ":00" } else { "" };
-    let zone = match zone.trim_start() {
-        "" | "UTC" | "utc" => "Z".into(),
-        zone if zone.len() == "+01".len() => format!("{zone}:00"),
-        zone if zone.len() == "+0100".len() => format!("{}:{}", zone.get(..3)?, zone.get(3..)?),
-        zone => zone.into(),
-    };
-    parse_time(&format!("{date}T{clock}{seconds}{zone}")).ok()
+    parse_date(text)
 }
 
 #[cfg(test)]

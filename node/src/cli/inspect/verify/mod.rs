@@ -171,10 +171,7 @@ fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     let read = std::fs::File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes));
     match read {
         Ok(size) if size > FILE_BYTES_MAX => Ok(bytes),
-        Ok(_) => Ok(match text::decode(bytes.clone()) {
-            Some(json) => text::plain_spaces(&json).into_owned().into_bytes(),
-            None => bytes,
-        }),
+        Ok(_) => Ok(text::decode(bytes.clone()).map_or(bytes, String::into_bytes)),
         Err(error) => Err(Failure::input(
             Code::PROOF_FORM,
             format!("cannot read {}: {error}", path.display()),

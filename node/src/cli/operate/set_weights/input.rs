@@ -6,7 +6,7 @@ use std::path::Path;
 
 use ganglion_api::own_weights::SetWeights;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::{files, text};
+use ganglion_base::files;
 use serde::Deserialize;
 use serde::de::{Deserializer as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -53,7 +53,7 @@ pub(super) fn read(path: &Path) -> Result<String, Failure> {
 /// Parses either a full `SetWeights` body or a bare map from hotkeys to weights.
 pub(super) fn parse_json(source: &str) -> Result<SetWeights, Failure> {
     let refuse = |cause| invalid(format!("invalid vector: {cause}")).with_hint(FORMS);
-    request(&text::plain_spaces(source)).map_err(refuse)
+    request(source).map_err(refuse)
 }
 
 fn request(source: &str) -> Result<SetWeights, String> {
