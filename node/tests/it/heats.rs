@@ -6,7 +6,7 @@ use ganglion_api::submissions::SubmissionDetail;
 use ganglion_types::extensions::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::{
-    Digest, Manifest, Operation, Rao, Role, TaskParams, Track, Tracks, Uid, sign,
+    Digest, Manifest, Operation, Rao, Role, Signature, TaskParams, Track, Tracks, Uid, sign,
 };
 
 use crate::certified_scores::{MinerNode, queued_with};
@@ -42,6 +42,21 @@ fn submit(node: &MinerNode, flags: &[&str]) -> Terminal {
     Terminal::start(node.home.command(&[&line, flags].concat()))
 }
 
+/// Returns the consent of the hotkey `number` to belong to coldkey 2.
+fn consent(world: &World, number: u8) -> Signature {
+    let hash = consent_hash(world.view.state().subnet(), &coldkey(2), &hotkey(number));
+    sign::sign(&hot(number), hash.as_bytes())
+}
+
+fn register(world: &World, number: u8, nonce: u64) {
+    let (role, max_price) = (Role::Miner, Rao::new(40 * Rao::PER_UNIT));
+    let (hotkey, consent) = (hotkey(number), consent(world, number));
+    let operation = Operation::BurnRegister { hotkey, role, seed_tail: None, max_price, consent };
+    world.submit(world.operation(2, nonce, operation));
+    world.close();
+    assert!(world.participant(number).is_some());
+}
+
 fn is_queued(world: &World, number: u8) -> bool {
     let state = world.view.state();
     state.uid_of(&hotkey(number)).is_some_and(|uid| state.queue().contains(&uid))
@@ -52,6 +67,7 @@ fn submit_waits_for_the_pause_also_on_another_track() {
     let world = heat(two_tracks);
     finish_heat(&world, 0);
     send(&world, 3, Operation::SetTrack { track: "b".into() });
+    world.close();
     assert!(!world.view.state().submissions().contains_key(&Uid::new(3)));
     world.view.update(|now| now.hotkey = hotkey(3));
 
@@ -70,8 +86,10 @@ fn a_newcomer_waits_for_the_uid_of_a_loser() {
     let world = heat(|manifest| {
         approval(manifest);
         let rules = &mut manifest.hyperparameters;
-        (rules.max_allowed_uids, rules.max_validators, rules.immunity_period) = (4, 2, 1);
+        (rules.max_allowed_uids, rules.max_validators) = (6, 2);
     });
+    // These two are immune.
+    (0..2).for_each(|nonce| register(&world, 5 + nonce, nonce.into()));
     let node = MinerNode::numbered(&world, 4, |_| ());
     let mut terminal = submit(&node, &["--coldkey", &coldkey(3).to_string(), "--yes"]);
     terminal.until("The subnet is full. Waiting for a uid");
@@ -112,34 +130,26 @@ fn a_record_that_plays_on_one_track_is_not_sealed_by_its_repetition_on_another()
         two_tracks(manifest);
         manifest.hyperparameters.unbonding_epochs = 4;
     });
-    let consent = |number| {
-        let hash = consent_hash(world.view.state().subnet(), &coldkey(2), &hotkey(number));
-        sign::sign(&hot(number), hash.as_bytes())
-    };
-    let register = |nonce| {
-        let (role, max_price) = (Role::Miner, Rao::new(40 * Rao::PER_UNIT));
-        let (hotkey, consent) = (hotkey(4), consent(4));
-        let operation =
-            Operation::BurnRegister { hotkey, role, seed_tail: None, max_price, consent };
-        world.submit(world.operation(2, nonce, operation));
-    };
     let record = || {
         let commitment = Digest::new([9; 32]);
         send(&world, 4, Operation::Submit { commitment, size: 2_048, pow_nonce: 0 });
+        world.close();
     };
     let row = |uid: u16| -> SubmissionDetail {
         world.client().get(&format!("/v1/submissions/{uid}")).unwrap()
     };
 
-    register(0);
+    register(&world, 4, 0);
     record();
     assert!(row(4).sealed);
     // Only a hotkey that was rotated out can sign the same record for a second uid.
-    let rotate = Operation::RotateHotkey { from: hotkey(4), to: hotkey(5), consent: consent(5) };
+    let rotate =
+        Operation::RotateHotkey { from: hotkey(4), to: hotkey(5), consent: consent(&world, 5) };
     world.submit(world.operation(2, 1, rotate));
-    (0..5).for_each(|_| _ = world.close());
-    register(2);
+    (0..8).for_each(|_| _ = world.close());
+    register(&world, 4, 2);
     send(&world, 4, Operation::SetTrack { track: "b".into() });
+    world.close();
     record();
     let [first, repeated] = [4, 5].map(row);
     assert_eq!([first.status, repeated.status], ["queued", "on_trial"]);

@@ -92,6 +92,7 @@ fn refused(what: &str, error: &JsonError) -> Failure {
         JsonError::Deep => {
             failure.with_hint("Send a task with fewer objects and arrays inside one another.")
         }
+        JsonError::Number => failure.with_hint("Send that number as a string."),
         _ => failure,
     }
 }

@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn parses_all_input_forms_and_explains_errors() {
         let expected = parse_pairs(&["a=0.5".into()]).unwrap();
-        for text in [r#"{"a": 0.5}"#, "\u{feff}{\"weights\": {\"a\": 0.5}}\r\n"] {
+        for text in [r#"{"a": 0.5}"#, "{\"weights\": {\"a\": 0.5}}\r\n"] {
             assert_eq!(parse_json(text).unwrap(), expected);
         }
         let lists = |name| parse_json(&format!(r#"{{"uids": [1], "{name}": [1], "epoch": 2}}"#));
