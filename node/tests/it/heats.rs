@@ -9,7 +9,7 @@ use ganglion_types::{
     Digest, Manifest, Operation, Rao, Role, Signature, TaskParams, Track, Tracks, Uid, sign,
 };
 
-use crate::certified_scores::{MinerNode, queued_with};
+use crate::certified_scores::{MinerNode, decide, queued_with};
 use crate::leaderboard::{board, send};
 use crate::prize_move::finish_heat;
 use crate::support::terminal::Terminal;
@@ -57,6 +57,15 @@ fn register(world: &World, number: u8, nonce: u64) {
     assert!(world.participant(number).is_some());
 }
 
+/// Records an entry, with a proof of work that suffices for a short queue.
+fn record(world: &World, number: u8) {
+    let commitment = Digest::new([9; 32]);
+    for pow_nonce in 0..32 {
+        send(world, number, Operation::Submit { commitment, size: 2_048, pow_nonce });
+    }
+    world.close();
+}
+
 fn is_queued(world: &World, number: u8) -> bool {
     let state = world.view.state();
     state.uid_of(&hotkey(number)).is_some_and(|uid| state.queue().contains(&uid))
@@ -87,13 +96,17 @@ fn a_newcomer_waits_for_the_uid_of_a_loser() {
         approval(manifest);
         let rules = &mut manifest.hyperparameters;
         (rules.max_allowed_uids, rules.max_validators) = (6, 2);
+        (rules.immunity_period, rules.min_difficulty) = (1, 1);
     });
-    // These two are immune.
-    (0..2).for_each(|nonce| register(&world, 5 + nonce, nonce.into()));
+    for (nonce, number) in [(0, 5), (1, 6)] {
+        register(&world, number, nonce);
+        record(&world, number);
+    }
     let node = MinerNode::numbered(&world, 4, |_| ());
     let mut terminal = submit(&node, &["--coldkey", &coldkey(3).to_string(), "--yes"]);
     terminal.until("The subnet is full. Waiting for a uid");
-    finish_heat(&world, 0);
+    decide(&world, 3, &[0]);
+    assert_eq!(world.view.state().prunable(), Some(Uid::new(3)));
     assert_eq!(terminal.finish(), Some(0), "{}", terminal.screen());
     assert!(is_queued(&world, 4) && world.participant(3).is_none());
 }
@@ -130,17 +143,12 @@ fn a_record_that_plays_on_one_track_is_not_sealed_by_its_repetition_on_another()
         two_tracks(manifest);
         manifest.hyperparameters.unbonding_epochs = 4;
     });
-    let record = || {
-        let commitment = Digest::new([9; 32]);
-        send(&world, 4, Operation::Submit { commitment, size: 2_048, pow_nonce: 0 });
-        world.close();
-    };
     let row = |uid: u16| -> SubmissionDetail {
         world.client().get(&format!("/v1/submissions/{uid}")).unwrap()
     };
 
     register(&world, 4, 0);
-    record();
+    record(&world, 4);
     assert!(row(4).sealed);
     // Only a hotkey that was rotated out can sign the same record for a second uid.
     let rotate =
@@ -150,7 +158,7 @@ fn a_record_that_plays_on_one_track_is_not_sealed_by_its_repetition_on_another()
     register(&world, 4, 2);
     send(&world, 4, Operation::SetTrack { track: "b".into() });
     world.close();
-    record();
+    record(&world, 4);
     let [first, repeated] = [4, 5].map(row);
     assert_eq!([first.status, repeated.status], ["queued", "on_trial"]);
     assert!(!repeated.sealed);
