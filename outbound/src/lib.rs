@@ -134,6 +134,10 @@ pub fn describe(error: &(dyn Error + 'static)) -> String {
     let cause = std::iter::successors(Some(error), |&error| error.source()).last().unwrap_or(error);
     match error.downcast_ref().and_then(reqwest::Error::proxy_url) {
         Some(proxy) => format!("the proxy {proxy} failed: {cause}"),
+        // reqwest names no proxy that it has reached, and the type of this error is private.
+        None if cause.to_string().starts_with("tunnel error") => {
+            format!("the proxy in https_proxy or all_proxy refused the connection: {cause}")
+        }
         None => cause.to_string(),
     }
 }

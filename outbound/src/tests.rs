@@ -78,7 +78,7 @@ async fn a_proxy_gets_its_password_and_errors_show_no_secret() {
     assert!(answer.contains("proxy-authorization: Basic bWU6cDpzcw=="), "{answer}");
 
     let error = ask("https://mirror.corp.test:PORT/KEY", &variables).await;
-    assert!(error.contains("tunnel") && !error.contains("KEY"), "{error}");
+    assert!(error.contains("https_proxy") && !error.contains("KEY"), "{error}");
 
     // The port is ours, but does not listen.
     let closed = tokio::net::TcpSocket::new_v4().unwrap();
