@@ -18,7 +18,7 @@ use crate::cli::exit::Failure;
 use crate::cli::model::Model;
 use crate::cli::output;
 use crate::cli::wallet::sending::unless_busy;
-use crate::config::Config;
+use crate::config::{Config, ConfigArgs};
 
 /// How long a node that will not run the package waits for its description.
 const DESCRIPTION_WAIT: Duration = Duration::from_secs(15);
@@ -30,6 +30,14 @@ pub(super) fn select_worker(
     manifest: &Manifest,
     role: Option<Role>,
 ) -> Result<(), Failure> {
+    let ConfigArgs { worker, worker_command, worker_url, .. } = &args.config;
+    let has_flag = worker.is_some() || worker_command.is_some() || worker_url.is_some();
+    if args.mine && !has_flag && super::has_own_worker(config) {
+        output::note(
+            "This node keeps the worker in its settings, which `ganglion config show` prints. To mine \
+             with the subnet's own, remove that setting.",
+        );
+    }
     let is_wanted = (args.mine || args.validate) && !super::has_own_worker(config);
     if !is_wanted {
         return Ok(());
