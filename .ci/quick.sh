@@ -116,6 +116,8 @@ step_sandbox() {
     # An ordinary user may be unable to read the Python on root's PATH.
     [[ -x /usr/bin/python3 ]] || apt_install python3
     limited 1800 python3 tests/sandbox/check.py "$binary"
+    need cc gcc
+    limited 1800 python3 tests/sandbox/gpu.py "$binary"
 }
 
 wheels_built=""

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A `sandbox_command` that runs each submission in a container with GPUs.
-# TESTED WITHOUT A GPU, on Docker with --gpus none. See docs/guides/large-models.md.
+# TESTED WITHOUT A GPU, on Docker with --gpus none. See docs/guides/gpu.md.
 #
 #   sandbox_command = "/opt/ganglion/gpu-container.sh --gpus device=0 my-runner:1"
 #   runner_command = "python3 /opt/runner.py"     # as the image sees it

@@ -193,7 +193,7 @@ def competition(table):
         size(table.get("memory", "2GiB")), int(table.get("processes", 64)), size(table.get("scratch", "256MiB")),
         int(table.get("cores", 0)), duration(table.get("load_time") or "0s"), int(table.get("keep_loaded", False)),
         int(table.get("max_steps", 0)), duration(table.get("environment_time") or "0s"), int(table.get("private_epochs", 0)),
-        int(table.get("longest_heat", 0)), int(table.get("test_size", 0)),
+        int(table.get("longest_heat", 0)), int(table.get("test_size", 0)), size(table.get("gpu_memory", 0)),
     )
 
 

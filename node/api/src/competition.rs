@@ -159,6 +159,9 @@ pub struct CompetitionRule {
     /// The distinct tasks of a fixed test set, unless a track has its own figure; 0 for fresh tasks.
     #[serde(default)]
     pub test_size: u32,
+    /// The free GPU memory that a submission gets; with 0, it gets no GPU.
+    #[serde(default)]
+    pub gpu_memory_bytes: u64,
 }
 
 impl CompetitionRule {
@@ -182,6 +185,7 @@ impl CompetitionRule {
             cores: table.cores,
             private_epochs: table.private_epochs,
             test_size: table.test_size,
+            gpu_memory_bytes: table.gpu_memory_bytes,
         }
     }
 }

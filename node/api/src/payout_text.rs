@@ -109,6 +109,10 @@ fn describe_run_limits(table: &Competition) -> String {
         let when = if table.keep_loaded { ", and may stay loaded" } else { " in every round" };
         text += &format!(" Each has another {} to load{when}.", show_ms(table.load_time_ms));
     }
+    if table.gpu_memory_bytes > 0 {
+        let memory = ganglion_base::units::show_bytes(table.gpu_memory_bytes);
+        text += &format!(" Each has a GPU with at least {memory} to itself.");
+    }
     if table.max_steps > 0 {
         text += &format!(" A task is an episode of at most {} steps.", table.max_steps);
     }

@@ -34,8 +34,6 @@ const SYSTEM: [&str; 12] = [
     "/run/NetworkManager",
     "/run/resolvconf",
 ];
-/// The index of the libraries that `ldconfig` has registered.
-const LOADER_CACHE: &str = "/etc/ld.so.cache";
 /// Environment variables with paths to libraries, certificates or wheels, which a package may read.
 const READ_VARIABLES: [&str; 9] = [
     "LD_LIBRARY_PATH",
@@ -151,14 +149,10 @@ fn paths_in(text: &str) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Returns the directories of the libraries in the loader's cache, such as those of a GPU's driver.
-/// All formats of that file have the paths as C strings.
-fn library_dirs(cache: &[u8]) -> BTreeSet<PathBuf> {
-    let texts = cache.split(|byte| *byte == 0).filter_map(|text| str::from_utf8(text).ok());
-    let libraries = texts.filter(|text| text.starts_with('/') && text.contains(".so"));
-
+/// Returns the directories of the loader's libraries, such as those of a GPU's driver.
+fn library_dirs(libraries: &[PathBuf]) -> BTreeSet<PathBuf> {
     let mut paths = BTreeSet::new();
-    for library in libraries.map(Path::new) {
+    for library in libraries {
         // A library that lies directly in `/` or in the user's home must not open all of that.
         let dir = library.parent().filter(|dir| !user_home().starts_with(dir));
         paths.insert(dir.unwrap_or(library).to_owned());
@@ -367,8 +361,7 @@ impl AllowList {
 
         let mut wanted = path_entries();
         wanted.extend(SYSTEM.into_iter().chain(["/etc/resolv.conf"]).map(PathBuf::from));
-        let libraries = files::read_bytes(LOADER_CACHE.as_ref(), 16 << 20).unwrap_or_default();
-        wanted.extend(library_dirs(&libraries));
+        wanted.extend(library_dirs(&ganglion_worker::registered_libraries()));
         wanted.extend(READ_VARIABLES.iter().flat_map(env::var).flat_map(|text| paths_in(&text)));
         wanted.extend(
             python.iter().flat_map(|python| python.paths.iter().chain(&python.sdk)).cloned(),
@@ -474,9 +467,11 @@ mod tests {
 
     #[test]
     fn registered_libraries_bring_their_directories_but_never_the_root() {
-        let cache =
-            b"glibc-ld.so.cache1.1\0/\x01\0libdrm.so.2\0/opt/gpu/lib/libdrm.so.2\0/libx.so\0";
-        assert_eq!(library_dirs(cache), ["/opt/gpu/lib", "/libx.so"].map(PathBuf::from).into());
+        let libraries = ["/opt/gpu/lib/libdrm.so.2", "/libx.so"].map(PathBuf::from);
+        assert_eq!(
+            library_dirs(&libraries),
+            ["/opt/gpu/lib", "/libx.so"].map(PathBuf::from).into()
+        );
     }
 
     #[test]

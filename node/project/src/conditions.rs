@@ -56,6 +56,7 @@ pub fn limits_of(competition: &Competition) -> Limits {
         memory_bytes: competition.memory_bytes,
         processes: competition.processes.into(),
         scratch_bytes: competition.scratch_bytes,
+        gpu_memory_bytes: competition.gpu_memory_bytes,
     }
 }
 

@@ -33,6 +33,8 @@ impl Host {
         sandbox.runner.clone_from(&competition.runner_command);
         sandbox.runner_paths.clone_from(&competition.runner_paths);
         sandbox.sandbox_command.clone_from(&competition.sandbox_command);
+        sandbox.gpu.clone_from(&competition.gpu.card);
+        sandbox.gpu_check.clone_from(&competition.gpu.check_command);
         sandbox.private = config.private_paths();
         if let Worker::Command(scorer) = &config.worker {
             sandbox.scorer.clone_from(scorer);
@@ -55,10 +57,12 @@ impl Host {
         node: Option<&Config>,
     ) -> Result<Self, ConfigError> {
         let mut host = node.map_or_else(|| Self::without_node(home), Self::of);
-        let (settings, sandbox_command) =
+        let (settings, sandbox_command, gpu) =
             args.resolve(&host.allowed.data_dir, &|name| std::env::var(name).ok())?;
 
         host.sandbox.sandbox_command = sandbox_command;
+        host.sandbox.gpu = gpu.card;
+        host.sandbox.gpu_check = gpu.check_command;
         host.sandbox.private.extend(settings.test_data.clone());
         host.allowed.set(settings);
         Ok(host)

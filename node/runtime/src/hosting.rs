@@ -16,11 +16,12 @@ use ganglion_services::tasks::readable;
 use ganglion_services::view::View;
 use ganglion_subnet::TrackTask;
 use ganglion_types::task::request_digest;
-use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, TrackId, Uid, hex, sign};
+use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, Role, TrackId, Uid, hex, sign};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 
 use crate::calls::tasks::cause_of;
+use crate::sandbox::SHARED_CARD;
 use crate::submissions::{Submissions, Unavailable, Unpacked};
 use crate::task_server::failure_of_code;
 use crate::workers::{Runners, conditions};
@@ -145,7 +146,7 @@ impl Host {
     /// Returns the runner of the current leader, starting or restarting it if necessary.
     async fn leader(&mut self) -> Result<&mut Running, NoAnswer> {
         let state = self.view.state();
-        let sandbox = self.runners.sandbox(&state);
+        let sandbox = self.require_own_card(&state).and_then(|()| self.runners.sandbox(&state));
         let target = sandbox.as_ref().ok().and_then(|(_, package)| self.target(&state, *package));
         let is_current = self.running.as_ref().is_some_and(|running| {
             Some(&running.target) == target.as_ref() && running.instance.failure().is_none()
@@ -158,6 +159,15 @@ impl Host {
             self.running = Some(self.load(&state, &sandbox, target).await?);
         }
         self.running.as_mut().ok_or_else(not_loaded)
+    }
+
+    fn require_own_card(&self, state: &State) -> Result<(), String> {
+        let rules = state.hyperparameters().extensions.competition;
+        let is_validator = self.view.read(|now| now.role()) == Role::Validator.name();
+        if is_validator && rules.is_some_and(|rules| rules.gpu_memory_bytes > 0) {
+            return Err(SHARED_CARD.into());
+        }
+        Ok(())
     }
 
     /// Explains why the ledger names no submission that this node may run.

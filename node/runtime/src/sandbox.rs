@@ -10,18 +10,30 @@ use ganglion_sandbox::{Limits, Sandbox, Subnet};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
 
+/// Why a validator does not host the leader of a competition with a GPU.
+pub const SHARED_CARD: &str = "a validator's card cannot also host the leader, which would take it from \
+    the other entries. Set host_leader on a node with another card instead";
+
 /// Creates the sandbox described by the settings. It hides the node's keys, data and scorer.
 #[must_use]
 pub fn sandbox_of(config: &Config) -> Sandbox {
     Sandbox::new(Host::of(config).sandbox)
 }
 
-/// Tests the sandbox and the runner at startup and logs any failure, before a submission depends on
-/// them.
-pub(crate) async fn check_sandbox(sandbox: Sandbox, limits: Limits, mut subnet: Subnet) {
-    // Allow at least 30 s, because the machine is busy while the node starts.
+/// Allows a test at least 30 s, because the machine is busy while the node starts.
+pub(crate) fn patient(limits: Limits, mut subnet: Subnet) -> (Limits, Subnet) {
     let limits = Limits { time: limits.time.max(Duration::from_secs(30)), ..limits };
     subnet.load_time = subnet.load_time.max(Some(limits.time));
+    (limits, subnet)
+}
+
+/// Tests the sandbox and the runner at startup and logs any failure, before a submission depends on
+/// them. With a GPU, validators and hosts do so themselves, since they must claim the card for it.
+pub(crate) async fn check_sandbox(sandbox: Sandbox, limits: Limits, subnet: Subnet) {
+    if limits.has_gpu() {
+        return;
+    }
+    let (limits, subnet) = patient(limits, subnet);
     if let Err(fault) = Box::pin(sandbox.check(&limits, &subnet)).await {
         tracing::error!(target: LOG, %fault, hint = fault.hint(), "this node cannot run submissions");
     }

@@ -6,6 +6,8 @@ use ganglion_worker::printable;
 
 /// Maximum number of characters quoted from a runner's output.
 pub(crate) const QUOTE_CHARS_MAX: usize = 200;
+/// The exit code with which SSH reports a lost connection.
+pub(crate) const DISCONNECTED: i32 = 255;
 
 /// The category of a submission's [`Failure`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,17 +72,19 @@ pub struct Failure {
     pub message: String,
     /// The code with which the sandbox's command exited, if that is the failure.
     pub(crate) exit_code: Option<i32>,
+    /// Whether the memory for which the sandbox was killed stayed in use, as another program's would.
+    pub is_doubtful: bool,
 }
 
 impl Failure {
     /// Returns whether the sandbox's command exited with 255, as SSH does when it loses its connection.
     /// A submission can exit with that code too.
     pub fn may_be_disconnect(&self) -> bool {
-        self.exit_code == Some(255)
+        self.exit_code == Some(DISCONNECTED)
     }
 
     pub(crate) fn new(reason: Reason, message: impl Into<String>) -> Self {
-        Self { reason, message: message.into(), exit_code: None }
+        Self { reason, message: message.into(), exit_code: None, is_doubtful: false }
     }
 }
 
@@ -99,6 +103,9 @@ pub enum MachineFault {
     /// The node has fewer cores than the competition gives each submission.
     #[error("cannot give a submission its {0} cores: this process may use only {1}")]
     Cores(u16, usize),
+    /// The competition needs a GPU, and none fits, works and is free.
+    #[error("no GPU is usable: {0}")]
+    Gpu(String),
 }
 
 impl Diagnose for MachineFault {
@@ -106,6 +113,7 @@ impl Diagnose for MachineFault {
         match self {
             Self::Sandbox(_) | Self::Cores(..) => Code::SANDBOX,
             Self::Runner(_) => Code::RUNNER,
+            Self::Gpu(_) => Code::GPU,
             Self::Io(_) => Code::EVALUATION_FILES,
         }
     }

@@ -11,6 +11,7 @@ use serde_json::value::RawValue;
 use tokio::time::{Instant, timeout_at};
 
 use crate::error::{Failure, Reason, quote};
+use crate::gpu::GpuLease;
 use crate::process::Process;
 use crate::spec::{Limits, Subnet, Usage};
 
@@ -42,6 +43,8 @@ impl Answer {
 #[derive(Debug)]
 pub struct Instance {
     process: Process,
+    /// A hosted leader's card. Declared after `process`, so that it is given back only once it is free.
+    pub(crate) gpu: GpuLease,
     subnet: Subnet,
     limits: Limits,
     /// Id of the latest call; `hello` is the first.
@@ -81,6 +84,7 @@ impl Instance {
     pub(crate) fn new(process: Process, limits: &Limits, subnet: &Subnet) -> Self {
         Self {
             process,
+            gpu: GpuLease::default(),
             subnet: subnet.clone(),
             limits: *limits,
             id: 0,

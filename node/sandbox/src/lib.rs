@@ -13,6 +13,7 @@ pub mod archive;
 mod bubblewrap;
 mod episodes;
 mod error;
+mod gpu;
 mod instance;
 mod pipes;
 mod process;
@@ -21,6 +22,7 @@ mod spec;
 
 pub use episodes::{Episodes, Played, Tasks};
 pub use error::{Error, Failure, MachineFault, Reason};
+pub use gpu::{GpuLease, GpuUser};
 pub use instance::{Answer, Instance};
 pub use sandbox::{Batch, Evaluation, Resident, Sandbox, check_bubblewrap, tcp_warning};
 pub use spec::{DIGEST_MARK, Limits, Settings, Subnet, Usage};

@@ -9,10 +9,10 @@ use ganglion_worker::{Group, sdk_dir};
 use tokio::process::{Child, Command};
 
 use crate::DIGEST_MARK;
-use crate::bubblewrap::Watcher;
+use crate::bubblewrap::{Bubblewrap, Watcher};
 use crate::error::MachineFault;
 use crate::pipes::Pipes;
-use crate::spec::{Limits, Settings};
+use crate::spec::{Limits, Settings, Subnet};
 
 /// How long to wait for a sandbox's exit status, and for a custom `sandbox_command` to clean up.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -85,6 +85,23 @@ pub(crate) struct Process {
 }
 
 impl Process {
+    /// Starts the runner of `settings` in their sandbox. Any error occurs before untrusted code runs.
+    pub(crate) async fn start(
+        bubblewrap: &Bubblewrap,
+        settings: &Settings,
+        submission: Option<&Submission>,
+        limits: &Limits,
+        subnet: &Subnet,
+    ) -> Result<Self, MachineFault> {
+        if settings.runner.is_empty() {
+            Err(MachineFault::Runner("runner_command is not set".into()))
+        } else if settings.sandbox_command.is_empty() {
+            Box::pin(bubblewrap.spawn(settings, submission, limits, subnet)).await
+        } else {
+            Self::spawn_custom(settings, submission, limits, subnet.cores)
+        }
+    }
+
     pub(crate) fn spawn(command: &mut Command) -> Result<Self, MachineFault> {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let program = command.as_std().get_program().display().to_string();
@@ -97,7 +114,7 @@ impl Process {
     }
 
     /// Starts the runner through the setting `sandbox_command`.
-    pub(crate) fn spawn_custom(
+    fn spawn_custom(
         settings: &Settings,
         submission: Option<&Submission>,
         limits: &Limits,
@@ -151,6 +168,16 @@ impl Process {
             Some(Some(code)) => format!("it exited with code {code}"),
             Some(None) => "it was killed".to_owned(),
             None => "it closed its output".to_owned(),
+        }
+    }
+
+    /// Ignores the output of a program that takes no input. If it fails, returns its last line.
+    pub(crate) async fn run_to_end(&mut self) -> Result<(), String> {
+        while self.pipes.next_line(0).await.is_some() {}
+        let how = self.exit().await;
+        match self.exit_code() {
+            Some(0) => Ok(()),
+            _ => Err(self.pipes.log.last_line().unwrap_or(how)),
         }
     }
 

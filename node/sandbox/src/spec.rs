@@ -15,6 +15,10 @@ pub struct Settings {
     /// A custom sandbox command, to which the runner's command is appended. Empty selects
     /// bubblewrap.
     pub sandbox_command: Vec<String>,
+    /// The device or the UUID of the card for bubblewrap. `None` selects the only one.
+    pub gpu: Option<String>,
+    /// A custom check of the GPU, which runs in the sandbox. Empty selects ours.
+    pub gpu_check: Vec<String>,
     /// Paths of keys and data, which stay hidden even inside a visible directory.
     pub private: Vec<PathBuf>,
     /// The scorer's command. Files in its arguments are hidden from the runner.
@@ -36,6 +40,16 @@ pub struct Limits {
     pub processes: u32,
     /// Maximum size of `/tmp`, which is held in memory.
     pub scratch_bytes: u64,
+    /// The free memory that the runner's GPU must have; with 0, it gets no GPU.
+    pub gpu_memory_bytes: u64,
+}
+
+impl Limits {
+    /// Returns whether the runner gets a GPU.
+    #[must_use]
+    pub const fn has_gpu(&self) -> bool {
+        self.gpu_memory_bytes > 0
+    }
 }
 
 /// The subnet's description, which the runner receives in `hello`.

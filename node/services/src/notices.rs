@@ -46,6 +46,7 @@ pub const CODES: &[&str] = &[
     "bootnode_unreachable",
     "not_scoring",
     "reloading",
+    "gpu_failed",
     "stake_concentrated",
     "state_large",
     "log_large",
@@ -166,7 +167,9 @@ impl Notices {
         all
     }
 
-    pub(crate) fn is_set(&self, code: &str) -> bool {
+    /// Returns whether a notice applies.
+    #[must_use]
+    pub fn is_set(&self, code: &str) -> bool {
         self.table().contains_key(code)
     }
 

@@ -1,11 +1,12 @@
 //! Tests the sandbox in which a competition's submissions run.
 
 use ganglion_base::diagnostics::Diagnose as _;
+use ganglion_base::units::show_bytes;
 use ganglion_config::intended_role;
 use ganglion_project::{limits_of, subnet_of};
 use ganglion_runtime::jobs::decide_loading;
-use ganglion_runtime::sandbox::sandbox_of;
-use ganglion_sandbox::{Limits, MachineFault, check_bubblewrap};
+use ganglion_runtime::sandbox::{SHARED_CARD, sandbox_of};
+use ganglion_sandbox::{GpuUser, Limits, MachineFault, check_bubblewrap};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Competition, Manifest, Role};
 
@@ -32,9 +33,25 @@ pub(crate) async fn test(
     let rules = manifest.hyperparameters.extensions.competition.unwrap_or(Competition::DEFAULT);
     if !leaves_runner_to_node(config, manifest) {
         let subnet = subnet_of(&manifest.subnet_id().to_hex(), &manifest.task, &rules);
-        Box::pin(sandbox_of(config).check(limits, &subnet)).await?;
-    } else if config.competition().sandbox_command.is_empty() {
+        return Box::pin(sandbox_of(config).check(limits, &subnet)).await;
+    }
+    if config.competition().sandbox_command.is_empty() {
         Box::pin(check_bubblewrap(limits, rules.cores)).await?;
+    }
+    test_gpu(config, limits).await
+}
+
+/// Tests only the GPU, if the competition has one. That runs none of the subnet's code.
+pub(crate) async fn test_gpu(config: &Config, limits: &Limits) -> Result<(), MachineFault> {
+    let sandbox = sandbox_of(config);
+    let _lease = sandbox.lease_gpu(limits, GpuUser::Command).await?;
+    Box::pin(sandbox.check_gpu(limits)).await
+}
+
+/// Refuses the settings of a validator that would also host the leader on its card.
+pub(crate) fn require_own_card(config: &Config, limits: &Limits) -> Result<(), MachineFault> {
+    if limits.has_gpu() && config.competition().host_leader {
+        return Err(MachineFault::Gpu(SHARED_CARD.into()));
     }
     Ok(())
 }
@@ -49,8 +66,13 @@ fn in_force(Target { config, manifest, lock_holder, .. }: &Target) -> Manifest {
 }
 
 pub(super) async fn check(target: &Target, report: &mut Report) {
-    let Target { config, manifest, .. } = target;
+    if target.manifest.hyperparameters.extensions.competition.is_none() {
+        return;
+    }
+    let config = &target.config;
+    let manifest = &in_force(target);
     let Some(competition) = &manifest.hyperparameters.extensions.competition else { return };
+    let limits = limits_of(competition);
     let settings = config.competition();
     let roles = [
         worker::genesis_role(target),
@@ -58,7 +80,12 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         config.package_worker(),
     ];
     if roles.contains(&Some(Role::Validator)) {
-        super::room::check(config, &in_force(target), report);
+        super::room::check(config, manifest, report);
+        if let Err(fault) = require_own_card(config, &limits) {
+            return report.failed(fault.code(), &fault);
+        }
+    } else if limits.has_gpu() && settings.host_leader && target.lock_holder.is_some() {
+        return report.note("gpu", "the running node has the card, and tests it for each leader");
     }
     if settings.runner_command.is_empty()
         && !roles.contains(&Some(Role::Validator))
@@ -68,8 +95,12 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         return report.note("sandbox", note);
     }
 
-    if let Err(fault) = test(config, manifest, &limits_of(competition)).await {
+    if let Err(fault) = test(config, manifest, &limits).await {
         return report.failed(fault.code(), &fault);
+    }
+    if limits.has_gpu() {
+        let memory = show_bytes(limits.gpu_memory_bytes);
+        report.good("gpu", format!("the card runs a kernel in the sandbox, and has {memory} free"));
     }
     if let Some(warning) = ganglion_sandbox::tcp_warning() {
         report.note("sandbox", warning);

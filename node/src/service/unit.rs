@@ -34,6 +34,9 @@ ProtectControlGroups=yes
 RestrictRealtime=yes";
 /// The program that creates CUDA's device nodes. The worker cannot do so under `NoNewPrivileges`.
 const NVIDIA_SETUP: &str = "/usr/bin/nvidia-modprobe";
+/// Creates the cards' own devices, which a server without a display may lack after a boot. It asks
+/// the driver only then, because a hung card must not keep the node from starting.
+const NVIDIA_CARDS: &str = "/bin/sh -c '[ -e /dev/nvidiactl ] || nvidia-smi -L'";
 /// Container engine sockets, hidden because access to them is equivalent to root.
 const ENGINES: [&str; 4] = ["/run/docker.sock", "/run/containerd", "/run/podman", "/var/snap/lxd"];
 const TEMPORARY: [&str; 2] = ["/tmp", "/var/tmp"];
@@ -195,6 +198,7 @@ impl<'a> Unit<'a> {
         ];
 
         if Path::new(NVIDIA_SETUP).exists() {
+            lines.push(format!("ExecStartPre=-+{NVIDIA_CARDS}"));
             lines.push(format!("ExecStartPre=-+{NVIDIA_SETUP} -u -c=0"));
         }
         lines.push(format!("ExecStart={}", command(&absolute_text(&self.program)?)));

@@ -48,7 +48,10 @@ pub fn set_host(spec: &mut Spec, args: &HostArgs, home: &Path) -> Result<(), Fai
             .with_hint("Set package = \".\" and install = true above the file's first table."));
     }
     // Other files ignore the variables.
-    if installed_dir(spec).is_some() || args.sandbox_command.is_some() {
+    let has_flags = [&args.sandbox_command, &args.gpu, &args.gpu_check_command]
+        .iter()
+        .any(|flag| flag.is_some());
+    if installed_dir(spec).is_some() || has_flags {
         spec.host = Some(Host::resolve(args, home, None)?);
     }
     Ok(())
@@ -94,9 +97,16 @@ impl Programs {
         programs.sandbox.runner = runner_of(spec);
         programs.sandbox.sandbox_command =
             make_absolute(&host.sandbox.sandbox_command, ".".as_ref())?;
-        if !host.sandbox.sandbox_command.is_empty() {
-            let line = Model::Command(programs.sandbox.sandbox_command.clone()).verbatim();
-            spec.settings.push(("sandbox_command", line));
+        programs.sandbox.gpu.clone_from(&host.sandbox.gpu);
+        programs.sandbox.gpu_check.clone_from(&host.sandbox.gpu_check);
+        spec.settings.extend(host.sandbox.gpu.clone().map(|card| ("gpu", card)));
+        for (key, words) in [
+            ("sandbox_command", &programs.sandbox.sandbox_command),
+            ("gpu_check_command", &programs.sandbox.gpu_check),
+        ] {
+            if !words.is_empty() {
+                spec.settings.push((key, Model::Command(words.clone()).verbatim()));
+            }
         }
         let Some(first) = installed_dir(spec) else { return Ok(programs) };
 

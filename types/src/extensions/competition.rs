@@ -42,6 +42,8 @@ pub struct Competition {
     pub longest_heat: u16,
     /// Number of distinct tasks in a fixed test set; 0 if tasks are always fresh.
     pub test_size: u32,
+    /// The free GPU memory that a submission gets, in bytes; with 0, it gets no GPU.
+    pub gpu_memory_bytes: u64,
 }
 
 impl Competition {
@@ -63,6 +65,7 @@ impl Competition {
         private_epochs: declared_default!("competition.private_epochs"),
         longest_heat: declared_default!("competition.longest_heat"),
         test_size: declared_default!("competition.test_size"),
+        gpu_memory_bytes: declared_default!("competition.gpu_memory"),
     };
 
     /// The upper bound of [`Self::max_bytes`].
@@ -70,6 +73,15 @@ impl Competition {
 
     /// The upper bound of [`Self::trials`].
     pub const TRIALS_MAX: u16 = 8;
+
+    /// The time that an epoch allows for one check of a GPU, in milliseconds.
+    pub const GPU_CHECK_MS: u64 = 3_000;
+
+    /// The time for the checks of the GPU before and after one turn, in milliseconds.
+    #[must_use]
+    pub const fn gpu_checks_ms(&self) -> u64 {
+        if self.gpu_memory_bytes > 0 { 2 * Self::GPU_CHECK_MS } else { 0 }
+    }
 
     /// The proof-of-work difficulty, in expected hashes, of a submission while `queued` others are
     /// queued or on trial.
@@ -87,6 +99,7 @@ impl Competition {
         let turns = u64::from(self.trials).saturating_add(1);
         let loading = self.load_time_ms.saturating_mul(if self.keep_loaded { 2 } else { turns });
         let turn = self.time_limit_ms.saturating_add(self.environment_time_ms);
+        let turn = turn.saturating_add(self.gpu_checks_ms());
         turn.saturating_mul(turns).saturating_add(loading)
     }
 
@@ -122,6 +135,7 @@ impl Canonical for Competition {
             private_epochs: self.private_epochs,
             longest_heat: self.longest_heat.into(),
             test_size: self.test_size,
+            gpu_memory_bytes: self.gpu_memory_bytes,
         }
     }
 
@@ -143,6 +157,7 @@ impl Canonical for Competition {
             private_epochs: proto.private_epochs,
             longest_heat: codec::u16_field("longest_heat", proto.longest_heat)?,
             test_size: proto.test_size,
+            gpu_memory_bytes: proto.gpu_memory_bytes,
         })
     }
 }

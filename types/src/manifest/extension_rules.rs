@@ -161,6 +161,10 @@ impl Manifest {
             let hint = "set it to the time that a submission may take to load";
             reject(found, "competition.load_time", "must be above 0 with keep_loaded", hint);
         }
+        if table.keep_loaded && table.gpu_memory_bytes > 0 {
+            let hint = "remove it, because a paused submission would keep its part of the GPU";
+            reject(found, "competition.keep_loaded", "must be false with gpu_memory", hint);
+        }
         if (table.max_steps == 0) != (table.environment_time_ms == 0) {
             let rule = "must be above 0 with max_steps, and 0 without it";
             let hint = "set both for episodes, or neither";
@@ -280,6 +284,14 @@ mod tests {
         assert_eq!(broken(&[heats, approval, longest]), "");
         assert_eq!(broken(&[heats, approval, longest, ("payout.hold", 97)]), longest.0);
         assert_eq!(broken(&[longest]), longest.0);
+
+        let gpu = ("competition.gpu_memory", 1 << 30);
+        assert_eq!(broken(&[heats, approval, gpu]), "");
+        assert_eq!(broken(&[gpu]), gpu.0);
+        assert_eq!(broken(&[heats, approval, gpu, keep, ("competition.load_time", 1_000)]), keep.0);
+        let slow = ("competition.time_limit", 9_000);
+        assert_eq!(broken(&[heats, approval, slow]), "");
+        assert_eq!(broken(&[heats, approval, slow, gpu]), slow.0, "the checks need time too");
     }
 
     #[test]

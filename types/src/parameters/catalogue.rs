@@ -478,4 +478,11 @@ declare! {
             gain must be too large to be luck on that set. Needs rules = 6.",
         since: Rules::V6,
     }
+    196 "competition.gpu_memory" Committee Competition => competition!(gpu_memory_bytes) {
+        unit: Size, bounds: bounds!(0 or "256MiB" to "1TiB"), default: "0B",
+        about: "Gives each submission a GPU with at least this much free memory, which every \
+            validator must then have; with 0, it gets none. Needs rules = 6.",
+        hint: "use 1GiB less than the smallest card that validators may have, such as 15GiB",
+        since: Rules::V6,
+    }
 }

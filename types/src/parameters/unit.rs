@@ -67,7 +67,7 @@ impl Unit {
             (_, [b'^', power @ ..]) if whole == 2 => return 1 << digits(power).0,
             (Self::Amount, b"") => Rao::PER_UNIT,
             (Self::Decimal, b"") => 1_000_000,
-            (Self::Duration, b"ms") | (_, b"") => 1,
+            (Self::Duration, b"ms") | (Self::Size, b"B") | (_, b"") => 1,
             (Self::Duration, b"s") => 1_000,
             (Self::Duration, b"h") => 3_600_000,
             (Self::Size, b"KiB") => 1 << 10,

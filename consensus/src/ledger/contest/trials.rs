@@ -176,4 +176,5 @@ fn has_same_limits(one: &Hyperparameters, other: &Hyperparameters) -> bool {
         && one.cores == other.cores
         && one.max_steps == other.max_steps
         && one.keep_loaded == other.keep_loaded
+        && one.gpu_memory_bytes == other.gpu_memory_bytes
 }

@@ -14,7 +14,7 @@ spec:
             - {name: GANGLION_EXTERNAL, $patch: delete}
           envFrom:
             - secretRef: {name: ganglion-join}
-          # Set these for the subnet's worker. For a GPU, add the limit nvidia.com/gpu or amd.com/gpu.
+          # Set these for the subnet's worker. For an AMD GPU, add the limit amd.com/gpu.
           # Keep the memory request equal to the limit: when a machine runs short of memory, Kubernetes first evicts
           # the pods that use more than they request.
           resources:

@@ -25,9 +25,10 @@ secretGenerator:
     envs: [net/join.env]
 patches:
   - path: join.yaml
-# For outside peers, for a competition's validator, and for the Prometheus operator:
+# For outside peers, for a competition's validator, for an NVIDIA card, and for the Prometheus operator:
 # components:
 #   - ../../components/peers
 #   - ../../components/competition
+#   - ../../components/gpu
 #   - ../../components/monitoring
 #   - ../../components/heartbeat

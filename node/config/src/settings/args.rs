@@ -153,6 +153,12 @@ pub struct ConfigArgs {
     /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
     #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
     pub sandbox_command: Option<String>,
+    /// The card that submissions get, such as /dev/nvidia1 or its UUID [default: the only one]
+    #[arg(long, value_name = "CARD", help_heading = "Settings")]
+    pub gpu: Option<String>,
+    /// Your own check of the GPU, which runs in the sandbox
+    #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
+    pub gpu_check_command: Option<String>,
     /// Whether to answer tasks with the leading submission: true or false [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
@@ -263,6 +269,8 @@ impl ConfigArgs {
             "runner_command" => single(&self.runner_command),
             "runner_paths" => self.runner_paths.clone(),
             "sandbox_command" => single(&self.sandbox_command),
+            "gpu" => single(&self.gpu),
+            "gpu_check_command" => single(&self.gpu_check_command),
             "host_leader" => single(&self.host_leader),
             "host_track" => single(&self.host_track),
             "offer_leader" => single(&self.offer_leader),

@@ -39,6 +39,27 @@ pub(super) const SANDBOX_COMMAND: Setting = setting!(
      the runner and limit its memory, processes and scratch space."
 )
 .of_kind(ValueKind::Command);
+pub(super) const GPU: Setting = setting!(
+    "gpu",
+    "GANGLION_GPU",
+    false,
+    "word",
+    "a device such as /dev/nvidia1, or a UUID from `nvidia-smi -L`",
+    "",
+    "The NVIDIA card that the built-in sandbox gives to submissions, if the competition has \
+     gpu_memory. It is needed only on a machine with several."
+);
+pub(super) const GPU_CHECK_COMMAND: Setting = setting!(
+    "gpu_check_command",
+    "GANGLION_GPU_CHECK_COMMAND",
+    false,
+    "command line",
+    "a program and its arguments",
+    "",
+    "Your own check of the GPU, for a sandbox_command without NVIDIA's driver or python3. It runs in \
+     the sandbox, gets the free bytes that the subnet needs as its last argument, and must exit with 0."
+)
+.of_kind(ValueKind::Command);
 pub(super) const HOST_LEADER: Setting = setting!(
     "host_leader",
     "GANGLION_HOST_LEADER",
@@ -87,6 +108,7 @@ pub struct CompetitionSettings {
     pub runner_command: Vec<String>,
     pub runner_paths: Vec<PathBuf>,
     pub sandbox_command: Vec<String>,
+    pub gpu: GpuSettings,
     pub host_leader: bool,
     pub host_track: Option<String>,
     pub offer_leader: bool,
@@ -94,19 +116,42 @@ pub struct CompetitionSettings {
     pub submission_quota: Option<u64>,
 }
 
+/// The settings for a competition that needs a GPU.
+#[derive(Clone, Debug, Default)]
+pub struct GpuSettings {
+    /// The setting `gpu`.
+    pub card: Option<String>,
+    /// The setting `gpu_check_command`.
+    pub check_command: Vec<String>,
+}
+
 impl Resolver<'_> {
+    pub(super) fn gpu(&mut self) -> GpuSettings {
+        GpuSettings {
+            card: self.single(&GPU, card),
+            check_command: self.command(&GPU_CHECK_COMMAND),
+        }
+    }
+
     pub(super) fn competition(&mut self) -> CompetitionSettings {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
         CompetitionSettings {
             runner_command: self.command(&RUNNER_COMMAND),
             runner_paths: self.paths(&RUNNER_PATHS, 32),
             sandbox_command: self.command(&SANDBOX_COMMAND),
+            gpu: self.gpu(),
             host_leader: self.single(&HOST_LEADER, boolean).unwrap_or_default(),
             host_track: self.single(&HOST_TRACK, track),
             offer_leader: self.single(&OFFER_LEADER, boolean).unwrap_or_default(),
             submission_quota: self.single(&SUBMISSION_QUOTA, quota).flatten(),
         }
     }
+}
+
+/// Refuses a bare index, because CUDA, `nvidia-smi` and the devices each number cards differently.
+fn card(name: &str) -> Result<String, String> {
+    let is_valid = name.starts_with("/dev/nvidia") || name.starts_with("GPU-");
+    is_valid.then(|| name.into()).ok_or_else(|| format!("must be {}", GPU.field.bounds))
 }
 
 fn track(name: &str) -> Result<String, String> {

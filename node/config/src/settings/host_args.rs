@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::competition::SANDBOX_COMMAND;
+use super::competition::{GpuSettings, SANDBOX_COMMAND};
 use super::package::PackageSettings;
 use super::resolve::Resolver;
 use super::{ConfigArgs, ConfigError};
@@ -22,6 +22,12 @@ pub struct HostArgs {
     /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
     #[arg(long, value_name = "COMMAND", help_heading = "This machine")]
     pub sandbox_command: Option<String>,
+    /// The card that submissions get, such as /dev/nvidia1 or its UUID [default: the only one]
+    #[arg(long, value_name = "CARD", help_heading = "This machine")]
+    pub gpu: Option<String>,
+    /// Your own check of the GPU, which runs in the sandbox
+    #[arg(long, value_name = "COMMAND", help_heading = "This machine")]
+    pub gpu_check_command: Option<String>,
 }
 
 impl HostArgs {
@@ -33,18 +39,21 @@ impl HostArgs {
         &self,
         data_dir: &Path,
         env: &dyn Fn(&str) -> Option<String>,
-    ) -> Result<(PackageSettings, Vec<String>), ConfigError> {
-        let Self { test_data, package_paths, package_env, sandbox_command } = self.clone();
+    ) -> Result<(PackageSettings, Vec<String>, GpuSettings), ConfigError> {
+        let Self { test_data, package_paths, package_env, sandbox_command, gpu, gpu_check_command } =
+            self.clone();
         let args = ConfigArgs {
             test_data,
             package_paths,
             package_env,
             sandbox_command,
+            gpu,
+            gpu_check_command,
             ..Default::default()
         };
 
         let mut resolver = Resolver::new(&args, env, data_dir)?;
-        let settings = (resolver.packages(), resolver.command(&SANDBOX_COMMAND));
+        let settings = (resolver.packages(), resolver.command(&SANDBOX_COMMAND), resolver.gpu());
         resolver.finish().map(|_| settings)
     }
 }

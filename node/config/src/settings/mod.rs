@@ -32,6 +32,7 @@ pub use anchor::{
 pub use anchor::{contract, genesis};
 pub use args::ConfigArgs;
 pub use competition::CompetitionSettings;
+pub use competition::GpuSettings;
 pub use edit::write_settings;
 pub use explorer::Explorer;
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};

@@ -305,6 +305,8 @@ pub const SETTINGS: &[Setting] = &[
     competition::RUNNER_COMMAND,
     competition::RUNNER_PATHS,
     competition::SANDBOX_COMMAND,
+    competition::GPU,
+    competition::GPU_CHECK_COMMAND,
     competition::HOST_LEADER,
     competition::HOST_TRACK,
     competition::OFFER_LEADER,

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { before, describe, test } from "node:test";
 
-import { board, lead, miner, ranking } from "../unit/support/boards.mjs";
+import { board, lead, LIMITS, miner, ranking } from "../unit/support/boards.mjs";
 import { HEADLINE, lesser, pay, REPORTED, TOKEN } from "../unit/support/prizes.mjs";
 import { audit } from "./support/audit.mjs";
 import { gallery } from "./support/fixtures.mjs";
@@ -14,6 +14,7 @@ import { openComplete } from "./support/views.mjs";
 
 const COMPETITION = board("submissions", {
   rules: 5,
+  competition: { ...LIMITS, gpu_memory_bytes: 15 * 2 ** 30 },
   leader: lead(7, 11, 10, { until: null, share_ppm: 1_000_000 }),
   ranking: ranking([miner(7, 500_000, { rank: 1 })], { score_to_beat_ppm: 510_000 }),
 });
@@ -70,6 +71,7 @@ describe("a sponsor's prize", () => {
       const format = card(page, "Entry format and rewards");
       assert.match(await figure(format, "Prize").textContent(), /^5,520 USDC/);
       assert.match(await figure(format, "Rewards").textContent(), /units per day/);
+      assert.match(await format.textContent(), /15(\.0+)?\sGiB of GPU memory/);
       assert.match(
         await figure(format, "Dates").textContent(),
         /; the prize ends on 1[67] Apr 2030, [\d:]+$/,

@@ -131,7 +131,8 @@ impl<'a> Arena<'a> {
         let Self { plan, validator, sandbox, .. } = *self;
         let limits = limits_of(&plan.competition);
         let mut subnet = self.subnet.clone();
-        let is_stricter = loading == Loading::Once && !subnet.keep_loaded;
+        // A paused entry would keep its part of the GPU.
+        let is_stricter = loading == Loading::Once && !subnet.keep_loaded && !limits.has_gpu();
         subnet.keep_loaded |= is_stricter;
         let is_excused =
             |run: &Evaluation| is_stricter && (run.failure.is_some() || run.first_error.is_some());

@@ -9,6 +9,7 @@ mod answers;
 mod custom_sandbox;
 mod episodes;
 mod excuses;
+mod gpu;
 mod history;
 mod open_round;
 mod turns;

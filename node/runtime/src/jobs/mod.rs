@@ -119,6 +119,7 @@ pub async fn run(
     background.spawn(context.clone().check_features());
     background.spawn(context.clone().offer_kept_answers());
     background.spawn(context.clone().unload_unused());
+    background.spawn(context.clone().watch_gpu());
     let reports = context.workers.reports().cloned();
     background.spawn(crate::scores::follow(context.view.clone(), context.network.clone(), reports));
 

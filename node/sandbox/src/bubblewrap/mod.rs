@@ -7,7 +7,10 @@
 //! so that the mounts are made with root's access and the runner can become `nobody`. The gate
 //! reports that the sandbox is complete, and starts the runner only once the [`Watcher`] is attached.
 
+mod card;
 mod cores;
+mod gpu_watch;
+mod held_memory;
 mod mounts;
 mod pause;
 mod runner;
@@ -18,17 +21,21 @@ mod watcher;
 use std::ffi::{OsStr, OsString};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use rustix::process::{Resource, getegid, geteuid, getrlimit};
 use tokio::process::Command;
 
+use self::card::Card;
+pub(crate) use self::card::{Claim, Reservation};
 use self::cores::Cores;
 use self::mounts::MountPlan;
 use self::runner::{Runner, find_program};
 pub(crate) use self::watcher::Watcher;
 use crate::error::MachineFault;
+use crate::gpu::GpuUser;
 use crate::process::{Process, Submission, environment};
 use crate::spec::{Limits, Settings, Subnet};
 
@@ -79,10 +86,14 @@ const TCP_OPTIONS: &str = "--file 20 /proc/sys/net/ipv4/tcp_rmem \
     --file 21 /proc/sys/net/ipv4/tcp_wmem --perms 0444 --ro-bind-data 22 /etc/hosts";
 const GATE: &str = r#"exec 3<&- 4<&- 5>&- 6<&- 7<&- 8<&- 9<&-; echo ready; read -r _ && exec "$@""#;
 
-/// Starts bubblewrap sandboxes. Caches the resolved [`Runner`], because resolving it starts its
-/// interpreter.
+/// Starts bubblewrap sandboxes.
 #[derive(Debug, Default)]
-pub(crate) struct Bubblewrap(Mutex<Option<Arc<Runner>>>);
+pub(crate) struct Bubblewrap {
+    /// A cache, because resolving a runner starts its interpreter.
+    runner: Mutex<Option<Arc<Runner>>>,
+    /// A validator's claim on its card, which lasts between turns.
+    claim: Mutex<Option<Claim>>,
+}
 
 impl Bubblewrap {
     pub(crate) async fn spawn(
@@ -117,7 +128,7 @@ impl Bubblewrap {
         let limits_tmpfs = version::limits_tmpfs(&bwrap).await?;
 
         // Cloned in a statement of its own, so that the lock is not held during the search.
-        let known = self.runner().clone();
+        let known = lock(&self.runner).clone();
         let runner = match known {
             Some(runner) => runner,
             None => Arc::new(
@@ -126,11 +137,14 @@ impl Bubblewrap {
                     .map_err(MachineFault::Runner)?,
             ),
         };
-        *self.runner() = Some(Arc::clone(&runner));
+        *lock(&self.runner) = Some(Arc::clone(&runner));
 
         let mut command = Command::new(if Path::new(BASH).exists() { BASH } else { "/bin/sh" });
         let script = if has_tcp { LAUNCH.replace(r#""$@""#, TCP_FILES) } else { LAUNCH.into() };
-        command.env_clear().args(["-c", &script]).arg(seccomp::printf_format(subnet, has_tcp)?);
+        command
+            .env_clear()
+            .args(["-c", &script])
+            .arg(seccomp::printf_format(limits, subnet, has_tcp)?);
         let chosen = Cores::choose(subnet.cores)?;
         if let Some(list) = chosen.list() {
             command.arg(tool("taskset", "util-linux")?).args(["-c", &list]);
@@ -162,11 +176,24 @@ impl Bubblewrap {
 
     /// Clears the cached runner, so that the next start notices a repaired installation.
     pub(crate) fn forget_runner(&self) {
-        *self.runner() = None;
+        *lock(&self.runner) = None;
     }
 
-    fn runner(&self) -> MutexGuard<'_, Option<Arc<Runner>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn claim_gpu(
+        &self,
+        settings: &Settings,
+        user: GpuUser,
+    ) -> Result<Claim, MachineFault> {
+        let claim = Card::find(settings.gpu.as_deref())?.claim(user)?;
+        if user == GpuUser::Validator {
+            *lock(&self.claim) = Some(claim.clone());
+        }
+        Ok(claim)
+    }
+
+    /// Gives up a validator's claim on its card.
+    pub(crate) fn release_gpu(&self) {
+        *lock(&self.claim) = None;
     }
 }
 
@@ -235,6 +262,8 @@ fn arguments(
     let prlimit = tool("prlimit", "util-linux")?;
     let mut mounts = MountPlan::of(settings, runner)?;
     setpriv.iter().chain([&prlimit]).for_each(|tool| mounts.show_program(tool));
+    let card = limits.has_gpu().then(|| Card::find(settings.gpu.as_deref())).transpose()?;
+    let driver_path = card.as_ref().and_then(|_| Card::show_driver(&mut mounts));
 
     let mut all = Arguments::default();
     all.options("--unshare-user --unshare-pid --unshare-net --unshare-ipc --unshare-uts");
@@ -256,10 +285,17 @@ fn arguments(
     all.options("--symlink full /dev/zero --symlink /proc/self/fd /dev/fd");
     all.options("--symlink fd/0 /dev/stdin --symlink fd/1 /dev/stdout --symlink fd/2 /dev/stderr");
     mounts.mount(&mut all);
-    all.options(generated).options("--remount-ro /proc");
+    all.options(generated);
+    match card {
+        Some(card) => card.mount(&mut all),
+        None => _ = all.options("--remount-ro /proc"),
+    }
     all.options("--clearenv --setenv HOME /tmp --setenv TMPDIR /tmp --setenv USER sandbox");
     for (name, value) in environment(limits, cores) {
         all.add(["--setenv", name, &value]);
+    }
+    if let Some(path) = driver_path {
+        all.options("--setenv LD_LIBRARY_PATH").add([path]);
     }
     for (name, value) in &runner.environment {
         all.add(["--setenv", name]).add([value]);

@@ -96,7 +96,7 @@ impl MountPlan {
     }
 
     /// Makes a path visible, with the symbolic links that lead to it. Returns its canonical path.
-    fn show(&mut self, path: &Path) -> Option<PathBuf> {
+    pub(super) fn show(&mut self, path: &Path) -> Option<PathBuf> {
         let real = self.follow(PathBuf::new(), &std::path::absolute(path).ok()?, LINKS_MAX)?;
         if RESERVED.iter().any(|reserved| real == Path::new(reserved)) {
             return None;

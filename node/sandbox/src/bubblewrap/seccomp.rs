@@ -7,7 +7,7 @@ use libc::{
 };
 
 use crate::error::MachineFault;
-use crate::spec::Subnet;
+use crate::spec::{Limits, Subnet};
 
 /// System calls that fail with `ENOSYS`, so that libraries fall back to older alternatives.
 const BLOCKED_SYSCALLS: &[c_long] = &[
@@ -158,7 +158,11 @@ impl Program {
 }
 
 /// Builds the filter, encoded as a `printf` format string of octal escapes.
-pub(super) fn printf_format(subnet: &Subnet, has_tcp: bool) -> Result<String, MachineFault> {
+pub(super) fn printf_format(
+    limits: &Limits,
+    subnet: &Subnet,
+    has_tcp: bool,
+) -> Result<String, MachineFault> {
     let architecture = match std::env::consts::ARCH {
         "x86_64" => 0xc000_003e,
         "aarch64" => 0xc000_00b7,
@@ -181,9 +185,11 @@ pub(super) fn printf_format(subnet: &Subnet, has_tcp: bool) -> Result<String, Ma
         program.forbid_continuing();
     }
     // Block shared anonymous mappings, whose pages outlive the mapping. A file in `/dev/shm` serves
-    // the same purpose and counts as scratch space.
-    let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
-    program.fail_if(libc::SYS_mmap, &[is(3, shared).masked(shared)], EPERM);
+    // the same purpose and counts as scratch space. CUDA needs them, so with a GPU they are measured.
+    if !limits.has_gpu() {
+        let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
+        program.fail_if(libc::SYS_mmap, &[is(3, shared).masked(shared)], EPERM);
+    }
     if subnet.cores > 0 {
         // Make affinity changes a successful no-op, because some thread pools abort if the call
         // fails.

@@ -2,6 +2,7 @@
 //! `sandbox_command`.
 
 use crate::error::MachineFault;
+use crate::gpu::GpuUser;
 use crate::process::{Process, Submission};
 use crate::spec::{Limits, Settings, Subnet, Usage};
 
@@ -16,10 +17,39 @@ impl Bubblewrap {
         _: &Limits,
         _: &Subnet,
     ) -> Result<Process, MachineFault> {
-        Err(MachineFault::Sandbox("bubblewrap needs Linux; set sandbox_command".into()))
+        Err(needs_linux())
     }
 
     pub(crate) fn forget_runner(&self) {}
+
+    pub(crate) fn claim_gpu(&self, _: &Settings, _: GpuUser) -> Result<Claim, MachineFault> {
+        Err(needs_linux())
+    }
+
+    pub(crate) fn release_gpu(&self) {}
+}
+
+fn needs_linux() -> MachineFault {
+    MachineFault::Sandbox("bubblewrap needs Linux; set sandbox_command".into())
+}
+
+#[derive(Debug)]
+pub(crate) enum Claim {}
+
+impl Claim {
+    pub(crate) fn card_name(&self) -> String {
+        match *self {}
+    }
+}
+
+/// Without abstract sockets, programs that share a `sandbox_command` do not take turns.
+#[derive(Debug)]
+pub(crate) struct Reservation;
+
+impl Reservation {
+    pub(crate) const fn take(_: &str) -> std::io::Result<Option<Self>> {
+        Ok(Some(Self))
+    }
 }
 
 #[derive(Debug)]

@@ -10,9 +10,11 @@ use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use ganglion_base::lock;
 use ganglion_base::units::show_bytes;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
+use super::gpu_watch::GpuWatch;
 use super::pause::{self, Stopped};
 use crate::error::{Failure, Reason};
 use crate::pipes::FirstFailure;
@@ -45,6 +47,8 @@ struct Watched {
     /// A pidfd of the sandbox's init. Killing it kills every process in its PID namespace.
     init: OwnedFd,
     proc: File,
+    /// The statistics of the sandbox's sockets.
+    sockstat: PathBuf,
     scratch: File,
     /// The scratch space that mount points use before the runner starts.
     scratch_at_start: u64,
@@ -53,6 +57,8 @@ struct Watched {
     history: Mutex<History>,
     /// While paused: the stopped threads, and the time of the last check.
     paused: Mutex<Option<(Stopped, Instant)>>,
+    /// It stays locked from a kill to the verdict, which must be reported before the runner's exit is.
+    gpu: Mutex<Option<GpuWatch>>,
 }
 
 #[derive(Debug, Default)]
@@ -78,18 +84,22 @@ impl Watcher {
         let watched = Arc::new(Watched {
             init: pidfd_open(pid, PidfdFlags::empty())?,
             proc: File::open(root.join("proc"))?,
+            sockstat: format!("/proc/{init}/net/sockstat").into(),
             scratch_at_start: used_bytes(&scratch)?,
             scratch,
             limits: *limits,
             first_failure,
             history: Mutex::default(),
             paused: Mutex::default(),
+            gpu: Mutex::default(),
         });
 
         // Only the gate runs so far. If it cannot be measured, no limit could be enforced.
-        if !matches!(&watched.members()[..], [gate] if gate.bytes > 0) {
-            return Err(io::Error::other("its processes are not visible"));
-        }
+        let gate = match &watched.members()[..] {
+            [gate] if gate.bytes > 0 => gate.dir.clone(),
+            _ => return Err(io::Error::other("its processes are not visible")),
+        };
+        *lock(&watched.gpu) = limits.has_gpu().then(|| GpuWatch::new(&gate));
 
         // The thread ends when the watcher is dropped, which disconnects this channel.
         let (stop, stopped) = sync_channel(0);
@@ -210,7 +220,7 @@ impl Watched {
     fn measure(&self) {
         let Limits { memory_bytes, processes, scratch_bytes, .. } = self.limits;
         let mut members = self.members();
-        let sockets = field(&text(&self.proc().join("1/net/sockstat")), "sockets: used");
+        let sockets = field(&text(&self.sockstat), "sockets: used");
         let sockets_max = SOCKETS_MAX.max(2 * u64::from(processes));
         let buffers = sockets.unwrap_or(0) * SOCKET_BYTES;
         let total =
@@ -229,8 +239,7 @@ impl Watched {
         let now = Usage {
             memory_bytes: if is_estimate { largest + buffers } else { total(&members) },
             processes: members.iter().map(|member| member.threads).sum(),
-            scratch_bytes: used_bytes(&self.scratch)
-                .map_or(0, |used| used.saturating_sub(self.scratch_at_start)),
+            scratch_bytes: self.scratch_bytes(),
         };
         let lower_bound = (now.memory_bytes - largest).max(largest + buffers);
         let memory = self.history().record(now, lower_bound, memory_bytes);
@@ -244,10 +253,35 @@ impl Watched {
         } else if now.scratch_bytes > scratch_bytes {
             (Reason::Scratch, format!("{} of scratch space", show_bytes(scratch_bytes)))
         } else {
-            return;
+            return self.measure_with_gpu(&members, memory);
         };
-        self.first_failure
-            .report(Failure::new(reason, format!("it exceeded the limit of {limit}")));
+        self.fail(Failure::new(reason, format!("it exceeded the limit of {limit}")));
+    }
+
+    /// Applies the further rules of a sandbox with a GPU, whose processes have `own` bytes.
+    fn measure_with_gpu(&self, members: &[ProcessUsage], own: u64) {
+        let gpu = lock(&self.gpu);
+        let Some(gpu) = gpu.as_ref().filter(|_| self.first_failure.get().is_none()) else { return };
+        let held = gpu.held(self.scratch_bytes());
+        let peak = self.history().peak.memory_bytes.max(own + held);
+        self.history().peak.memory_bytes = peak;
+
+        let limit = self.limits.memory_bytes;
+        let checked =
+            members.iter().try_for_each(|member| gpu.check_oom_score(&member.dir)).and_then(|()| {
+                gpu.check_memory((own, held), limit, || self.kill(), || self.scratch_bytes())
+            });
+        if let Err(failure) = checked {
+            self.fail(failure);
+        }
+    }
+
+    fn scratch_bytes(&self) -> u64 {
+        used_bytes(&self.scratch).map_or(0, |used| used.saturating_sub(self.scratch_at_start))
+    }
+
+    fn fail(&self, failure: Failure) {
+        self.first_failure.report(failure);
         self.kill();
     }
 }
@@ -345,11 +379,11 @@ impl ProcessUsage {
 
 /// Reads a `/proc` file, or returns an empty string if the process has ended. Tolerates invalid
 /// UTF-8, because a process chooses its own name.
-fn text(path: &Path) -> String {
+pub(super) fn text(path: &Path) -> String {
     ganglion_base::files::read_system(path).unwrap_or_default()
 }
 
-fn field(text: &str, name: &str) -> Option<u64> {
+pub(super) fn field(text: &str, name: &str) -> Option<u64> {
     text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
 }
 

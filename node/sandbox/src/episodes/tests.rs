@@ -53,7 +53,8 @@ async fn play(policy: &str, time: Duration, budget: Duration) -> (Played, Evalua
     std::fs::write(dir.path().join("model"), "").expect("writes");
     let (runner, sandbox_command) = (shell(RUNNER), vec!["env".into()]);
     let sandbox = Sandbox::new(Settings { runner, sandbox_command, ..Settings::default() });
-    let limits = Limits { time, memory_bytes: 1, processes: 1, scratch_bytes: 1 };
+    let limits =
+        Limits { time, memory_bytes: 1, processes: 1, scratch_bytes: 1, gpu_memory_bytes: 0 };
     let mut episodes = Episodes::new(Environment(worker), [WIN, policy, WIN], 3, budget);
     let run = sandbox.evaluate(dir.path(), &limits, &Subnet::default(), &mut episodes).await;
     let mut run = run.expect("runs");

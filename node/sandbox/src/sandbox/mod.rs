@@ -13,6 +13,7 @@ use tokio::time::Instant;
 pub use self::resident::Resident;
 use crate::bubblewrap::Bubblewrap;
 use crate::error::{Error, Failure, MachineFault};
+use crate::gpu::GpuUser;
 use crate::instance::{Answer, Instance};
 use crate::process::{Process, Submission};
 use crate::spec::{Limits, Settings, Subnet, Usage};
@@ -65,7 +66,13 @@ pub struct Evaluation {
 /// let mut settings = Settings::default();
 /// settings.runner = vec!["python3".into(), "runner.py".into()];
 /// let time = Duration::from_secs(30);
-/// let limits = Limits { time, memory_bytes: 1 << 30, processes: 16, scratch_bytes: 1 << 26 };
+/// let limits = Limits {
+///     time,
+///     memory_bytes: 1 << 30,
+///     processes: 16,
+///     scratch_bytes: 1 << 26,
+///     gpu_memory_bytes: 0,
+/// };
 ///
 /// let sandbox = Sandbox::new(settings);
 /// let mut instance = sandbox.start(Path::new("submission"), &limits, &Subnet::default()).await?;
@@ -78,8 +85,8 @@ pub struct Evaluation {
 /// ```
 #[derive(Clone, Debug)]
 pub struct Sandbox {
-    settings: Arc<Settings>,
-    bubblewrap: Arc<Bubblewrap>,
+    pub(crate) settings: Arc<Settings>,
+    pub(crate) bubblewrap: Arc<Bubblewrap>,
 }
 
 impl Sandbox {
@@ -88,11 +95,21 @@ impl Sandbox {
         Self { settings: Arc::new(settings), bubblewrap: Arc::default() }
     }
 
+    /// Tests the GPU, if `limits` have one, and then the runner.
+    ///
+    /// # Errors
+    /// Fails if this machine cannot run submissions within these limits.
+    pub async fn check(&self, limits: &Limits, subnet: &Subnet) -> Result<(), MachineFault> {
+        let _lease = self.lease_gpu(limits, GpuUser::Command).await?;
+        self.check_gpu(limits).await?;
+        self.check_runner(limits, subnet).await
+    }
+
     /// Starts the runner without a submission, and waits for its reply to `hello`.
     ///
     /// # Errors
     /// Fails if the sandbox or the runner does not work on this machine within these limits.
-    pub async fn check(&self, limits: &Limits, subnet: &Subnet) -> Result<(), MachineFault> {
+    pub async fn check_runner(&self, limits: &Limits, subnet: &Subnet) -> Result<(), MachineFault> {
         let mut instance = self.spawn(None, limits, subnet).await?;
         let result = instance.hello().await;
         instance.stop().await;
@@ -102,7 +119,7 @@ impl Sandbox {
         })
     }
 
-    /// Loads the submission that was unpacked into `dir`, and keeps it running.
+    /// Loads the submission that was unpacked into `dir`, and keeps it running as a [`GpuUser::Host`].
     ///
     /// # Errors
     /// Fails if loading does. The error shows whether the submission or this machine is at fault.
@@ -112,10 +129,15 @@ impl Sandbox {
         limits: &Limits,
         subnet: &Subnet,
     ) -> Result<Instance, Error> {
+        let lease = self.lease_gpu(limits, GpuUser::Host).await?;
+        self.check_gpu(limits).await?;
         let mut instance = self.spawn(Some(&Submission::open(dir)?), limits, subnet).await?;
-        let Err(failure) = instance.hello().await else { return Ok(instance) };
+        let Err(failure) = instance.hello().await else {
+            instance.gpu = lease;
+            return Ok(instance);
+        };
         instance.stop().await;
-        self.check(limits, subnet).await?;
+        self.check_runner(limits, subnet).await?;
         Err(failure.into())
     }
 
@@ -135,22 +157,14 @@ impl Sandbox {
         Resident::default().evaluate(self, dir, limits, subnet, batch).await
     }
 
-    /// Starts the runner's process. Any error occurs before untrusted code runs.
     async fn spawn(
         &self,
         submission: Option<&Submission>,
         limits: &Limits,
         subnet: &Subnet,
     ) -> Result<Instance, MachineFault> {
-        let settings = &self.settings;
-        if settings.runner.is_empty() {
-            return Err(MachineFault::Runner("runner_command is not set".into()));
-        }
-        let process = if settings.sandbox_command.is_empty() {
-            Box::pin(self.bubblewrap.spawn(settings, submission, limits, subnet)).await?
-        } else {
-            Process::spawn_custom(settings, submission, limits, subnet.cores)?
-        };
+        let process =
+            Process::start(&self.bubblewrap, &self.settings, submission, limits, subnet).await?;
         Ok(Instance::new(process, limits, subnet))
     }
 
@@ -176,13 +190,14 @@ pub fn tcp_warning() -> Option<&'static str> {
     )
 }
 
-/// Tests the built-in sandbox without any runner.
+/// Tests the built-in sandbox without any runner or GPU.
 ///
 /// # Errors
 /// Fails if the sandbox does not work on this machine.
 pub async fn check_bubblewrap(limits: &Limits, cores: u16) -> Result<(), MachineFault> {
     let sandbox = Sandbox::new(Settings { runner: vec!["/bin/sh".into()], ..Settings::default() });
-    sandbox.spawn(None, limits, &Subnet { cores, ..Subnet::default() }).await?.stop().await;
+    let limits = Limits { gpu_memory_bytes: 0, ..*limits };
+    sandbox.spawn(None, &limits, &Subnet { cores, ..Subnet::default() }).await?.stop().await;
     Ok(())
 }
 

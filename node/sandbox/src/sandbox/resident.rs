@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::{Batch, Evaluation, Sandbox};
 use crate::error::MachineFault;
+use crate::gpu::GpuUser;
 use crate::instance::Instance;
 use crate::process::Submission;
 use crate::spec::{Limits, Subnet};
@@ -56,16 +57,21 @@ impl Resident {
         subnet: &Subnet,
         batch: &mut impl Batch,
     ) -> Result<Evaluation, MachineFault> {
+        let _lease = sandbox.lease_gpu(limits, GpuUser::Command).await?;
+        sandbox.check_gpu(limits).await?;
         let (evaluation, is_loaded) =
             self.evaluate_unchecked(sandbox, dir, limits, subnet, batch).await?;
+        if evaluation.failure.is_some() {
+            sandbox.check_gpu(limits).await?;
+        }
         if !is_loaded {
             // The submission's processes are gone, so they cannot make this check fail.
-            sandbox.check(limits, subnet).await?;
+            sandbox.check_runner(limits, subnet).await?;
         }
         Ok(evaluation)
     }
 
-    /// Like [`Self::evaluate`], but leaves [`Sandbox::check`] to the caller. Also returns whether
+    /// Like [`Self::evaluate`], but leaves the GPU's lease and all checks to the caller. Also returns whether
     /// the submission loaded.
     ///
     /// # Errors

@@ -18,7 +18,8 @@ read -r line; id=1; reply result '{"name":"test","tasks":["test"]}'
 while read -r line; do
     id=$((id + 1)); line=${line#*\"input\":\"}; eval "${line%%\"*}"
 done"#;
-const LIMITS: Limits = Limits { time: WATCHDOG, memory_bytes: 1, processes: 1, scratch_bytes: 1 };
+const LIMITS: Limits =
+    Limits { time: WATCHDOG, memory_bytes: 1, processes: 1, scratch_bytes: 1, gpu_memory_bytes: 0 };
 
 struct Tasks<'a>(&'a [&'a str], Vec<Result<Vec<u8>, String>>);
 

@@ -119,6 +119,8 @@ impl Joined {
         plan.subnet.clone_from(&self.subnet);
         fill(&mut settings.runner, &own.runner_command);
         fill(&mut settings.sandbox_command, &own.sandbox_command);
+        fill(&mut settings.gpu_check, &own.gpu.check_command);
+        settings.gpu = settings.gpu.take().or_else(|| own.gpu.card.clone());
         settings.runner_paths.extend_from_slice(&own.runner_paths);
         settings.private.extend(self.config.private_paths());
         let mut is_nodes_own = false;

@@ -18,6 +18,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access};
 use ganglion_config::invitation::Invitation;
 use ganglion_config::package::{Consent, Consents};
+use ganglion_project::limits_of;
+use ganglion_sandbox::Limits;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
 use serde_json::json;
@@ -34,6 +36,7 @@ use crate::cli::join::{keys, nodes, package, summary, terminal};
 use crate::cli::package::declared::consent_of;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
+use crate::doctor::sandbox;
 use crate::keys::KeyKind;
 use crate::models;
 
@@ -311,12 +314,22 @@ pub(crate) fn confirm(
     let own = own.filter(|entry| entry.role == Role::Validator).ok_or_else(not_a_founder)?;
     if !has_founded {
         require_unchanged(global, args, &config, (manifest, own))?;
+        require_gpu(&config, manifest)?;
     }
     overview::confirm(global, args, invitation, (manifest, own), question)?;
     if nodes::source(&config, "archive") == Source::Default {
         args.config.archive = Some("true".into());
     }
     Ok(true)
+}
+
+/// Fails if the competition needs a GPU that this machine lacks. A founder's stake counts from the
+/// first epoch, so this cannot wait for the node.
+fn require_gpu(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
+    let rules = manifest.hyperparameters.extensions.competition.as_ref();
+    let Some(limits) = rules.map(limits_of).filter(Limits::has_gpu) else { return Ok(()) };
+    sandbox::require_own_card(config, &limits)?;
+    Ok(crate::cli::operate::run::runtime()?.block_on(sandbox::test_gpu(config, &limits))?)
 }
 
 fn ask_for_reference(global: &Global) -> Result<String, Failure> {
@@ -404,7 +417,9 @@ impl Enrollment {
         }
         let not_scoring =
             |_: &Failure| output::note("The subnet runs, but this validator cannot score:");
-        self.wait_for_worker(client).and_then(|()| self.test_sandbox()).inspect_err(not_scoring)?;
+        self.wait_for_worker(client)
+            .and_then(|()| self.test_sandbox(client))
+            .inspect_err(not_scoring)?;
         output::note(&format!(
             "Epoch {epoch} is certified, and this validator's worker is ready. The node runs until Ctrl-C."
         ));

@@ -21,8 +21,8 @@ const SETTINGS: [Row; 6] = [
     ),
     (
         "Competitions",
-        "runner-command runner-path sandbox-command host-leader host-track offer-leader \
-         submission-quota",
+        "runner-command runner-path sandbox-command gpu gpu-check-command host-leader host-track \
+         offer-leader submission-quota",
     ),
     (
         "History",
@@ -55,7 +55,8 @@ const SUBNET_NEW: [Row; 6] = [
     (
         "Competition",
         "competition time-limit load-time keep-loaded max-steps environment-time \
-         max-submission-bytes cores privacy private-epochs submission-work fetch-epochs",
+         max-submission-bytes cores gpu-memory privacy private-epochs submission-work \
+         fetch-epochs",
     ),
     ("Committee", "absence absence-epochs no-entry-limit approval"),
     ("Bittensor", "external-weights links registry-netuid registry-genesis registry-every"),

@@ -160,7 +160,7 @@ impl Enrollment {
         summary::note_ledger(client, &self.manifest, &rows, self.role);
         self.check_payee(client)?;
         package::obtain_consent(self, client, package.as_ref())?;
-        self.test_sandbox()?;
+        self.test_sandbox(client)?;
         self.test_entry(client)?;
         let member = self.member(client)?;
         if member.is_none() || self.args.stake.is_some() {
@@ -279,17 +279,22 @@ impl Enrollment {
 
     /// Tests the sandbox of a competition's validator, which must not register or stake if it
     /// cannot run submissions.
-    pub(crate) fn test_sandbox(&self) -> Result<(), Failure> {
-        if self.role != Some(Role::Validator) {
+    pub(crate) fn test_sandbox(&self, client: &Client) -> Result<(), Failure> {
+        let is_competition = self.manifest.hyperparameters.extensions.competition.is_some();
+        if self.role != Some(Role::Validator) || !is_competition {
             return Ok(());
         }
-        let Some(competition) = self.manifest.hyperparameters.extensions.competition else {
+        // A revision may have raised the needs.
+        let now = Current::in_force(client, &self.manifest)?;
+        let manifest = now.as_ref().map_or(&self.manifest, |now| &now.manifest);
+        let Some(competition) = manifest.hyperparameters.extensions.competition else {
             return Ok(());
         };
         let mut limits = ganglion_project::limits_of(&competition);
+        crate::doctor::sandbox::require_own_card(&self.config, &limits)?;
         // Allow extra time, because the machine is busy while the node starts.
         limits.time = limits.time.max(WORKER_FAILING_MAX);
-        let test = crate::doctor::sandbox::test(&self.config, &self.manifest, &limits);
+        let test = crate::doctor::sandbox::test(&self.config, manifest, &limits);
         Ok(crate::cli::operate::run::runtime()?.block_on(test)?)
     }
 

@@ -85,6 +85,9 @@ pub(super) struct PayoutFlags {
     /// Cores that a submission sees and can use, or 0 for all [default: 1]
     #[arg(long, value_name = "N", requires = "has_competition")]
     cores: Option<u16>,
+    /// Give each submission a GPU with this much free memory, which validators must then have
+    #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "has_competition")]
+    gpu_memory: Option<u64>,
     /// Keep a winner private until it has led for this long; other submissions stay private for
     /// ever. Implies --approval unless there is a stake threshold [default: 1d, unless --open]
     #[arg(long, value_name = "DURATION", value_parser = parse_privacy, requires = "has_competition")]
@@ -224,6 +227,7 @@ impl PayoutFlags {
         table.environment_time_ms = self.environment_time.unwrap_or(usual);
         table.max_bytes = self.max_submission_bytes.unwrap_or(table.max_bytes);
         table.cores = self.cores.unwrap_or(table.cores);
+        table.gpu_memory_bytes = self.gpu_memory.unwrap_or(table.gpu_memory_bytes);
         table.private_epochs = self.private_epochs.unwrap_or(table.private_epochs);
         table.work = self.submission_work.unwrap_or(table.work);
         table.fetch_epochs = self.fetch_epochs.unwrap_or(table.fetch_epochs);

@@ -156,6 +156,7 @@ pub(super) fn command_words(flag: &str, line: &str) -> Result<Vec<String>, Failu
     let invalid = |why: &str| {
         let example = match flag {
             "sandbox-command" => "./sandbox.sh".to_owned(),
+            "gpu-check-command" => "/opt/check-gpu".to_owned(),
             _ => format!("python3 {flag}.py"),
         };
         let what = flag.trim_end_matches("-command");

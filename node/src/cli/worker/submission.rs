@@ -37,6 +37,12 @@ pub(super) struct SubmissionArgs {
     /// Your own sandbox, to which the runner's command is appended [default: bubblewrap]
     #[arg(long, value_name = "COMMAND", requires = "submission")]
     sandbox_command: Option<String>,
+    /// The card that the submission gets, such as /dev/nvidia1 or its UUID [default: the only one]
+    #[arg(long, value_name = "CARD", requires = "submission")]
+    gpu: Option<String>,
+    /// Your own check of the GPU, which runs in the sandbox
+    #[arg(long, value_name = "COMMAND", requires = "submission")]
+    gpu_check_command: Option<String>,
     #[command(flatten)]
     rival: RivalArgs,
     #[command(flatten)]
@@ -187,7 +193,8 @@ async fn settings(
     plan: &mut Plan,
     joined: Option<&mut Joined>,
 ) -> Result<(Settings, Option<Sandbox>), Failure> {
-    let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
+    let SubmissionArgs { runner, runner_paths, sandbox_command, gpu, gpu_check_command, .. } =
+        &args.submission;
     let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
     let mut settings = Settings::default();
     let otherwise = if args.command.is_empty() { &plan.runner } else { &args.command };
@@ -196,6 +203,10 @@ async fn settings(
     if let Some(line) = sandbox_command {
         settings.sandbox_command = expand_home(&command_words("sandbox-command", line)?)?;
     }
+    if let Some(line) = gpu_check_command {
+        settings.gpu_check = command_words("gpu-check-command", line)?;
+    }
+    settings.gpu.clone_from(gpu);
     settings.private = vec![global.home().path().to_owned()];
     let packaged = match joined {
         Some(joined) => joined.complete(global, plan, &mut settings).await?,

@@ -58,6 +58,12 @@ fn service(container: &Container, uid: u32) -> Value {
     let published = container
         .published
         .map(|(variable, port)| [format!("127.0.0.1:${{{variable}:-{port}}}:{port}")]);
+    // Docker's own driver for NVIDIA mounts over parts of /proc, and bubblewrap then cannot start.
+    let card = container.gpu.map(|index| {
+        let name = format!("nvidia.com/gpu={index}");
+        let device = json!({"driver": "cdi", "device_ids": [name], "capabilities": ["gpu"]});
+        json!({"resources": {"reservations": {"devices": [device]}}})
+    });
     json!({
         "image": image,
         "build": container.dockerfile.as_ref().map(|file| json!({"context": "image", "dockerfile": file})),
@@ -73,6 +79,7 @@ fn service(container: &Container, uid: u32) -> Value {
         "tmpfs": is_known.then_some(["/tmp:size=256m,mode=1777"]),
         "cap_drop": is_known.then_some(["ALL"]),
         "security_opt": options,
+        "deploy": card,
         "restart": "unless-stopped",
         "logging": {"driver": "json-file", "options": {"max-size": "10m", "max-file": "3"}},
     })

@@ -47,6 +47,8 @@ pub(super) struct Container {
     /// Mount point of the data volume.
     pub(super) data: Option<&'static str>,
     pub(super) profile: Profile,
+    /// The index of its own NVIDIA card, if it needs one. Kubernetes chooses the card itself.
+    pub(super) gpu: Option<usize>,
 }
 
 impl Container {

@@ -174,8 +174,11 @@ fn container_spec(container: &Container, mounts: &[Value]) -> Value {
         "args": literals(&container.args),
         "env": env,
         "ports": ports,
-        // No resource limits are set, because the worker's needs are unknown.
-        "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}},
+        // Processors and memory get no limits, because the worker's needs are unknown.
+        "resources": {
+            "requests": {"cpu": "100m", "memory": "128Mi"},
+            "limits": container.gpu.map(|_| json!({"nvidia.com/gpu": 1})),
+        },
         "securityContext": {
             "allowPrivilegeEscalation": false,
             "readOnlyRootFilesystem": is_known,

@@ -128,6 +128,9 @@ impl<'a> Nodes<'a> {
         project: &mut Project,
     ) -> Result<Vec<Container>, Failure> {
         let explorer = self.gateways().chain(&self.all).next().map(|node| &node.host);
+        let competition = manifest.hyperparameters.extensions.competition;
+        let needs_gpu = competition.is_some_and(|rules| rules.gpu_memory_bytes > 0);
+        let mut cards = 0;
         let mut containers = Vec::new();
         for node in &self.all {
             let mut settings = self.given_settings(node, project)?;
@@ -153,11 +156,26 @@ impl<'a> Nodes<'a> {
                 },
                 ..Container::default()
             };
+            // Nodes in different containers cannot take turns on one card.
+            if needs_gpu && self.runs_submissions(node) {
+                container.gpu = Some(cards);
+                cards += 1;
+            }
             self.add_submission(node, manifest, project, &mut container)?;
             self.add_authorisation(node, manifest, &mut container);
             containers.push(container);
         }
+        if cards > 0 {
+            project.warnings.insert(format!(
+                "each validator and host needs an NVIDIA card of its own, {cards} in all; prepare \
+                 the machine as \"Use a GPU\" in docs/deploying/containers.md says"
+            ));
+        }
         Ok(containers)
+    }
+
+    fn runs_submissions(&self, node: &Node<'_>) -> bool {
+        node.spec.role == Role::Validator || self.export.spec.hosts.contains(&node.spec.name)
     }
 
     /// Returns the node's worker settings and `[settings]`, with paths and URLs rewritten for its
@@ -185,8 +203,9 @@ impl<'a> Nodes<'a> {
             }
         }
         let runner = self.export.spec.settings.iter().find(|(key, _)| *key == RUNNER_SETTING);
-        let runs_submissions = hosts_leader || node.spec.role == Role::Validator;
-        if runs_submissions && let Some((key, line)) = runner {
+        if self.runs_submissions(node)
+            && let Some((key, line)) = runner
+        {
             let words = project.worker_command(
                 &ganglion_base::words::split_stored(line).unwrap_or_default(),
                 "the runner",

@@ -22,10 +22,14 @@ const TOKEN: &str = "t0ps3cret";
 
 /// Exports a test project, with `rest` appended to the miner's `[[node]]` table.
 fn export(dir: &Path, rest: &str, target: Target) -> Result<Exported, Failure> {
+    export_file(dir, &format!("{NODES}{rest}"), target)
+}
+
+fn export_file(dir: &Path, file: &str, target: Target) -> Result<Exported, Failure> {
     let project = dir.join("project");
     fs::create_dir_all(&project).unwrap();
     for (name, text) in [
-        ("testnet.toml", format!("{NODES}{rest}").as_str()),
+        ("testnet.toml", file),
         ("it's $HOME 100%.py", "pass"),
         ("../outside.py", "pass"),
         ("requirements.txt", "./sdk/python\nnumpy\n"),
@@ -211,4 +215,24 @@ fn warns_of_events() {
         exported.unwrap().warnings.iter().any(|warning| warning.starts_with("[[event]] is ignored"))
     });
     assert_eq!(warned, [false, true]);
+}
+
+#[test]
+fn each_validator_and_host_gets_a_card_if_the_competition_needs_one() {
+    for (memory, cards) in [("1GiB", 2), ("0B", 0)] {
+        let testnet = format!(
+            "runner = 'python3'\n[competition]\ngpu_memory = '{memory}'\n{NODES}\
+             [[node]]\nname = 'host'\nrole = 'observer'\nhost_leader = true"
+        );
+        for (target, name) in
+            [(Target::Compose, "out/compose.yaml"), (Target::Kubernetes, "out/resources.yaml")]
+        {
+            let dir = tempfile::tempdir().unwrap();
+            let warnings = export_file(dir.path(), &testnet, target).unwrap().warnings;
+            let file = fs::read_to_string(dir.path().join(name)).unwrap();
+            assert_eq!(file.matches("nvidia.com/gpu").count(), cards, "{file}");
+            assert_eq!(file.contains("gpu=1"), cards > 0 && target == Target::Compose);
+            assert_eq!(warnings.iter().any(|warning| warning.contains("2 in all")), cards > 0);
+        }
+    }
 }

@@ -2,7 +2,6 @@
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use landlock::{
     ABI, Access as _, AccessFs, CompatLevel, Compatible as _, Ruleset, RulesetAttr as _,
@@ -57,7 +56,7 @@ pub(super) fn enforcement() -> Enforcement {
 
 /// Restricts the calling thread, as far as the kernel can.
 pub(super) fn restrict(rules: &Confinement) -> Result<(), Box<dyn Error>> {
-    create_gpu_devices();
+    crate::create_gpu_devices();
 
     let all = AccessFs::from_all(COMPLETE);
     let read = AccessFs::from_read(COMPLETE);
@@ -93,15 +92,6 @@ fn drop_capabilities() -> rustix::io::Result<()> {
     let kept = held.permitted & CAPABILITIES;
     let inheritable = held.inheritable & kept;
     set_capabilities(None, CapabilitySets { effective: kept, permitted: kept, inheritable })
-}
-
-/// CUDA has a set-user-id helper create its devices at their first use after a boot. A confined
-/// program could neither run that helper, nor open a device that appears later.
-fn create_gpu_devices() {
-    if !Path::new("/dev/nvidia-uvm").exists() {
-        // Most machines lack the helper. On the others, CUDA reports a failure itself.
-        let _ = Command::new("/usr/bin/nvidia-modprobe").args(["-u", "-c=0"]).output();
-    }
 }
 
 fn devices() -> impl Iterator<Item = PathBuf> {

@@ -53,6 +53,8 @@ pub enum Incident {
     EnvironmentDown,
     /// The scorer or the environment crashed or stayed busy, and has not recovered yet.
     ScorerStopped,
+    /// The GPU passed its check before the turn, and failed it afterwards.
+    GpuFailed,
 }
 
 /// The state of the round when an epoch's turns are over.
@@ -178,6 +180,10 @@ impl Scheduler {
             ..Current::default()
         };
         self.records.retain(|key, _| self.current.keys.iter().any(|(_, other)| other == key));
+        for uid in uids {
+            let heat = TrackState::of_miner(state, uid).heat_starts();
+            self.record(uid).gpu.enter(heat.map(Epoch::get));
+        }
 
         if epoch.get() > self.epoch.saturating_add(1) {
             TrackState::all(state).for_each(|track| self.scorer_is_down(track.id));
@@ -300,6 +306,11 @@ impl Scheduler {
         self.record(uid).suspended > 0
     }
 
+    /// Whether a contestant gets no turn, because the GPU has failed after two of its turns.
+    pub fn is_barred(&mut self, uid: Uid) -> bool {
+        self.record(uid).gpu.barred > 0
+    }
+
     /// Whether a contestant has used an excuse for a void turn, and not earned it back yet.
     pub fn has_void_turn(&mut self, uid: Uid) -> bool {
         *self.record(uid).excuses(Excuse::Void) > 0
@@ -345,6 +356,7 @@ impl Scheduler {
     /// Records an incident. Returns whether the turn is repeated in the next epoch; if not, its
     /// result stands.
     pub fn repeats(&mut self, uid: Uid, incident: Incident) -> bool {
+        let probation = self.current.probation;
         let record = self.record(uid);
         let repeats = match incident {
             Incident::Interrupted { slot: Slot::Short, saw_tasks: false } => true,
@@ -352,11 +364,11 @@ impl Scheduler {
             Incident::Void => record.zeros.is_some() && record.excuse(Excuse::Void, VOID_TURNS_MAX),
             Incident::EnvironmentDown => record.excuse(Excuse::Void, VOID_TURNS_MAX),
             Incident::ScorerStopped => false,
+            Incident::GpuFailed => record.gpu.record(probation),
         };
         inject!(
             Bug::StalledTurnExcused,
             repeats = if incident == Incident::ScorerStopped {
-                let probation = self.current.probation;
                 self.record(uid).excuse(Excuse::Void, probation)
             } else {
                 repeats

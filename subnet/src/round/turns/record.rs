@@ -52,6 +52,36 @@ pub(super) struct Record {
     /// Remaining number of rounds in which the submission scores 0 without being run.
     pub(super) suspended: u32,
     incidents: Incidents,
+    pub(super) gpu: GpuFaults,
+}
+
+/// The turns of one heat after which the GPU failed its check. The time between two heats counts
+/// as one too.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct GpuFaults {
+    /// The first epoch of that heat.
+    heat: Option<u64>,
+    is_excused: bool,
+    /// Remaining number of rounds in which the submission gets no turn.
+    pub(super) barred: u32,
+}
+
+impl GpuFaults {
+    /// Forgets the faults of an earlier heat.
+    pub(super) fn enter(&mut self, heat: Option<u64>) {
+        if self.heat != heat {
+            *self = Self { heat, ..Self::default() };
+        }
+    }
+
+    /// Records a fault, and returns whether it is excused. No heat may come to end the bar of a lone
+    /// leader, so that lasts only for `probation` rounds.
+    pub(super) const fn record(&mut self, probation: u32) -> bool {
+        if self.is_excused {
+            self.barred = if self.heat.is_some() { u32::MAX } else { probation };
+        }
+        !std::mem::replace(&mut self.is_excused, true)
+    }
 }
 
 /// Counts the failures that are tolerated a limited number of times.
@@ -104,6 +134,7 @@ impl Record {
 
     /// Records a completed turn. Resets the incidents after `probation` positive scores.
     pub(super) fn finish(&mut self, score: u32, probation: u32) {
+        self.gpu.barred = self.gpu.barred.saturating_sub(1);
         if score == 0 {
             self.zeros = self.zeros.map(|zeros| zeros.saturating_add(1));
             return;
@@ -116,6 +147,8 @@ impl Record {
         }
         if self.clean >= probation {
             self.incidents = Incidents::default();
+            // A lone leader can run for months, in which any card may fail twice.
+            self.gpu.is_excused &= self.gpu.heat.is_some();
         }
     }
 
@@ -157,6 +190,31 @@ mod tests {
             (0..20).for_each(|_| record.finish(1, 48));
         }
         assert_eq!([2; 3].map(|limit| record.excuse(Excuse::Void, limit)), [true, true, false]);
+    }
+
+    #[test]
+    fn a_second_gpu_fault_bars_a_submission_until_its_heat_ends() {
+        let mut record = Record::default();
+        record.gpu.enter(Some(7));
+        assert!(record.gpu.record(48) && record.gpu.barred == 0);
+        (0..100).for_each(|_| record.finish(1, 48));
+        assert!(!record.gpu.record(48));
+        (0..1_000).for_each(|_| record.finish(0, 48));
+        record.gpu.enter(Some(7));
+        assert!(record.gpu.barred > 0);
+
+        record.gpu.enter(Some(2_000));
+        assert!(record.gpu.barred == 0 && record.gpu.record(48));
+    }
+
+    #[test]
+    fn a_lone_leader_earns_its_excuse_back_and_is_barred_only_for_a_while() {
+        let mut record = Record::default();
+        assert!(record.gpu.record(48));
+        (0..48).for_each(|_| record.finish(1, 48));
+        assert!(record.gpu.record(48) && !record.gpu.record(48));
+        (0..48).for_each(|_| record.finish(0, 48));
+        assert_eq!(record.gpu.barred, 0);
     }
 
     #[test]

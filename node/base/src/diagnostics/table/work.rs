@@ -38,6 +38,9 @@ area! { WORKERS "Workers and tasks"
     SANDBOX "sandbox" "This machine has no working sandbox for submissions."
         "Install bubblewrap 0.5 or newer (`apt install bubblewrap`, or from conda-forge) and allow it to create user \
          namespaces, or set sandbox_command; see docs/spec/sandbox.md.";
+    GPU "gpu" "The competition needs a GPU, and this machine has none that fits, works and is free."
+        "Run `nvidia-smi` to see the cards and the programs that use them, and name one in the setting gpu if \
+         there are several; see docs/guides/gpu.md.";
     RUNNER "runner"
         "The runner, the program that loads submissions, is not set, or fails in the sandbox even without a \
          submission."

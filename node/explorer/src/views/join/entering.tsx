@@ -46,6 +46,7 @@ export function FormatCard({ current, prizes }: EnteringProps) {
     rule.max_steps && `${formatDuration(rule.environment_time_ms)} for the environment`,
     rule.cores && plural(rule.cores, "core"),
     `${formatBytes(rule.memory_bytes)} of memory`,
+    rule.gpu_memory_bytes && `${formatBytes(rule.gpu_memory_bytes)} of GPU memory`,
     `${formatBytes(rule.scratch_bytes)} of temporary files`,
     `${rule.processes} processes and threads`,
     "no network",

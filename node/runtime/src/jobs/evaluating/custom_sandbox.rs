@@ -10,10 +10,12 @@ use tokio::time::timeout_at;
 
 use super::{Entry, Round, Stop};
 
+pub(super) const SANDBOX_DOWN: &str = "the sandbox has gone down in too many of its turns";
+
 impl Round<'_> {
     /// Starts the runner without a submission. Returns `None` if the epoch's time runs out first.
     pub(super) async fn test_runner(&mut self) -> Option<Result<(), MachineFault>> {
-        let test = Box::pin(self.sandbox.check(&self.limits, &self.subnet));
+        let test = Box::pin(self.sandbox.check_runner(&self.limits, &self.subnet));
         timeout_at(self.answers_due, test).await.ok()
     }
 
@@ -44,7 +46,7 @@ impl Round<'_> {
             Some(Ok(())) => return Ok(()),
             Some(Err(fault)) => {
                 // Here too, the last line may name them.
-                failure.message = "the sandbox has gone down in too many of its turns".into();
+                failure.message = SANDBOX_DOWN.into();
                 Stop::Void(fault.into())
             }
             // A lost connection often hangs instead of failing.

@@ -13,7 +13,7 @@ use ganglion_subnet::{Excuse, Incident, Scheduler, Slot};
 use ganglion_types::Uid;
 use tokio::time::{Instant, timeout_at};
 
-use super::{Entry, JobContext, Round, RoundTasks, Stop, TurnResult, VoidRound};
+use super::{Entry, JobContext, Round, RoundTasks, Stop, TurnResult, VoidRound, gpu};
 use crate::submissions::{Unavailable, Unpacked};
 use crate::workers::conditions;
 
@@ -145,11 +145,15 @@ impl<'a> Round<'a> {
             let text = "it is suspended, because its answers stopped the scorer for a whole round";
             return Err(Stop::failed("scorer_failed", text));
         }
+        if self.scheduler.is_barred(entry.uid()) {
+            return Err(gpu::barred());
+        }
 
         // The load time counts even for a loaded submission, because its process may have died. It
         // is then reloaded without penalty.
         let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
-        let entitlement = running * 11 / 10 + self.scoring_time;
+        let gpu_checks = Duration::from_millis(self.rules.gpu_checks_ms());
+        let entitlement = running * 11 / 10 + self.scoring_time + gpu_checks;
         // Most entries of a crowded heat get no turn in this epoch, and must not be unpacked for it.
         let left = self.left();
         let has_slot = self.scheduler.slot(entry.uid(), left, entitlement).is_some();
@@ -170,11 +174,12 @@ impl<'a> Round<'a> {
         if self.sandbox.is_custom() {
             self.test_before_turn(entry).await?;
         }
+        let _lease = Box::pin(self.take_gpu()).await?;
         if Instant::now() >= self.answers_due {
             return Err(Stop::Postponed);
         }
 
-        let slot = self.scheduler.start(entry.uid(), self.left(), entitlement);
+        let slot = self.scheduler.start(entry.uid(), self.left(), entitlement - gpu_checks / 2);
         let slot = slot.ok_or(Stop::Postponed)?;
 
         self.has_run = true;
@@ -239,12 +244,19 @@ impl<'a> Round<'a> {
         let uid = entry.response.uid;
         let setup = (sandbox, limits, subnet);
         let run = Box::pin(self.context.run_submission(uid, files, setup, batch));
-        let Ok(run) = timeout_at(self.answers_due, run).await else {
+        let run = timeout_at(self.answers_due, run).await;
+        if !matches!(run, Ok(Err(_))) {
+            Box::pin(self.check_gpu_after(entry)).await?;
+        }
+        let Ok(run) = run else {
             self.incident(entry, Incident::Interrupted { slot, saw_tasks: has_started(batch) })?;
             return Err(Stop::failed("timeout", "it did not finish in the time that a round has"));
         };
 
         let (mut run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
+        if run.failure.as_ref().is_some_and(|failure| failure.is_doubtful) {
+            self.incident(entry, Incident::EnvironmentDown)?;
+        }
         if let Some(failure) = &mut run.failure
             && self.sandbox.is_custom()
         {

@@ -1,0 +1,113 @@
+//! Checks the GPU around each turn, and decides who is blamed if it fails (`docs/spec/sandbox.md`,
+//! "A GPU").
+//!
+//! The check follows every turn, not only a failed one: a submission could otherwise break the card
+//! with its last answer, and have the machine blamed. The epoch's end does not cut a check short,
+//! because a hung card would then never be noticed.
+
+use std::time::Duration;
+
+use ganglion_base::diagnostics::Diagnose as _;
+use ganglion_sandbox::{GpuLease, GpuUser, Limits, MachineFault, Sandbox, Subnet};
+use ganglion_services::notices::Level;
+use ganglion_services::rounds::Cause;
+use ganglion_subnet::Incident;
+use ganglion_types::{Competition, Role};
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::custom_sandbox::SANDBOX_DOWN;
+use super::{Entry, JobContext, Round, Stop};
+use crate::sandbox::patient;
+use crate::workers::conditions;
+
+const NOTICE: &str = "gpu_failed";
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+const RETRY_AFTER: Duration = Duration::from_secs(20);
+
+/// The failure of a submission that gets no more turns.
+pub(super) fn barred() -> Stop {
+    Stop::failed(
+        "gpu_failed",
+        "this validator's GPU has failed after two of its turns in this heat",
+    )
+}
+
+impl Round<'_> {
+    /// Waits for the card, and checks it. A failure is the machine's, and voids the round.
+    pub(super) async fn take_gpu(&mut self) -> Result<GpuLease, Stop> {
+        let began = Instant::now();
+        let lease = self.sandbox.lease_gpu(&self.limits, GpuUser::Validator);
+        let Ok(lease) = timeout_at(self.answers_due, lease).await else {
+            self.context.problem(Cause::Late, "another node or command has the GPU".into());
+            return Err(Stop::Postponed);
+        };
+        let checked = match lease {
+            Ok(lease) => self.sandbox.check_gpu(&self.limits).await.map(|()| lease),
+            Err(fault) => Err(fault),
+        };
+        self.context.note_gpu(checked.as_ref().err());
+        if began.elapsed() > Duration::from_millis(Competition::GPU_CHECK_MS) {
+            self.scheduler.delay();
+        }
+        checked.map_err(|fault| Stop::Void(fault.into()))
+    }
+
+    /// Checks the card after a submission has run, and ends the turn if that fails.
+    pub(super) async fn check_gpu_after(&mut self, entry: &Entry) -> Result<(), Stop> {
+        let Err(fault) = self.sandbox.check_gpu(&self.limits).await else { return Ok(()) };
+        self.context.note_gpu(Some(&fault));
+        // An outage of the sandbox says nothing about the card, and its excuses can be earned back.
+        let (incident, failure) = match fault {
+            MachineFault::Gpu(_) => (Incident::GpuFailed, barred()),
+            _ => (Incident::EnvironmentDown, Stop::failed("crashed", SANDBOX_DOWN)),
+        };
+        self.incident(entry, incident).map_err(|_| Stop::Void(fault.into()))?;
+        Err(failure)
+    }
+}
+
+impl JobContext {
+    fn note_gpu(&self, fault: Option<&MachineFault>) {
+        let text = |fault: &MachineFault| {
+            format!("This validator evaluates nothing, because {fault}. {}", fault.hint())
+        };
+        self.view.notices().update(NOTICE, fault.map(|fault| (Level::Problem, text(fault))));
+    }
+
+    /// Tests a validator's card when it is first needed, and for as long as it fails. Its operator
+    /// then learns of a fault and of its repair even while nothing is submitted.
+    pub(in crate::jobs) async fn watch_gpu(self) {
+        let Some(runners) = self.workers.runners() else { return };
+        let mut tested = None;
+        loop {
+            sleep(LOOK_EVERY).await;
+            let state = self.view.state();
+            let is_validator = self.view.read(|now| now.role()) == Role::Validator.name();
+            let needed = is_validator.then(|| conditions(&state, state.tracks().default_id()));
+            let Some((limits, subnet)) = needed.flatten().filter(|(it, _)| it.has_gpu()) else {
+                self.note_gpu(None);
+                continue;
+            };
+            let Ok((sandbox, package)) = runners.sandbox(&state) else { continue };
+            if tested == Some((limits, package)) && !self.view.notices().is_set(NOTICE) {
+                continue;
+            }
+
+            let between_rounds = self.history.lock().await;
+            let fault = Box::pin(test(&sandbox, limits, subnet)).await.err();
+            drop(between_rounds);
+            self.note_gpu(fault.as_ref());
+            tested = Some((limits, package));
+            if fault.is_some() {
+                sleep(RETRY_AFTER).await;
+            }
+        }
+    }
+}
+
+async fn test(sandbox: &Sandbox, limits: Limits, subnet: Subnet) -> Result<(), MachineFault> {
+    let _lease = sandbox.lease_gpu(&limits, GpuUser::Validator).await?;
+    sandbox.check_gpu(&limits).await?;
+    let (limits, subnet) = patient(limits, subnet);
+    sandbox.check_runner(&limits, &subnet).await
+}
