@@ -582,6 +582,14 @@ step_container() {
     limited 1800 python3 tests/sandbox/container.py "$binary"
 }
 
+# The template for GPUs on a real NVIDIA card. It is in no tier, because CI has no card.
+step_gpu() {
+    need bwrap bubblewrap
+    need_binary
+    /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+    limited 5400 python3 tests/gpu/run.py "$binary"
+}
+
 # need_release COMMIT [FEATURE]: sets `released` to the binary of that commit. It is built once,
 # unless the variable GANGLION_RELEASE_COMMIT names one.
 need_release() {

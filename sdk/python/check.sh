@@ -28,6 +28,7 @@ for step; do
       for template in task competition episodes chat; do
         (cd "$sdk" && "$bin/mypy" --strict "../../node/template/$template")
       done
+      (cd "$sdk" && "$bin/mypy" --strict --config-file ../../.ci/mypy.ini ../../node/template/gpu)
       (cd "$sdk/ganglion-bittensor" && MYPYPATH=.. "$bin/mypy" --strict --package ganglion_bittensor --module _ganglion_hook)
       ;;
     test) "$bin/python" -m pytest -q "$sdk/tests" ;;

@@ -99,6 +99,22 @@ fn every_template_has_the_newest_rules_and_keeps_the_notes_private() {
 }
 
 #[test]
+fn the_gpu_template_needs_no_card_to_write_and_publishes_only_its_baseline() {
+    let home = Ganglion::new();
+    assert_fails(&home, "create a --gpu", "--competition");
+    let created = run(&home, "create a --competition --gpu");
+    assert!(created.code == 0 && created.out.contains("python3 train.py"), "{created:?}");
+
+    // These stand in for the files that train.py writes.
+    for name in ["baseline", "better", "useless"] {
+        home.file(&format!("a/{name}.safetensors"), name, 0o644);
+    }
+    let packed = json_of(&home, "package pack a")["files"].to_string();
+    assert!(packed.contains("baseline.safetensors"), "{packed}");
+    assert!(!packed.contains("better") && !packed.contains("NOTES.md"), "{packed}");
+}
+
+#[test]
 fn dev_shows_shares_and_warns_when_pay_does_not_follow_quality() {
     let home = project();
     let repeating = run(&home, "dev wine --once --strict");

@@ -26,11 +26,13 @@ files. Later commands read those values from the project. It never overwrites a 
 The project works as it is. Its testnet.toml has a scenario, and a miner without a model that shows
 what guessing earns. Its launch.toml has the public preset: the settings for a launch that is open
 to strangers. README.md becomes the subnet's public page; NOTES.md is for you. The workers need only
-Python 3.10 or later. Competitions also need bubblewrap.
+Python 3.10 or later. Competitions also need bubblewrap, and with --gpu an NVIDIA card and the Python
+version in their ganglion.toml.
 
 Examples:
   ganglion create wine
   ganglion create --competition routes
+  ganglion create --competition --gpu weights
   ganglion create --chat llm")]
 pub(crate) struct CreateArgs {
     /// Directory of the project; created if it is missing
@@ -39,6 +41,9 @@ pub(crate) struct CreateArgs {
     /// Miners submit a program or model, and the best one is paid
     #[arg(long, conflicts_with_all = ["chat", "bittensor"])]
     competition: bool,
+    /// With --competition: miners submit weights, which PyTorch runs on an NVIDIA GPU
+    #[arg(long, requires = "competition", conflicts_with_all = ["episodes", "chat", "bittensor"])]
+    gpu: bool,
     /// A competition whose submissions act step by step, in a simulator or with tools
     #[arg(long, conflicts_with_all = ["chat", "bittensor"])]
     episodes: bool,
@@ -50,12 +55,14 @@ pub(crate) struct CreateArgs {
     bittensor: bool,
     /// Version of the ledger's rules in testnet.toml, to test how an older subnet behaves
     #[arg(long, value_name = "VERSION", hide = true, default_value_t = Rules::LATEST.number())]
+    #[arg(conflicts_with = "gpu")]
     #[arg(value_parser = clap::value_parser!(u32).range(2..=i64::from(Rules::LATEST.number())))]
     rules: u32,
 }
 
 pub(crate) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
     let chosen = [
+        (args.gpu, Kind::Gpu),
         (args.episodes, Kind::Episodes),
         (args.competition, Kind::Competition),
         (args.chat, Kind::Chat),
@@ -71,6 +78,10 @@ pub(crate) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
         ),
         Kind::Chat => format!(
             "Next, start your model's server as NOTES.md says, and:\n  cd {dir}\n  ganglion dev\n"
+        ),
+        Kind::Gpu => format!(
+            "Next, on a machine with an NVIDIA card:\n  cd {dir}\n  python3 train.py\n  \
+             ganglion dev\n"
         ),
         _ => format!("Next:\n  cd {dir}\n  ganglion dev\n"),
     };

@@ -4,6 +4,7 @@
 pub(super) enum Kind {
     Task,
     Competition,
+    Gpu,
     Episodes,
     Chat,
     Bittensor,
@@ -51,6 +52,17 @@ impl Kind {
                 "competition/" "README.md" "the subnet's public page"
                 "competition/" "NOTES.md" "for you: from here to a launch"
             },
+            Self::Gpu => files! {
+                "task/" "validator.py" "makes tasks and scores answers"
+                "gpu/" "runner.py" "loads submitted weights onto the GPU, in a sandbox"
+                "gpu/" "train.py" "writes the first submissions: train your model here"
+                "gpu/" "requirements.txt" "PyTorch, which every validator installs"
+                "gpu/" "ganglion.toml" "what other nodes fetch and run"
+                "gpu/" "testnet.toml" "the nodes and rules of a local competition"
+                "competition/" "launch.toml" "the stakes, periods and trials of a public launch"
+                "gpu/" "README.md" "the subnet's public page"
+                "gpu/" "NOTES.md" "for you: from here to a launch"
+            },
             Self::Episodes => files! {
                 "episodes/" "validator.py" "the environment: yields observations and scores each episode"
                 "episodes/" "runner.py" "loads a submission, in a sandbox"
@@ -93,7 +105,8 @@ mod tests {
     #[test]
     fn every_project_has_the_newest_rules() {
         let line = format!("\nrules = {} ", Rules::LATEST.number());
-        for kind in [Kind::Task, Kind::Competition, Kind::Episodes, Kind::Chat, Kind::Bittensor] {
+        let competitions = [Kind::Competition, Kind::Gpu, Kind::Episodes];
+        for kind in [Kind::Task, Kind::Chat, Kind::Bittensor].into_iter().chain(competitions) {
             let testnet = kind.files().iter().find(|file| file.name == "testnet.toml").unwrap();
             assert!(testnet.text.contains(&line), "{kind:?}");
         }
