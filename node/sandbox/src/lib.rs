@@ -22,7 +22,7 @@ mod spec;
 
 pub use episodes::{Episodes, Played, Tasks};
 pub use error::{Error, Failure, MachineFault, Reason};
-pub use gpu::{GpuLease, GpuUser};
+pub use gpu::GpuLease;
 pub use instance::{Answer, Instance};
 pub use sandbox::{Batch, Evaluation, Resident, Sandbox, check_bubblewrap, tcp_warning};
 pub use spec::{DIGEST_MARK, Limits, Settings, Subnet, Usage};

@@ -6,7 +6,7 @@ use ganglion_config::intended_role;
 use ganglion_project::{limits_of, subnet_of};
 use ganglion_runtime::jobs::decide_loading;
 use ganglion_runtime::sandbox::{SHARED_CARD, sandbox_of};
-use ganglion_sandbox::{GpuUser, Limits, MachineFault, check_bubblewrap};
+use ganglion_sandbox::{Limits, MachineFault, check_bubblewrap};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Competition, Manifest, Role};
 
@@ -44,7 +44,7 @@ pub(crate) async fn test(
 /// Tests only the GPU, if the competition has one. That runs none of the subnet's code.
 pub(crate) async fn test_gpu(config: &Config, limits: &Limits) -> Result<(), MachineFault> {
     let sandbox = sandbox_of(config);
-    let _lease = sandbox.lease_gpu(limits, GpuUser::Command).await?;
+    let _lease = sandbox.lease_gpu(limits).await?;
     Box::pin(sandbox.check_gpu(limits)).await
 }
 

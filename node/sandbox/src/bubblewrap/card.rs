@@ -1,20 +1,14 @@
-//! Finds an NVIDIA card, says what CUDA needs in a sandbox, and locks the card against Ganglion's
-//! other programs.
+//! Finds an NVIDIA card, and says what CUDA needs in a sandbox.
 
 use std::ffi::OsString;
-use std::fs::{File, TryLockError};
-use std::io;
-use std::os::linux::net::SocketAddrExt as _;
-use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use ganglion_base::files::read_system;
 
 use super::Arguments;
 use super::mounts::MountPlan;
 use crate::error::MachineFault;
-use crate::gpu::GpuUser;
+use crate::gpu::HUNG_AFTER;
 
 const DEVICE_PREFIX: &str = "/dev/nvidia";
 /// The devices that all cards share. They give no access to a card whose own device is missing.
@@ -26,21 +20,29 @@ const DESCRIPTIONS: &str = "/proc/driver/nvidia/gpus";
 /// An NVIDIA card of this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Card {
-    device: PathBuf,
+    pub(super) device: PathBuf,
     /// The driver's description. Only a setting that names a UUID needs it.
     uuid: Option<String>,
 }
 
 impl Card {
     /// Returns the card that the setting `gpu` names, or the only one.
-    pub(super) fn find(name: Option<&str>) -> Result<Self, MachineFault> {
+    pub(super) async fn find(name: Option<String>) -> Result<Self, MachineFault> {
+        // These calls enter the driver, which may hang.
+        let search = tokio::task::spawn_blocking(move || Self::search(name.as_deref()));
+        let found = tokio::time::timeout(HUNG_AFTER, search).await.ok().and_then(Result::ok);
+        found.unwrap_or_else(|| Err("its driver does not answer".into())).map_err(MachineFault::Gpu)
+    }
+
+    fn search(name: Option<&str>) -> Result<Self, String> {
+        ganglion_worker::create_gpu_devices();
         let descriptions: Vec<_> = entries(DESCRIPTIONS.as_ref())
             .filter_map(|dir| read_system(dir.join("information")))
             .collect();
         let mut cards: Vec<_> =
             entries("/dev".as_ref()).filter_map(|device| Self::at(device, &descriptions)).collect();
         cards.sort_by(|one, other| one.device.cmp(&other.device));
-        choose(&cards, name).cloned().map_err(MachineFault::Gpu)
+        choose(&cards, name).cloned()
     }
 
     fn at(device: PathBuf, descriptions: &[String]) -> Option<Self> {
@@ -76,25 +78,8 @@ impl Card {
         for device in DRIVER_DEVICES {
             all.add(["--dev-bind-try", device, device]);
         }
-        all.options("--ro-bind /proc/sys /proc/sys --tmpfs /proc/1 --remount-ro /proc/1");
-    }
-
-    /// Locks the card's device: exclusively for a host, and otherwise so that only hosts are refused.
-    pub(super) fn claim(&self, user: GpuUser) -> Result<Claim, MachineFault> {
-        let name = self.device.display();
-        let unusable = |error: io::Error| MachineFault::Gpu(format!("cannot open {name}: {error}"));
-        let file = File::open(&self.device).map_err(unusable)?;
-        let (locked, rival) = match user {
-            GpuUser::Host => (file.try_lock(), "a validator or another host"),
-            _ => (file.try_lock_shared(), "a node that hosts a leader"),
-        };
-        match locked {
-            Ok(()) => Ok(Claim { device: self.device.clone(), _file: Arc::new(file) }),
-            Err(TryLockError::Error(error)) => Err(unusable(error)),
-            Err(TryLockError::WouldBlock) => Err(MachineFault::Gpu(format!(
-                "{rival} uses {name}, and a hosted leader needs a card of its own"
-            ))),
-        }
+        all.options("--ro-bind /proc/sys /proc/sys --ro-bind-try /proc/pressure /proc/pressure");
+        all.options("--tmpfs /proc/1 --remount-ro /proc/1");
     }
 }
 
@@ -123,37 +108,6 @@ fn value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(name)).map(str::trim)
 }
 
-/// A lock on a card's device, which lasts until its last clone is dropped.
-#[derive(Clone, Debug)]
-pub(crate) struct Claim {
-    device: PathBuf,
-    _file: Arc<File>,
-}
-
-impl Claim {
-    pub(crate) fn card_name(&self) -> String {
-        self.device.display().to_string()
-    }
-}
-
-/// The right to run a submission on a card now. It is the name of an abstract socket, which needs no
-/// directory that all users may write, and which a crash releases.
-#[derive(Debug)]
-pub(crate) struct Reservation {
-    _name: UnixDatagram,
-}
-
-impl Reservation {
-    /// Returns `None` while another program has the card.
-    pub(crate) fn take(card_name: &str) -> io::Result<Option<Self>> {
-        let name = SocketAddr::from_abstract_name(format!("ganglion:{card_name}"))?;
-        match UnixDatagram::bind_addr(&name) {
-            Err(error) if error.kind() == io::ErrorKind::AddrInUse => Ok(None),
-            bound => Ok(Some(Self { _name: bound? })),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -173,24 +127,5 @@ mod tests {
             assert!(why.ends_with(" /dev/nvidia0, /dev/nvidia1 (GPU-b)"), "{why}");
         }
         assert!(choose(&[], None).unwrap_err().contains("has none"));
-    }
-
-    #[test]
-    fn validators_take_turns_and_a_host_shares_with_nobody() {
-        let device = tempfile::NamedTempFile::new().unwrap();
-        let card = Card { device: device.path().into(), uuid: None };
-
-        let reserve = |claim: &Claim| Reservation::take(&claim.card_name()).unwrap();
-        let validator = card.claim(GpuUser::Validator).unwrap();
-        let command = card.claim(GpuUser::Command).unwrap();
-        let _turn = reserve(&validator).unwrap();
-        assert!(reserve(&command).is_none());
-        assert!(card.claim(GpuUser::Host).unwrap_err().to_string().contains("a validator"));
-
-        let other = tempfile::NamedTempFile::new().unwrap();
-        let other = Card { device: other.path().into(), uuid: None };
-        let host = other.claim(GpuUser::Host).unwrap();
-        assert!(reserve(&host).is_some());
-        assert!(other.claim(GpuUser::Validator).unwrap_err().to_string().contains("hosts"));
     }
 }

@@ -25,7 +25,11 @@ impl Gauge {
         let own = groups.lines().find_map(|line| line.strip_prefix("0::/"));
         let own = own.map(|path| Path::new("/sys/fs/cgroup").join(path));
         own.filter(|dir| dir.join("memory.current").exists())
-            .map_or_else(|| Self::Machine("/proc".into()), Self::Group)
+            .map_or_else(Self::machine, Self::Group)
+    }
+
+    pub(super) fn machine() -> Self {
+        Self::Machine("/proc".into())
     }
 
     /// Returns the bytes in use, less processes' private memory and caches that can be dropped.
@@ -55,6 +59,12 @@ impl Gauge {
             }
         }
     }
+}
+
+/// Returns whether less than a tenth of the machine's memory is available.
+pub(super) fn is_memory_short() -> bool {
+    let info = text("/proc/meminfo".as_ref());
+    sum(&info, &["MemAvailable:"]) < sum(&info, &["MemTotal:"]) / 10
 }
 
 fn sum(text: &str, names: &[&str]) -> u64 {

@@ -29,13 +29,11 @@ use rustix::process::{Resource, getegid, geteuid, getrlimit};
 use tokio::process::Command;
 
 use self::card::Card;
-pub(crate) use self::card::{Claim, Reservation};
 use self::cores::Cores;
 use self::mounts::MountPlan;
 use self::runner::{Runner, find_program};
 pub(crate) use self::watcher::Watcher;
 use crate::error::MachineFault;
-use crate::gpu::GpuUser;
 use crate::process::{Process, Submission, environment};
 use crate::spec::{Limits, Settings, Subnet};
 
@@ -86,14 +84,10 @@ const TCP_OPTIONS: &str = "--file 20 /proc/sys/net/ipv4/tcp_rmem \
     --file 21 /proc/sys/net/ipv4/tcp_wmem --perms 0444 --ro-bind-data 22 /etc/hosts";
 const GATE: &str = r#"exec 3<&- 4<&- 5>&- 6<&- 7<&- 8<&- 9<&-; echo ready; read -r _ && exec "$@""#;
 
-/// Starts bubblewrap sandboxes.
+/// Starts bubblewrap sandboxes. Caches the resolved [`Runner`], because resolving it starts its
+/// interpreter.
 #[derive(Debug, Default)]
-pub(crate) struct Bubblewrap {
-    /// A cache, because resolving a runner starts its interpreter.
-    runner: Mutex<Option<Arc<Runner>>>,
-    /// A validator's claim on its card, which lasts between turns.
-    claim: Mutex<Option<Claim>>,
-}
+pub(crate) struct Bubblewrap(Mutex<Option<Arc<Runner>>>);
 
 impl Bubblewrap {
     pub(crate) async fn spawn(
@@ -128,7 +122,7 @@ impl Bubblewrap {
         let limits_tmpfs = version::limits_tmpfs(&bwrap).await?;
 
         // Cloned in a statement of its own, so that the lock is not held during the search.
-        let known = lock(&self.runner).clone();
+        let known = lock(&self.0).clone();
         let runner = match known {
             Some(runner) => runner,
             None => Arc::new(
@@ -137,7 +131,10 @@ impl Bubblewrap {
                     .map_err(MachineFault::Runner)?,
             ),
         };
-        *lock(&self.runner) = Some(Arc::clone(&runner));
+        *lock(&self.0) = Some(Arc::clone(&runner));
+
+        let card =
+            if limits.has_gpu() { Some(Card::find(settings.gpu.clone()).await?) } else { None };
 
         let mut command = Command::new(if Path::new(BASH).exists() { BASH } else { "/bin/sh" });
         let script = if has_tcp { LAUNCH.replace(r#""$@""#, TCP_FILES) } else { LAUNCH.into() };
@@ -158,7 +155,7 @@ impl Bubblewrap {
             settings,
             &runner,
             submission,
-            (limits, subnet.cores),
+            (limits, subnet.cores, card),
             limits_tmpfs,
             &generated,
         )?);
@@ -176,25 +173,13 @@ impl Bubblewrap {
 
     /// Clears the cached runner, so that the next start notices a repaired installation.
     pub(crate) fn forget_runner(&self) {
-        *lock(&self.runner) = None;
+        *lock(&self.0) = None;
     }
+}
 
-    pub(crate) fn claim_gpu(
-        &self,
-        settings: &Settings,
-        user: GpuUser,
-    ) -> Result<Claim, MachineFault> {
-        let claim = Card::find(settings.gpu.as_deref())?.claim(user)?;
-        if user == GpuUser::Validator {
-            *lock(&self.claim) = Some(claim.clone());
-        }
-        Ok(claim)
-    }
-
-    /// Gives up a validator's claim on its card.
-    pub(crate) fn release_gpu(&self) {
-        *lock(&self.claim) = None;
-    }
+/// Returns the device of the card that `settings` select.
+pub(crate) async fn gpu_device(settings: &Settings) -> Result<PathBuf, MachineFault> {
+    Ok(Card::find(settings.gpu.clone()).await?.device)
 }
 
 /// Gives [`LAUNCH`] the files that describe the sandbox's user and cores, and returns the options that
@@ -254,7 +239,7 @@ fn arguments(
     settings: &Settings,
     runner: &Runner,
     submission: Option<&Submission>,
-    (limits, cores): (&Limits, u16),
+    (limits, cores, card): (&Limits, u16, Option<Card>),
     limits_tmpfs: bool,
     generated: &str,
 ) -> Result<Vec<OsString>, MachineFault> {
@@ -262,7 +247,6 @@ fn arguments(
     let prlimit = tool("prlimit", "util-linux")?;
     let mut mounts = MountPlan::of(settings, runner)?;
     setpriv.iter().chain([&prlimit]).for_each(|tool| mounts.show_program(tool));
-    let card = limits.has_gpu().then(|| Card::find(settings.gpu.as_deref())).transpose()?;
     let driver_path = card.as_ref().and_then(|_| Card::show_driver(&mut mounts));
 
     let mut all = Arguments::default();

@@ -51,6 +51,7 @@ const X32: u32 = 0x4000_0000;
 /// Constants of the kernel that `libc` lacks on some targets.
 const CSIGNAL: c_int = 0xff;
 const F_SETSIG: c_int = 10;
+const MADV_PAGEOUT: c_int = 21;
 const SO_RESERVE_MEM: c_int = 73;
 const SOCK_TYPE_MASK: c_int = 0xf;
 
@@ -186,7 +187,11 @@ pub(super) fn printf_format(
     }
     // Block shared anonymous mappings, whose pages outlive the mapping. A file in `/dev/shm` serves
     // the same purpose and counts as scratch space. CUDA needs them, so with a GPU they are measured.
-    if !limits.has_gpu() {
+    if limits.has_gpu() {
+        // Shared memory that was sent to swap would escape that measurement.
+        program.fail_if(libc::SYS_madvise, &[is(2, MADV_PAGEOUT)], 0);
+        program.fail_if(libc::SYS_process_madvise, &[], ENOSYS);
+    } else {
         let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
         program.fail_if(libc::SYS_mmap, &[is(3, shared).masked(shared)], EPERM);
     }

@@ -2,7 +2,6 @@
 //! `sandbox_command`.
 
 use crate::error::MachineFault;
-use crate::gpu::GpuUser;
 use crate::process::{Process, Submission};
 use crate::spec::{Limits, Settings, Subnet, Usage};
 
@@ -21,35 +20,14 @@ impl Bubblewrap {
     }
 
     pub(crate) fn forget_runner(&self) {}
+}
 
-    pub(crate) fn claim_gpu(&self, _: &Settings, _: GpuUser) -> Result<Claim, MachineFault> {
-        Err(needs_linux())
-    }
-
-    pub(crate) fn release_gpu(&self) {}
+pub(crate) async fn gpu_device(_: &Settings) -> Result<std::path::PathBuf, MachineFault> {
+    Err(needs_linux())
 }
 
 fn needs_linux() -> MachineFault {
     MachineFault::Sandbox("bubblewrap needs Linux; set sandbox_command".into())
-}
-
-#[derive(Debug)]
-pub(crate) enum Claim {}
-
-impl Claim {
-    pub(crate) fn card_name(&self) -> String {
-        match *self {}
-    }
-}
-
-/// Without abstract sockets, programs that share a `sandbox_command` do not take turns.
-#[derive(Debug)]
-pub(crate) struct Reservation;
-
-impl Reservation {
-    pub(crate) const fn take(_: &str) -> std::io::Result<Option<Self>> {
-        Ok(Some(Self))
-    }
 }
 
 #[derive(Debug)]

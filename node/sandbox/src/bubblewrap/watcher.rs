@@ -14,7 +14,7 @@ use ganglion_base::lock;
 use ganglion_base::units::show_bytes;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
-use super::gpu_watch::GpuWatch;
+use super::gpu_watch::{Confined, GpuWatch};
 use super::pause::{self, Stopped};
 use crate::error::{Failure, Reason};
 use crate::pipes::FirstFailure;
@@ -152,11 +152,21 @@ impl Drop for Watcher {
     }
 }
 
-impl Watched {
+impl Confined for Watched {
+    fn private_bytes(&self) -> u64 {
+        self.members().iter().map(|member| member.bytes).sum()
+    }
+
+    fn scratch_bytes(&self) -> u64 {
+        used_bytes(&self.scratch).map_or(0, |used| used.saturating_sub(self.scratch_at_start))
+    }
+
     fn kill(&self) {
         let _ = pidfd_send_signal(&self.init, Signal::KILL);
     }
+}
 
+impl Watched {
     fn history(&self) -> MutexGuard<'_, History> {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -262,22 +272,17 @@ impl Watched {
     fn measure_with_gpu(&self, members: &[ProcessUsage], own: u64) {
         let gpu = lock(&self.gpu);
         let Some(gpu) = gpu.as_ref().filter(|_| self.first_failure.get().is_none()) else { return };
-        let held = gpu.held(self.scratch_bytes());
-        let peak = self.history().peak.memory_bytes.max(own + held);
-        self.history().peak.memory_bytes = peak;
-
-        let limit = self.limits.memory_bytes;
-        let checked =
-            members.iter().try_for_each(|member| gpu.check_oom_score(&member.dir)).and_then(|()| {
-                gpu.check_memory((own, held), limit, || self.kill(), || self.scratch_bytes())
-            });
-        if let Err(failure) = checked {
-            self.fail(failure);
+        let checked = members
+            .iter()
+            .try_for_each(|member| gpu.check_oom_score(&member.dir))
+            .and_then(|()| gpu.check_memory(self, own, self.limits.memory_bytes));
+        match checked {
+            Ok(memory) => {
+                let peak = &mut self.history().peak;
+                peak.memory_bytes = peak.memory_bytes.max(memory);
+            }
+            Err(failure) => self.fail(failure),
         }
-    }
-
-    fn scratch_bytes(&self) -> u64 {
-        used_bytes(&self.scratch).map_or(0, |used| used.saturating_sub(self.scratch_at_start))
     }
 
     fn fail(&self, failure: Failure) {

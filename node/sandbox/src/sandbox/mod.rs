@@ -13,7 +13,6 @@ use tokio::time::Instant;
 pub use self::resident::Resident;
 use crate::bubblewrap::Bubblewrap;
 use crate::error::{Error, Failure, MachineFault};
-use crate::gpu::GpuUser;
 use crate::instance::{Answer, Instance};
 use crate::process::{Process, Submission};
 use crate::spec::{Limits, Settings, Subnet, Usage};
@@ -86,7 +85,7 @@ pub struct Evaluation {
 #[derive(Clone, Debug)]
 pub struct Sandbox {
     pub(crate) settings: Arc<Settings>,
-    pub(crate) bubblewrap: Arc<Bubblewrap>,
+    bubblewrap: Arc<Bubblewrap>,
 }
 
 impl Sandbox {
@@ -100,7 +99,7 @@ impl Sandbox {
     /// # Errors
     /// Fails if this machine cannot run submissions within these limits.
     pub async fn check(&self, limits: &Limits, subnet: &Subnet) -> Result<(), MachineFault> {
-        let _lease = self.lease_gpu(limits, GpuUser::Command).await?;
+        let _lease = self.lease_gpu(limits).await?;
         self.check_gpu(limits).await?;
         self.check_runner(limits, subnet).await
     }
@@ -119,7 +118,7 @@ impl Sandbox {
         })
     }
 
-    /// Loads the submission that was unpacked into `dir`, and keeps it running as a [`GpuUser::Host`].
+    /// Loads the submission that was unpacked into `dir`, and keeps it running. It keeps any GPU too.
     ///
     /// # Errors
     /// Fails if loading does. The error shows whether the submission or this machine is at fault.
@@ -129,7 +128,7 @@ impl Sandbox {
         limits: &Limits,
         subnet: &Subnet,
     ) -> Result<Instance, Error> {
-        let lease = self.lease_gpu(limits, GpuUser::Host).await?;
+        let lease = self.lease_gpu_to_host(limits).await?;
         self.check_gpu(limits).await?;
         let mut instance = self.spawn(Some(&Submission::open(dir)?), limits, subnet).await?;
         let Err(failure) = instance.hello().await else {

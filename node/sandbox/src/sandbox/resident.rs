@@ -10,7 +10,6 @@ use tokio::time::Instant;
 
 use super::{Batch, Evaluation, Sandbox};
 use crate::error::MachineFault;
-use crate::gpu::GpuUser;
 use crate::instance::Instance;
 use crate::process::Submission;
 use crate::spec::{Limits, Subnet};
@@ -57,7 +56,7 @@ impl Resident {
         subnet: &Subnet,
         batch: &mut impl Batch,
     ) -> Result<Evaluation, MachineFault> {
-        let _lease = sandbox.lease_gpu(limits, GpuUser::Command).await?;
+        let _lease = sandbox.lease_gpu(limits).await?;
         sandbox.check_gpu(limits).await?;
         let (evaluation, is_loaded) =
             self.evaluate_unchecked(sandbox, dir, limits, subnet, batch).await?;

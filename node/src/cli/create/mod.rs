@@ -41,7 +41,7 @@ pub(crate) struct CreateArgs {
     /// Miners submit a program or model, and the best one is paid
     #[arg(long, conflicts_with_all = ["chat", "bittensor"])]
     competition: bool,
-    /// With --competition: miners submit weights, which PyTorch runs on an NVIDIA GPU
+    /// With --competition: miners submit weights, which run on an NVIDIA GPU
     #[arg(long, requires = "competition", conflicts_with_all = ["episodes", "chat", "bittensor"])]
     gpu: bool,
     /// A competition whose submissions act step by step, in a simulator or with tools

@@ -55,6 +55,8 @@ pub enum Incident {
     ScorerStopped,
     /// The GPU passed its check before the turn, and failed it afterwards.
     GpuFailed,
+    /// The machine may have caused the failure, which has nothing to do with the scorer.
+    MachineSuspected,
 }
 
 /// The state of the round when an epoch's turns are over.
@@ -362,7 +364,9 @@ impl Scheduler {
             Incident::Interrupted { slot: Slot::Short, saw_tasks: false } => true,
             Incident::Interrupted { slot, .. } => record.interrupt(slot),
             Incident::Void => record.zeros.is_some() && record.excuse(Excuse::Void, VOID_TURNS_MAX),
-            Incident::EnvironmentDown => record.excuse(Excuse::Void, VOID_TURNS_MAX),
+            Incident::EnvironmentDown | Incident::MachineSuspected => {
+                record.excuse(Excuse::Void, VOID_TURNS_MAX)
+            }
             Incident::ScorerStopped => false,
             Incident::GpuFailed => record.gpu.record(probation),
         };

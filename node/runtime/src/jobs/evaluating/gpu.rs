@@ -8,20 +8,23 @@
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Diagnose as _;
-use ganglion_sandbox::{GpuLease, GpuUser, Limits, MachineFault, Sandbox, Subnet};
+use ganglion_sandbox::{GpuLease, MachineFault};
 use ganglion_services::notices::Level;
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::Incident;
-use ganglion_types::{Competition, Role};
+use ganglion_types::Role;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::custom_sandbox::SANDBOX_DOWN;
+use super::turns::NOTICEABLE;
 use super::{Entry, JobContext, Round, Stop};
 use crate::sandbox::patient;
 use crate::workers::conditions;
 
 const NOTICE: &str = "gpu_failed";
 const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The time that a container or the driver gets to free a submission's memory, before it is blamed.
+const RELEASE_TIME: Duration = Duration::from_secs(5);
 const RETRY_AFTER: Duration = Duration::from_secs(20);
 
 /// The failure of a submission that gets no more turns.
@@ -36,30 +39,40 @@ impl Round<'_> {
     /// Waits for the card, and checks it. A failure is the machine's, and voids the round.
     pub(super) async fn take_gpu(&mut self) -> Result<GpuLease, Stop> {
         let began = Instant::now();
-        let lease = self.sandbox.lease_gpu(&self.limits, GpuUser::Validator);
+        let lease = self.sandbox.lease_gpu(&self.limits);
         let Ok(lease) = timeout_at(self.answers_due, lease).await else {
             self.context.problem(Cause::Late, "another node or command has the GPU".into());
             return Err(Stop::Postponed);
         };
+        if began.elapsed() > NOTICEABLE {
+            self.scheduler.delay();
+        }
         let checked = match lease {
             Ok(lease) => self.sandbox.check_gpu(&self.limits).await.map(|()| lease),
             Err(fault) => Err(fault),
         };
+
+        let is_new_fault = checked.is_err() && !self.context.view.notices().is_set(NOTICE);
         self.context.note_gpu(checked.as_ref().err());
-        if began.elapsed() > Duration::from_millis(Competition::GPU_CHECK_MS) {
-            self.scheduler.delay();
+        if is_new_fault {
+            // Answers can make a scorer that uses the card keep its memory.
+            self.scorer.restart().await;
         }
         checked.map_err(|fault| Stop::Void(fault.into()))
     }
 
     /// Checks the card after a submission has run, and ends the turn if that fails.
     pub(super) async fn check_gpu_after(&mut self, entry: &Entry) -> Result<(), Stop> {
+        if self.sandbox.check_gpu(&self.limits).await.is_ok() {
+            return Ok(());
+        }
+        sleep(RELEASE_TIME).await;
         let Err(fault) = self.sandbox.check_gpu(&self.limits).await else { return Ok(()) };
         self.context.note_gpu(Some(&fault));
         // An outage of the sandbox says nothing about the card, and its excuses can be earned back.
         let (incident, failure) = match fault {
             MachineFault::Gpu(_) => (Incident::GpuFailed, barred()),
-            _ => (Incident::EnvironmentDown, Stop::failed("crashed", SANDBOX_DOWN)),
+            _ => (Incident::MachineSuspected, Stop::failed("crashed", SANDBOX_DOWN)),
         };
         self.incident(entry, incident).map_err(|_| Stop::Void(fault.into()))?;
         Err(failure)
@@ -75,10 +88,12 @@ impl JobContext {
     }
 
     /// Tests a validator's card when it is first needed, and for as long as it fails. Its operator
-    /// then learns of a fault and of its repair even while nothing is submitted.
+    /// then learns of a fault and of its repair even while nothing is submitted. This also keeps hosts
+    /// off the card.
     pub(in crate::jobs) async fn watch_gpu(self) {
         let Some(runners) = self.workers.runners() else { return };
         let mut tested = None;
+        let mut claim = None;
         loop {
             sleep(LOOK_EVERY).await;
             let state = self.view.state();
@@ -86,16 +101,19 @@ impl JobContext {
             let needed = is_validator.then(|| conditions(&state, state.tracks().default_id()));
             let Some((limits, subnet)) = needed.flatten().filter(|(it, _)| it.has_gpu()) else {
                 self.note_gpu(None);
+                claim = None;
                 continue;
             };
             let Ok((sandbox, package)) = runners.sandbox(&state) else { continue };
+            if claim.is_none() {
+                claim = sandbox.claim_gpu().await;
+            }
             if tested == Some((limits, package)) && !self.view.notices().is_set(NOTICE) {
                 continue;
             }
 
-            let between_rounds = self.history.lock().await;
-            let fault = Box::pin(test(&sandbox, limits, subnet)).await.err();
-            drop(between_rounds);
+            let (limits_of_test, subnet) = patient(limits, subnet);
+            let fault = Box::pin(sandbox.check(&limits_of_test, &subnet)).await.err();
             self.note_gpu(fault.as_ref());
             tested = Some((limits, package));
             if fault.is_some() {
@@ -103,11 +121,4 @@ impl JobContext {
             }
         }
     }
-}
-
-async fn test(sandbox: &Sandbox, limits: Limits, subnet: Subnet) -> Result<(), MachineFault> {
-    let _lease = sandbox.lease_gpu(&limits, GpuUser::Validator).await?;
-    sandbox.check_gpu(&limits).await?;
-    let (limits, subnet) = patient(limits, subnet);
-    sandbox.check_runner(&limits, &subnet).await
 }

@@ -17,8 +17,8 @@ use super::{Entry, JobContext, Round, RoundTasks, Stop, TurnResult, VoidRound, g
 use crate::submissions::{Unavailable, Unpacked};
 use crate::workers::conditions;
 
-/// The time for unpacking from which a turn counts as delayed.
-const NOTICEABLE: Duration = Duration::from_millis(100);
+/// The wait for files or for the GPU from which a turn counts as delayed.
+pub(super) const NOTICEABLE: Duration = Duration::from_millis(100);
 
 impl<'a> Round<'a> {
     pub(super) fn new(
@@ -255,7 +255,7 @@ impl<'a> Round<'a> {
 
         let (mut run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
         if run.failure.as_ref().is_some_and(|failure| failure.is_doubtful) {
-            self.incident(entry, Incident::EnvironmentDown)?;
+            self.incident(entry, Incident::MachineSuspected)?;
         }
         if let Some(failure) = &mut run.failure
             && self.sandbox.is_custom()
