@@ -4,10 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use ganglion_config::settings::{Config, ConfigError, HostArgs, Worker};
-use ganglion_sandbox::Settings;
+use ganglion_sandbox::{MachineFault, Sandbox, Settings};
+use ganglion_types::Manifest;
 use ganglion_worker::TestData;
 
 use crate::allow_list::AllowList;
+use crate::conditions::limits_of;
 use crate::data::DataError;
 use crate::workspace::PROJECTS;
 
@@ -82,6 +84,16 @@ impl Host {
     pub const fn confining_all(mut self) -> Self {
         self.allowed.settings.confines_all = true;
         self
+    }
+
+    /// Tests the GPU, if `manifest` needs one. Call it before installing the package, whose libraries
+    /// for a GPU take gigabytes.
+    ///
+    /// # Errors
+    /// If this machine has no fitting card.
+    pub async fn test_gpu(&self, manifest: &Manifest) -> Result<(), MachineFault> {
+        let Some(rules) = &manifest.hyperparameters.extensions.competition else { return Ok(()) };
+        Sandbox::new(self.sandbox.clone()).test_gpu(&limits_of(rules)).await
     }
 
     /// Hides a directory from confined programs.

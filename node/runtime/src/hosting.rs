@@ -21,7 +21,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 
 use crate::calls::tasks::cause_of;
-use crate::sandbox::SHARED_CARD;
+use crate::sandbox::{GPU_NOTICE, SHARED_CARD, note_gpu};
 use crate::submissions::{Submissions, Unavailable, Unpacked};
 use crate::task_server::failure_of_code;
 use crate::workers::{Runners, conditions};
@@ -59,7 +59,8 @@ impl HostedLeader {
         key: SigningKey,
     ) -> Self {
         let (calls, inbox) = mpsc::channel(WAITING_MAX);
-        let host = Host { runners, submissions, view, key, running: None, failed: None };
+        let host =
+            Host { runners, submissions, view, key, running: None, failed: None, gpu_tested: None };
         tokio::spawn(Box::pin(host.run(inbox)));
         Self { calls }
     }
@@ -116,6 +117,8 @@ struct Host {
     running: Option<Running>,
     /// The last target that failed to load, the time of the next attempt, and the error.
     failed: Option<(Target, Instant, NoAnswer)>,
+    /// When the GPU was last tested.
+    gpu_tested: Option<Instant>,
 }
 
 impl Host {
@@ -155,10 +158,26 @@ impl Host {
             self.stop().await;
             let (sandbox, _) =
                 sandbox.map_err(|why| NoAnswer::new(NoAnswerCause::CannotHost, why))?;
+            self.test_gpu(&state, &sandbox).await;
             let target = target.ok_or_else(|| self.nothing_to_host(&state))?;
             self.running = Some(self.load(&state, &sandbox, target).await?);
         }
         self.running.as_mut().ok_or_else(not_loaded)
+    }
+
+    /// Tells the operator of an unusable card, even before there is a leader, and of its repair.
+    async fn test_gpu(&mut self, state: &State, sandbox: &Sandbox) {
+        let Some((limits, _)) = conditions(state, state.tracks().default_id()) else { return };
+        let has_failed = self.failed.is_some() || self.view.notices().is_set(GPU_NOTICE);
+        let is_due = match self.gpu_tested {
+            Some(tested) => has_failed && tested.elapsed() >= RETRY_AFTER,
+            None => limits.has_gpu(),
+        };
+        if is_due {
+            let fault = sandbox.test_gpu_to_host(&limits).await.err();
+            note_gpu(&self.view, "This node cannot host the leader", fault.as_ref());
+            self.gpu_tested = Some(Instant::now());
+        }
     }
 
     fn require_own_card(&self, state: &State) -> Result<(), String> {
@@ -219,6 +238,10 @@ impl Host {
         let commitment = target.commitment;
         match Box::pin(sandbox.start(files.path(), &limits, &subnet)).await {
             Ok(instance) => {
+                self.failed = None;
+                if limits.has_gpu() {
+                    self.view.notices().clear(GPU_NOTICE);
+                }
                 tracing::info!(target: LOG, %uid, %commitment, note = note(state), "hosting the leader's submission");
                 Ok(Running { target, instance, _files: files })
             }

@@ -5,7 +5,9 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::settings::Config;
 use ganglion_project::Host;
-use ganglion_sandbox::{Limits, Sandbox, Subnet};
+use ganglion_sandbox::{Limits, MachineFault, Sandbox, Subnet};
+use ganglion_services::notices::Level;
+use ganglion_services::view::View;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
@@ -13,6 +15,15 @@ const LOG: &str = "ganglion::node::parts";
 /// Why a validator does not host the leader of a competition with a GPU.
 pub const SHARED_CARD: &str = "a validator's card cannot also host the leader, which would take it from \
     the other entries. Set host_leader on a node with another card instead";
+
+/// The notice of a card that is missing or has failed.
+pub(crate) const GPU_NOTICE: &str = "gpu_failed";
+
+/// Sets or clears [`GPU_NOTICE`]. `effect` is what the fault keeps this node from doing.
+pub(crate) fn note_gpu(view: &View, effect: &str, fault: Option<&MachineFault>) {
+    let text = |fault: &MachineFault| format!("{effect}, because {fault}. {}", fault.hint());
+    view.notices().update(GPU_NOTICE, fault.map(|fault| (Level::Problem, text(fault))));
+}
 
 /// Creates the sandbox described by the settings. It hides the node's keys, data and scorer.
 #[must_use]

@@ -15,6 +15,10 @@ use crate::api::{Client, reachable};
 use crate::cli::subnet::current::Current;
 use crate::config::Config;
 
+/// What a validator of a competition with a GPU is told before it has any stake.
+pub(crate) const DRIVER_WARNING: &str = "Warning: entries will reach the GPU's driver, and a bug in that \
+    could give them this machine's keys. Keep your coldkey on another machine; see docs/guides/gpu.md.";
+
 fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
     let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
     let settings = config.competition();
@@ -38,14 +42,7 @@ pub(crate) async fn test(
     if config.competition().sandbox_command.is_empty() {
         Box::pin(check_bubblewrap(limits, rules.cores)).await?;
     }
-    test_gpu(config, limits).await
-}
-
-/// Tests only the GPU, if the competition has one. That runs none of the subnet's code.
-pub(crate) async fn test_gpu(config: &Config, limits: &Limits) -> Result<(), MachineFault> {
-    let sandbox = sandbox_of(config);
-    let _lease = sandbox.lease_gpu(limits).await?;
-    Box::pin(sandbox.check_gpu(limits)).await
+    sandbox_of(config).test_gpu(limits).await
 }
 
 /// Refuses the settings of a validator that would also host the leader on its card.
@@ -85,7 +82,8 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
             return report.failed(fault.code(), &fault);
         }
     } else if limits.has_gpu() && settings.host_leader && target.lock_holder.is_some() {
-        return report.note("gpu", "the running node has the card, and tests it for each leader");
+        return report
+            .note("gpu", "the running node tests the card, and reports a fault as a notice");
     }
     if settings.runner_command.is_empty()
         && !roles.contains(&Some(Role::Validator))

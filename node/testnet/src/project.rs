@@ -88,6 +88,7 @@ impl Programs {
     /// Installs what the file asks for, and adds the nodes' settings for it to `spec`.
     pub(crate) async fn prepare(
         spec: &mut Spec,
+        manifest: &ganglion_types::Manifest,
         layout: &Layout,
         screen: &mut Screen,
     ) -> Result<Self, Failure> {
@@ -110,6 +111,7 @@ impl Programs {
         }
         let Some(first) = installed_dir(spec) else { return Ok(programs) };
 
+        host.test_gpu(manifest).await?;
         programs.data = host.data_for_play(&Project::read(first)?, screen)?;
         if programs.data.is_some() {
             host.hide(layout.dir());

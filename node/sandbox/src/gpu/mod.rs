@@ -51,6 +51,24 @@ impl Sandbox {
         Err(MachineFault::Gpu(format!("the card's check failed: {why}")))
     }
 
+    /// Waits for the card, and checks it. That runs none of the subnet's code.
+    ///
+    /// # Errors
+    /// Those of [`Self::lease_gpu`] and [`Self::check_gpu`].
+    pub async fn test_gpu(&self, limits: &Limits) -> Result<(), MachineFault> {
+        let _lease = self.lease_gpu(limits).await?;
+        Box::pin(self.check_gpu(limits)).await
+    }
+
+    /// Like [`Self::test_gpu`], for a node that is to host the leader.
+    ///
+    /// # Errors
+    /// Also fails if a validator uses the card.
+    pub async fn test_gpu_to_host(&self, limits: &Limits) -> Result<(), MachineFault> {
+        let _lease = self.lease_gpu_to_host(limits).await?;
+        Box::pin(self.check_gpu(limits)).await
+    }
+
     /// Runs a program beside the card, but without the runner's files. The inner error is the program's.
     async fn run(
         &self,

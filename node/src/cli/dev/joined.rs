@@ -214,6 +214,7 @@ impl Joined {
         if !has_programs(&packed.project) {
             return Ok(None);
         }
+        host.test_gpu(&self.manifest).await?;
         let enforcement = host.allowed.enforcement(packed.project.confined);
         self.obtain_consent(global, &id.digest, &packed.project, enforcement)?;
 

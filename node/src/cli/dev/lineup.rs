@@ -78,8 +78,11 @@ impl Project {
 
     /// Installs the package in the project's workspace.
     pub(super) async fn install(&self, host: &Host) -> Result<Installed, Failure> {
-        // Installing can take minutes, so a missing file is reported first.
-        self.tested.as_ref().map_or(Ok(()), Tested::require_submissions)?;
+        // Installing can take minutes, so a missing file or GPU is reported first.
+        if let Some(tested) = &self.tested {
+            tested.require_submissions()?;
+            host.test_gpu(&tested.manifest).await?;
+        }
         let workspace = Workspace::of_author(&host.home, &self.dir)?;
         workspace.install_own(&self.dir, &self.packed, host, &mut ProgressLine::new()).await
     }

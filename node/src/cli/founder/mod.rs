@@ -19,6 +19,7 @@ use ganglion_base::files::{self, Access};
 use ganglion_config::invitation::Invitation;
 use ganglion_config::package::{Consent, Consents};
 use ganglion_project::limits_of;
+use ganglion_runtime::sandbox::sandbox_of;
 use ganglion_sandbox::Limits;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
@@ -329,7 +330,9 @@ fn require_gpu(config: &Config, manifest: &Manifest) -> Result<(), Failure> {
     let rules = manifest.hyperparameters.extensions.competition.as_ref();
     let Some(limits) = rules.map(limits_of).filter(Limits::has_gpu) else { return Ok(()) };
     sandbox::require_own_card(config, &limits)?;
-    Ok(crate::cli::operate::run::runtime()?.block_on(sandbox::test_gpu(config, &limits))?)
+    crate::cli::operate::run::runtime()?.block_on(sandbox_of(config).test_gpu(&limits))?;
+    output::note(sandbox::DRIVER_WARNING);
+    Ok(())
 }
 
 fn ask_for_reference(global: &Global) -> Result<String, Failure> {

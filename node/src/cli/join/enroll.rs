@@ -295,7 +295,11 @@ impl Enrollment {
         // Allow extra time, because the machine is busy while the node starts.
         limits.time = limits.time.max(WORKER_FAILING_MAX);
         let test = crate::doctor::sandbox::test(&self.config, manifest, &limits);
-        Ok(crate::cli::operate::run::runtime()?.block_on(test)?)
+        crate::cli::operate::run::runtime()?.block_on(test)?;
+        if limits.has_gpu() && self.args.founding.is_none() {
+            output::note(crate::doctor::sandbox::DRIVER_WARNING);
+        }
+        Ok(())
     }
 
     fn test_room(&self, client: &Client) -> Result<(), Failure> {

@@ -24,6 +24,7 @@ const MARKS: &Declaration = Declaration::known("marking.marks");
 const CORES: &Declaration = Declaration::known("competition.cores");
 pub(super) const PRIVATE_EPOCHS: &Declaration = Declaration::known("competition.private_epochs");
 const TEST_SIZE: &Declaration = Declaration::known("competition.test_size");
+const GPU_MEMORY: &Declaration = Declaration::known("competition.gpu_memory");
 const APPROVAL: &Declaration = Declaration::known("committee.approval");
 const STAKE_THRESHOLD: &Declaration = Declaration::known("stake_threshold");
 
@@ -152,6 +153,19 @@ pub(super) fn warn_of_heats(now: &InForce, changes: &[Change]) {
             "Note: with a fixed test set, also revise competition.test_size to its number of tasks. \
              An equal model can otherwise win by luck.",
         );
+    }
+}
+
+/// Says which validators a new need for a GPU leaves behind.
+pub(super) fn warn_of_gpu(now: &InForce, changes: &[Change]) {
+    let before = in_force(now, GPU_MEMORY).unwrap_or(0);
+    match proposed(changes, GPU_MEMORY) {
+        Some(0) if before > 0 => output::note("Warning: entries that need a GPU will score 0."),
+        Some(bytes) if bytes > before => output::note(&format!(
+            "Warning: validators without an NVIDIA card that has {} free will evaluate nothing.",
+            crate::units::show_bytes(bytes)
+        )),
+        _ => {}
     }
 }
 

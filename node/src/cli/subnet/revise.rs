@@ -140,6 +140,7 @@ fn check_changes(
 
     consequences::warn_of_privacy(now, changes);
     consequences::warn_of_heats(now, changes);
+    consequences::warn_of_gpu(now, changes);
     consequences::warn_of_raised_rules(now, changes);
     consequences::suggest_safer_values(&sender.client, now, changes);
     marking::warn_of_revision(now, changes);

@@ -106,6 +106,7 @@ pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<InForce, Failure>
     consequences::check_test_data(&voter.sender.client, &now, &changes)?;
     consequences::warn_of_privacy(&now, &changes);
     consequences::warn_of_heats(&now, &changes);
+    consequences::warn_of_gpu(&now, &changes);
     let node = Joined::competition(voter.sender.global, &voter.sender.args.api);
     node.map_or(Ok(()), |node| heats::require_room(&node, &changes))?;
     super::payout::warn_of_leader_rule(&now, &changes);

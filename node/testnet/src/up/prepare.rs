@@ -60,7 +60,7 @@ impl Run {
         // The services and the chain start first, because they add ports and settings to `spec`.
         let services = Services::start(&mut spec, &layout, screen).await?;
         let chain = start_chain(&mut spec, &layout, &ganglion, screen).await?;
-        let programs = Box::pin(Programs::prepare(&mut spec, &layout, screen)).await;
+        let programs = Box::pin(Programs::prepare(&mut spec, &base, &layout, screen)).await;
         let programs = Arc::new(programs.map_err(|failure| project_error(&failure))?);
 
         let launcher =

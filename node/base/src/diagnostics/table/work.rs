@@ -39,8 +39,8 @@ area! { WORKERS "Workers and tasks"
         "Install bubblewrap 0.5 or newer (`apt install bubblewrap`, or from conda-forge) and allow it to create user \
          namespaces, or set sandbox_command; see docs/spec/sandbox.md.";
     GPU "gpu" "The competition needs a GPU, and this machine has none that fits, works and is free."
-        "Run `nvidia-smi` to see the cards and the programs that use them, and name one in the setting gpu if \
-         there are several; see docs/guides/gpu.md.";
+        "Install NVIDIA's driver, let this user open /dev/nvidia*, and keep other programs off the card. Name one of \
+         several with --gpu. Submitting needs no card. See docs/guides/gpu.md.";
     RUNNER "runner"
         "The runner, the program that loads submissions, is not set, or fails in the sandbox even without a \
          submission."

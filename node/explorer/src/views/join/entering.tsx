@@ -179,8 +179,9 @@ export function EnterCard({ current, prizes }: EnteringProps) {
       title="Submit an entry"
       hint={
         <>
-          You need Ganglion, and bubblewrap for its sandbox. In the commands, <code>mine</code> is your
-          entry’s file or folder.
+          You need Ganglion, and bubblewrap for its sandbox.
+          {board.competition?.gpu_memory_bytes ? " Testing needs an NVIDIA card." : ""} In the commands,{" "}
+          <code>mine</code> is your entry’s file or folder.
         </>
       }
     >

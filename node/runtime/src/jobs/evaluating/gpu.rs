@@ -7,9 +7,7 @@
 
 use std::time::Duration;
 
-use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_sandbox::{GpuLease, MachineFault};
-use ganglion_services::notices::Level;
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::Incident;
 use ganglion_types::Role;
@@ -18,10 +16,9 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::custom_sandbox::SANDBOX_DOWN;
 use super::turns::NOTICEABLE;
 use super::{Entry, JobContext, Round, Stop};
-use crate::sandbox::patient;
+use crate::sandbox::{GPU_NOTICE, note_gpu, patient};
 use crate::workers::conditions;
 
-const NOTICE: &str = "gpu_failed";
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// The time that a container or the driver gets to free a submission's memory, before it is blamed.
 const RELEASE_TIME: Duration = Duration::from_secs(5);
@@ -38,6 +35,9 @@ pub(super) fn barred() -> Stop {
 impl Round<'_> {
     /// Waits for the card, and checks it. A failure is the machine's, and voids the round.
     pub(super) async fn take_gpu(&mut self) -> Result<GpuLease, Stop> {
+        if !self.limits.has_gpu() {
+            return Ok(GpuLease::default());
+        }
         let began = Instant::now();
         let lease = self.sandbox.lease_gpu(&self.limits);
         let Ok(lease) = timeout_at(self.answers_due, lease).await else {
@@ -52,7 +52,7 @@ impl Round<'_> {
             Err(fault) => Err(fault),
         };
 
-        let is_new_fault = checked.is_err() && !self.context.view.notices().is_set(NOTICE);
+        let is_new_fault = checked.is_err() && !self.context.view.notices().is_set(GPU_NOTICE);
         self.context.note_gpu(checked.as_ref().err());
         if is_new_fault {
             // Answers can make a scorer that uses the card keep its memory.
@@ -81,10 +81,7 @@ impl Round<'_> {
 
 impl JobContext {
     fn note_gpu(&self, fault: Option<&MachineFault>) {
-        let text = |fault: &MachineFault| {
-            format!("This validator evaluates nothing, because {fault}. {}", fault.hint())
-        };
-        self.view.notices().update(NOTICE, fault.map(|fault| (Level::Problem, text(fault))));
+        note_gpu(&self.view, "This validator evaluates nothing", fault);
     }
 
     /// Tests a validator's card when it is first needed, and for as long as it fails. Its operator
@@ -100,7 +97,9 @@ impl JobContext {
             let is_validator = self.view.read(|now| now.role()) == Role::Validator.name();
             let needed = is_validator.then(|| conditions(&state, state.tracks().default_id()));
             let Some((limits, subnet)) = needed.flatten().filter(|(it, _)| it.has_gpu()) else {
-                self.note_gpu(None);
+                if tested.take().is_some() {
+                    self.note_gpu(None);
+                }
                 claim = None;
                 continue;
             };
@@ -108,7 +107,7 @@ impl JobContext {
             if claim.is_none() {
                 claim = sandbox.claim_gpu().await;
             }
-            if tested == Some((limits, package)) && !self.view.notices().is_set(NOTICE) {
+            if tested == Some((limits, package)) && !self.view.notices().is_set(GPU_NOTICE) {
                 continue;
             }
 
