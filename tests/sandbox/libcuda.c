@@ -53,6 +53,7 @@ int cuMemAlloc_v2(void **buffer, size_t size) {
 int cuLaunchKernel(void *kernel, unsigned grid_x, unsigned grid_y, unsigned grid_z,
                    unsigned threads, unsigned block_y, unsigned block_z, unsigned shared,
                    void *stream, uint32_t ***parameters, void **extra) {
+    if (has_fault("stalled")) sleep(19);
     uint32_t *squares = *parameters[0];
     for (unsigned index = 0; index < threads; index++) {
         squares[index] = index * index + has_fault("miscounts");

@@ -1,6 +1,7 @@
 """The runner of `gpu.py`: notes each turn on the mock card, and then runs the program it is given.
 
-The card's file says with which submission it fails: `fails during WORD` or `fails after WORD`.
+The card's file says with which submission it fails: `fails during WORD`, `fails after WORD`, or
+`fails slowly WORD`, after which its checks pass too late.
 """
 
 import os
@@ -13,9 +14,10 @@ CARD = Path("/dev/nvidia0")
 
 def use_card(word: str) -> None:
     lines = CARD.read_text().splitlines()
-    during, after = (f"fails {when} {word}" in lines for when in ("during", "after"))
+    during, after, slowly = (f"fails {it} {word}" in lines for it in ("during", "after", "slowly"))
     with CARD.open("a") as card:
         card.write(f"ran {word}\n" + ("broken\n" if during or after else ""))
+        card.write("stalled\n" if slowly else "")
     if during:
         sys.exit("the card has failed")
 

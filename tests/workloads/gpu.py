@@ -189,7 +189,7 @@ def failing_card(context: Context) -> Figures:
         judge.require_scores(judge.next_scores())
 
         fails_before_turns(judge)
-        for when, name in (("during", "leader"), ("after", "breaker")):
+        for when, name in (("during", "leader"), ("slowly", "breaker")):
             judge.require_scores(fails_with(judge, when, name))
             require(judge.turns(name) == 1, f"{name}'s turn was not repeated", "v")
 

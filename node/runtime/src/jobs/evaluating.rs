@@ -166,13 +166,16 @@ impl JobContext {
             return Vec::new();
         };
 
+        let began = Instant::now();
         let mut stored = Arc::clone(&self.history).lock_owned().await;
+        let waited = began.elapsed();
         if stored.is_none() {
             *stored = Some(Box::pin(History::load(self, &dir)).await);
         }
         let history = stored.get_or_insert_default();
 
-        let scores = Box::pin(self.play_round(made, &contestants, history, deadline)).await;
+        let scores =
+            Box::pin(self.play_round(made, &contestants, history, (waited, deadline))).await;
         if let Err(VoidRound(Some((cause, reason)))) = &scores {
             self.problem(*cause, format!("the round is void: {reason}"));
             if *cause == Cause::Storage {
@@ -186,13 +189,14 @@ impl JobContext {
         scores.unwrap_or_default()
     }
 
-    /// Starts each track's round on the tasks `made`, or continues its open one.
+    /// Starts each track's round on the tasks `made`, or continues its open one. It has `waited` for the
+    /// last epoch's turns to end.
     async fn play_round(
         &self,
         made: BTreeMap<TrackId, Arc<RoundTasks>>,
         contestants: &[Response],
         history: &mut History,
-        deadline: Instant,
+        (waited, deadline): (Duration, Instant),
     ) -> Result<ScoreRows, VoidRound> {
         if contestants.is_empty() {
             made.values().take(1).for_each(|tasks| self.offer_samples(tasks));
@@ -204,6 +208,11 @@ impl JobContext {
             runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
 
         history.scheduler.begin(&self.state, self.conditions_digest());
+        // Only the check of a GPU outlasts its epoch, and a rival may have made it do so.
+        let rules = self.state.hyperparameters().extensions.competition;
+        if waited > turns::NOTICEABLE && rules.is_some_and(|rules| rules.gpu_memory_bytes > 0) {
+            history.scheduler.delay();
+        }
         self.note_scorers(&made, &mut history.scheduler);
         let turns = u32::try_from(contestants.len()).unwrap_or(1);
         self.open_rounds(history, made, deadline.saturating_duration_since(Instant::now()) / turns);
@@ -455,4 +464,6 @@ struct Round<'a> {
     has_run: bool,
     /// The time that they have waited for their files.
     unpacking: Duration,
+    /// The time that the GPU's check took before the latest turn.
+    gpu_check_time: Duration,
 }

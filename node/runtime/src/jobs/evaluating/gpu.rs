@@ -10,7 +10,7 @@ use std::time::Duration;
 use ganglion_sandbox::{GpuLease, MachineFault};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::Incident;
-use ganglion_types::Role;
+use ganglion_types::{Competition, Role};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::custom_sandbox::SANDBOX_DOWN;
@@ -22,6 +22,8 @@ use crate::workers::conditions;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// The time that a container or the driver gets to free a submission's memory, before it is blamed.
 const RELEASE_TIME: Duration = Duration::from_secs(5);
+/// A check that takes this long has used time of the turn that follows.
+const SLOW_CHECK: Duration = Duration::from_millis(2 * Competition::GPU_CHECK_MS);
 const RETRY_AFTER: Duration = Duration::from_secs(20);
 
 /// The failure of a submission that gets no more turns.
@@ -44,13 +46,15 @@ impl Round<'_> {
             self.context.problem(Cause::Late, "another node or command has the GPU".into());
             return Err(Stop::Postponed);
         };
-        if began.elapsed() > NOTICEABLE {
-            self.scheduler.delay();
-        }
+        let waited = began.elapsed();
         let checked = match lease {
             Ok(lease) => self.sandbox.check_gpu(&self.limits).await.map(|()| lease),
             Err(fault) => Err(fault),
         };
+        self.gpu_check_time = began.elapsed() - waited;
+        if waited > NOTICEABLE || self.gpu_check_time > SLOW_CHECK {
+            self.scheduler.delay();
+        }
 
         let is_new_fault = checked.is_err() && !self.context.view.notices().is_set(GPU_NOTICE);
         self.context.note_gpu(checked.as_ref().err());
@@ -63,11 +67,7 @@ impl Round<'_> {
 
     /// Checks the card after a submission has run, and ends the turn if that fails.
     pub(super) async fn check_gpu_after(&mut self, entry: &Entry) -> Result<(), Stop> {
-        if self.sandbox.check_gpu(&self.limits).await.is_ok() {
-            return Ok(());
-        }
-        sleep(RELEASE_TIME).await;
-        let Err(fault) = self.sandbox.check_gpu(&self.limits).await else { return Ok(()) };
+        let Err(fault) = self.recheck_gpu().await else { return Ok(()) };
         self.context.note_gpu(Some(&fault));
         // An outage of the sandbox says nothing about the card, and its excuses can be earned back.
         let (incident, failure) = match fault {
@@ -76,6 +76,23 @@ impl Round<'_> {
         };
         self.incident(entry, incident).map_err(|_| Stop::Void(fault.into()))?;
         Err(failure)
+    }
+
+    /// A card that stays busy fails too, since a submission could otherwise use up its rivals' time in
+    /// every round.
+    async fn recheck_gpu(&self) -> Result<(), MachineFault> {
+        let began = Instant::now();
+        if self.sandbox.check_gpu(&self.limits).await.is_err() {
+            sleep(RELEASE_TIME).await;
+            self.sandbox.check_gpu(&self.limits).await?;
+        }
+        let took = began.elapsed();
+        if took > RELEASE_TIME + 2 * SLOW_CHECK.max(2 * self.gpu_check_time) {
+            return Err(MachineFault::Gpu(format!(
+                "the card stayed busy for {took:.0?} after a turn"
+            )));
+        }
+        Ok(())
     }
 }
 

@@ -57,6 +57,7 @@ impl<'a> Round<'a> {
             needs_check: rules.max_steps > 0,
             has_run: false,
             unpacking: Duration::ZERO,
+            gpu_check_time: Duration::ZERO,
         })
     }
 
