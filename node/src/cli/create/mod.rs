@@ -26,8 +26,8 @@ files. Later commands read those values from the project. It never overwrites a 
 The project works as it is. Its testnet.toml has a scenario, and a miner without a model that shows
 what guessing earns. Its launch.toml has the public preset: the settings for a launch that is open
 to strangers. README.md becomes the subnet's public page; NOTES.md is for you. The workers need only
-Python 3.10 or later. Competitions also need bubblewrap, and with --gpu an NVIDIA card and the Python
-version in their ganglion.toml.
+Python 3.10 or later. Competitions also need bubblewrap, and with --gpu an NVIDIA card and the
+Python version in their ganglion.toml.
 
 Examples:
   ganglion create wine
