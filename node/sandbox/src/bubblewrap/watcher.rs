@@ -271,7 +271,7 @@ impl Watched {
     /// Applies the further rules of a sandbox with a GPU, whose processes have `own` bytes.
     fn measure_with_gpu(&self, members: &[ProcessUsage], own: u64) {
         let gpu = lock(&self.gpu);
-        let Some(gpu) = gpu.as_ref().filter(|_| self.first_failure.get().is_none()) else { return };
+        let (Some(gpu), None) = (gpu.as_ref(), self.first_failure.get()) else { return };
         let checked = members
             .iter()
             .try_for_each(|member| gpu.check_oom_score(&member.dir))
