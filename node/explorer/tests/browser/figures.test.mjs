@@ -154,7 +154,7 @@ describe("figures equal the API's", () => {
     const summaries = await node.get("v1/epochs?limit=3");
     summaries.forEach((summary, index) => {
       assert.equal(shown[index].epoch, String(summary.epoch));
-      assertAmount(shown[index].emitted, summary.emitted_rao);
+      assertAmount(shown[index].emitted, BigInt(summary.emitted_rao) - BigInt(summary.burned_pay_rao ?? 0));
     });
   });
 
