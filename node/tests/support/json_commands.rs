@@ -1,10 +1,11 @@
 //! The commands that the tests of `--json` run, and the check of their output.
 //!
-//! A line is a command that must succeed and print one JSON value. `> FILE` saves its output. With `!` in
-//! front, it must fail with a JSON error instead.
+//! A line is a command that must succeed and print one JSON value of the recorded shape. `> FILE` saves
+//! its output. With `!` in front, it must fail with a JSON error instead.
 
 use serde_json::Value;
 
+use crate::support::json_shapes;
 use crate::support::run::Ganglion;
 
 pub(crate) const OFFLINE: &str = "
@@ -199,6 +200,8 @@ pub(crate) fn play(home: &Ganglion, env: &[(&str, &str)], script: &str) {
         };
         if !holds {
             broken.push(format!("{line}: {output:?}"));
+        } else if let Ok(printed) = output.out.parse() {
+            broken.extend(json_shapes::breaks(command, &printed));
         }
     }
     assert!(broken.is_empty(), "{}", broken.join("\n"));

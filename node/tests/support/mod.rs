@@ -6,6 +6,7 @@ pub(crate) mod epoch_generator;
 pub(crate) mod idle_subnet;
 pub(crate) mod jobs;
 pub(crate) mod json_commands;
+pub(crate) mod json_shapes;
 pub(crate) mod openapi;
 pub(crate) mod polling;
 pub(crate) mod process;
