@@ -1,6 +1,7 @@
 //! Selects, lists and opens the files of a backup.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsStr;
 use std::fs::{self, File, Metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -105,7 +106,7 @@ fn walk(
     while let Some(folder) = folders.pop() {
         let path = dir.join(&folder);
         let entries = fs::read_dir(&path).and_then(Iterator::collect::<io::Result<Vec<_>>>);
-        for entry in unless_gone(entries, &path)?.unwrap_or_default() {
+        for entry in unless_gone(entries, || path.clone())?.unwrap_or_default() {
             let name = folder.join(entry.file_name());
             let has_parts = name.to_str().is_some_and(|it| it == "packages" || is_parent_dir(it));
             let is_wanted = is_included(&name) || has_parts;
@@ -113,8 +114,12 @@ fn walk(
                 continue;
             }
 
-            let kind = if path == dir { entry.path().metadata() } else { entry.metadata() };
-            let Some(kind) = unless_gone(kind, &entry.path())? else { continue };
+            let kind = if folder.as_os_str().is_empty() {
+                entry.path().metadata()
+            } else {
+                entry.metadata()
+            };
+            let Some(kind) = unless_gone(kind, || entry.path())? else { continue };
             if !has_parts {
                 visit(&name, &kind);
             }
@@ -128,11 +133,12 @@ fn walk(
 
 /// Lists a group's regular files.
 pub(crate) fn list(dir: &Path, group: Group) -> Result<Listing, FileError> {
-    let mut files = Listing::new();
+    // Sorting them once costs less than inserting each.
+    let mut files = Vec::new();
     walk(dir, group, |name, kind| {
         files.extend(kind.is_file().then(|| (name.into(), Stamp::of(kind))));
     })?;
-    Ok(files)
+    Ok(files.into_iter().collect())
 }
 
 /// Lists a group's links, and its directories that have nothing in them.
@@ -158,34 +164,67 @@ fn is_unfinished(name: &Path) -> bool {
 
 /// The files that were added, changed or deleted between two listings.
 pub(crate) fn differences(before: &Listing, after: &Listing) -> BTreeSet<PathBuf> {
+    if before == after {
+        return BTreeSet::new();
+    }
     let names = before.keys().chain(after.keys());
     names.filter(|name| before.get(*name) != after.get(*name)).cloned().collect()
 }
 
-fn unless_gone<T>(result: io::Result<T>, path: &Path) -> Result<Option<T>, FileError> {
+fn unless_gone<T>(
+    result: io::Result<T>,
+    path: impl FnOnce() -> PathBuf,
+) -> Result<Option<T>, FileError> {
     match result {
         Ok(value) => Ok(Some(value)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(FileError::Io { verb: "read", path: path.into(), source }),
+        Err(source) => Err(FileError::Io { verb: "read", path: path(), source }),
     }
 }
 
-/// Opens a file without following a worker's links, which could lead to keys. The operator may link
+/// Opens files without following a worker's links, which could lead to keys. The operator may link
 /// a whole part of the data directory to another disk.
-fn open_one(dir: &Path, name: &Path) -> io::Result<Source> {
-    let mut flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
-    flags.set(OFlags::NOFOLLOW, crate::doctor::is_of_another_user(dir));
-    let mut file = File::open(dir)?;
-    for part in name {
-        file = openat(&file, part, flags, Mode::empty())?.into();
-        flags |= OFlags::NOFOLLOW;
-    }
-    Ok(Source { name: name.into(), stamp: Stamp::of(&file.metadata()?), file })
+pub(crate) struct Opener<'a> {
+    dir: &'a Path,
+    follows_parts: bool,
+    /// The folder of the last file, which is usually that of the next one too.
+    folder: Option<(PathBuf, File)>,
 }
 
-/// Opens a listed file; `None` if it has been deleted.
+impl<'a> Opener<'a> {
+    pub(crate) fn new(dir: &'a Path) -> Self {
+        Self { dir, follows_parts: !crate::doctor::is_of_another_user(dir), folder: None }
+    }
+
+    /// Opens a listed file; `None` if it has been deleted.
+    pub(crate) fn open(&mut self, name: &Path) -> Result<Option<Source>, FileError> {
+        unless_gone(self.open_listed(name), || self.dir.join(name))
+    }
+
+    fn open_listed(&mut self, name: &Path) -> io::Result<Source> {
+        let follows_parts = self.follows_parts;
+        let open = |above: &File, part: &OsStr, is_top: bool| {
+            let mut flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+            flags.set(OFlags::NOFOLLOW, !(is_top && follows_parts));
+            openat(above, part, flags, Mode::empty()).map(File::from)
+        };
+
+        let parent = name.parent().unwrap_or(name);
+        let folder = match self.folder.take() {
+            Some((last, folder)) if last == parent => folder,
+            _ => (0..)
+                .zip(parent)
+                .try_fold(File::open(self.dir)?, |above, (at, part)| open(&above, part, at == 0))?,
+        };
+        let (_, folder) = self.folder.insert((parent.into(), folder));
+        let file = open(folder, name.file_name().unwrap_or_default(), parent == Path::new(""))?;
+        Ok(Source { name: name.into(), stamp: Stamp::of(&file.metadata()?), file })
+    }
+}
+
+/// Opens one listed file; `None` if it has been deleted.
 pub(crate) fn open(dir: &Path, name: &Path) -> Result<Option<Source>, FileError> {
-    unless_gone(open_one(dir, name), &dir.join(name))
+    Opener::new(dir).open(name)
 }
 
 #[cfg(test)]
@@ -203,8 +242,8 @@ mod tests {
         let names: Vec<_> = list(dir.path(), Group::History).unwrap().into_keys().collect();
         assert!(list(dir.path(), Group::Worker).unwrap().is_empty());
         assert_eq!(names, [Path::new("snapshots/file")]);
-        assert!(open_one(dir.path(), &names[0]).is_ok());
-        assert!(open_one(dir.path(), "worker/keys/file".as_ref()).is_err());
+        assert!(open(dir.path(), &names[0]).unwrap().is_some());
+        assert!(open(dir.path(), "worker/keys/file".as_ref()).is_err());
     }
 
     #[test]

@@ -20,7 +20,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::pause;
 use ganglion_storage::{CheckedFile, check_open_file};
 
-use super::contents::{self, Group, Listing, Source, Stamp, is_log};
+use super::contents::{self, Group, Listing, Opener, Source, Stamp, is_log};
 use super::format::Writer;
 use super::io_error;
 use super::{damage, worker};
@@ -138,9 +138,10 @@ impl Copier<'_, '_> {
     }
 
     fn copy_each(&mut self, names: &[&Path]) -> Result<(), Failure> {
+        let mut opener = Opener::new(self.dir);
         for (done, name) in (0..).zip(names) {
             self.progress.count("files written", done, names.len() as u64);
-            if let Some(source) = contents::open(self.dir, name)? {
+            if let Some(source) = opener.open(name)? {
                 self.copy(&source)?;
             }
         }

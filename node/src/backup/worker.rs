@@ -14,7 +14,7 @@ use ganglion_base::files::FileError;
 use ganglion_base::pause;
 use tempfile::SpooledTempFile;
 
-use super::contents::{self, Group, Listing};
+use super::contents::{self, Group, Listing, Opener};
 use super::io_error;
 
 /// A larger copy goes to an unnamed file in the temporary directory.
@@ -62,8 +62,9 @@ fn attempt(dir: &Path, copied: &Listing) -> Result<Aside, FileError> {
 
     let mut content = SpooledTempFile::new(MEMORY_BYTES);
     let mut files = Listing::new();
+    let mut opener = Opener::new(dir);
     for (name, _) in listing.iter().filter(|(name, stamp)| copied.get(*name) != Some(stamp)) {
-        let Some(source) = contents::open(dir, name)? else { continue };
+        let Some(source) = opener.open(name)? else { continue };
         let mut stamp = source.stamp;
         stamp.length =
             io::copy(&mut source.file.take(stamp.length), &mut content).map_err(&failed)?;
@@ -75,7 +76,7 @@ fn attempt(dir: &Path, copied: &Listing) -> Result<Aside, FileError> {
     let mut rewritten = Vec::new();
     for (name, stamp) in &files {
         let first = digest(&mut content, stamp.length).map_err(&failed)?;
-        let second = contents::open(dir, name)?.map(|source| digest(source.file, stamp.length));
+        let second = opener.open(name)?.map(|source| digest(source.file, stamp.length));
         if second.transpose().map_err(&failed)? != Some(first) {
             rewritten.push(name.clone());
         }

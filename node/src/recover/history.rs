@@ -69,6 +69,18 @@ pub(super) fn check_unpacked(
     Ok(diagnosis)
 }
 
+/// Like [`check`], for a directory whose files were intact before its tables were built.
+pub(super) fn check_rebuilt(
+    dir: &Path,
+    manifest: &Arc<Manifest>,
+    progress: &mut dyn Progress,
+) -> Result<Diagnosis, NodeError> {
+    let mut diagnosis = Diagnosis::default();
+    let (store, found) = open_store(dir, *manifest.subnet_id().as_bytes(), progress)?;
+    check_tables(store.reader(), &found, manifest, &mut diagnosis)?;
+    Ok(diagnosis)
+}
+
 /// Checks every payload of the certificate log, including those that startup does not read.
 fn check_log(
     dir: &Path,

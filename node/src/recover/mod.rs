@@ -78,7 +78,12 @@ pub(crate) fn repair(
     let mut kept = Vec::new();
     for _ in 0..ROUNDS {
         kept.extend(apply_steps(dir, manifest, &diagnosis.steps, progress)?);
-        let more = history::check(dir, manifest, false, progress)?;
+        // Without findings no file was repaired, and only the tables are new.
+        let more = if diagnosis.findings.is_empty() {
+            history::check_rebuilt(dir, manifest, progress)?
+        } else {
+            history::check(dir, manifest, false, progress)?
+        };
         if more.steps.is_empty() {
             return Ok(kept);
         }

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Read};
-use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -124,9 +124,9 @@ fn stage(
     let mut progress = ProgressLine::new();
     let Summary { header, trailer, .. } = unpack(input, dir, &mut progress)?;
     output::note("Checking the history and rebuilding the ledger.");
-    let state = rebuild(dir)?;
+    let (store, state) = rebuild(dir)?;
+    peers::store(store, &trailer.peer_records)?;
     rebuild_parents(dir);
-    peers::store(dir, *state.subnet(), &trailer.peer_records)?;
     progress.show("looking for peers");
     let settings = ConfigArgs { data_dir: Some(dir.into()), ..args.node.settings() };
     let bootnodes = config::resolve(global, &settings)?.bootnodes;
@@ -174,8 +174,7 @@ fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<S
         // This writes the watermark of a node that has never signed, and an empty log to replace.
         Part::Begin(subnet) => Ok(Store::init(dir, *subnet.as_bytes()).map_err(NodeError::from)?),
         Part::File(name, mode, content) => {
-            clear_way(dir, name).map_err(damaged)?;
-            bytes += write_file(&dir.join(name), mode, content).map_err(damaged)?;
+            bytes += write_file(dir, name, mode, content).map_err(damaged)?;
             progress.show(&format!("unpacked {}", show_bytes(bytes)));
             Ok(())
         }
@@ -212,21 +211,21 @@ fn sync_files(dir: &File) -> io::Result<()> {
     dir.sync_all()
 }
 
-/// Removes an earlier entry that the worker turned from a file into a directory, or back, while it
-/// was backed up.
+/// Makes room for a file. It may replace an earlier entry, and the worker may have turned that from
+/// a file into a directory, or back, while it was backed up.
 fn clear_way(dir: &Path, name: &Path) -> io::Result<()> {
-    if dir.join(name).is_dir() {
-        return fs::remove_dir_all(dir.join(name));
+    let path = dir.join(name);
+    if path.is_dir() {
+        return fs::remove_dir_all(path);
     }
-    let mut above = name.ancestors().skip(1).map(|name| dir.join(name));
-    above.find(|path| path.is_file()).map_or(Ok(()), fs::remove_file)
+    let mut chain = name.ancestors().map(|name| dir.join(name));
+    chain.find(|path| path.is_file()).map_or(Ok(()), fs::remove_file)?;
+    fs::create_dir_all(path.parent().unwrap_or(dir))
 }
 
-fn write_file(path: &Path, mode: u32, content: &mut dyn Read) -> io::Result<u64> {
-    fs::create_dir_all(path.parent().unwrap_or(path))?;
-    let file = File::options().write(true).create(true).truncate(true).mode(mode).open(path)?;
-    // An earlier entry of this name may have had another mode.
-    file.set_permissions(fs::Permissions::from_mode(mode))?;
+fn write_file(dir: &Path, name: &Path, mode: u32, content: &mut dyn Read) -> io::Result<u64> {
+    let create = || File::options().write(true).create_new(true).mode(mode).open(dir.join(name));
+    let file = create().or_else(|_| clear_way(dir, name).and_then(|()| create()))?;
     let mut file = BufWriter::with_capacity(format::BUFFER_BYTES, file);
     let bytes = io::copy(content, &mut file)?;
     file.into_inner()?;
@@ -235,13 +234,13 @@ fn write_file(path: &Path, mode: u32, content: &mut dyn Read) -> io::Result<u64>
 
 /// Repairs any damage, and builds the tables from the log, which checks the ledger against the
 /// certified roots.
-fn rebuild(dir: &Path) -> Result<State, Failure> {
+fn rebuild(dir: &Path) -> Result<(Store, State), Failure> {
     let manifest = Arc::new(crate::manifest::load(&dir.join(MANIFEST_NAME))?);
     recover::repair_unpacked(dir, &manifest)?;
     let (mut store, found) =
         open_store(dir, *manifest.subnet_id().as_bytes()).map_err(NodeError::from)?;
-    Ok(ganglion_persist::restart::recover(&mut store, &found, &manifest)
-        .map_err(NodeError::from)?)
+    let state = ganglion_persist::restart::recover(&mut store, &found, &manifest);
+    Ok((store, state.map_err(NodeError::from)?))
 }
 
 /// Damage to a parent's history must not keep the node from running.

@@ -3,16 +3,15 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_p2p as p2p;
+use ganglion_storage::Store;
 use ganglion_types::{Body, Canonical as _, Item, PeerRecord, SubnetId, limits};
 
 use crate::api::types::Peer;
 use crate::api::{Client, reachable};
-use crate::cli::common::stopped_node::open_store;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::config::Config;
 use crate::keys::KeyFile;
@@ -29,12 +28,7 @@ fn decode(record: &[u8]) -> Option<PeerRecord> {
 }
 
 /// Puts a backup's peer records into the tables. The node verifies and dials them when it starts.
-pub(crate) fn store(dir: &Path, subnet: SubnetId, records: &[String]) -> Result<(), NodeError> {
-    if records.is_empty() {
-        return Ok(());
-    }
-
-    let (mut store, _) = open_store(dir, *subnet.as_bytes())?;
+pub(crate) fn store(mut store: Store, records: &[String]) -> Result<(), NodeError> {
     for bytes in records.iter().filter_map(|record| hex::decode(record).ok()) {
         if let Some(record) = decode(&bytes) {
             store.put_peer(*record.signer.as_bytes(), record.expires, &bytes)?;
