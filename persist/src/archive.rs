@@ -351,7 +351,7 @@ pub fn import(
     let mut record = stream.record()?;
     let mut parts = Vec::new();
     let mut memory = 0_u64;
-    while record.kind == SNAPSHOT && parts.len() < ganglion_storage::snapshots::PARTS_MAX {
+    while record.kind == SNAPSHOT && parts.len() < ganglion_storage::history::snapshots::PARTS_MAX {
         memory = memory.saturating_add(snapshots::import_bytes(&record.payload));
         if memory > snapshots::IMPORT_BYTES_MAX {
             let reason = "its snapshot has too many rows to be imported; join from peers instead";

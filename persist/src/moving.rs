@@ -28,7 +28,7 @@ pub fn moved_values(
 
 #[cfg(test)]
 mod tests {
-    use ganglion_storage::layout::{Move, Part};
+    use ganglion_storage::files::layout::{Move, Part};
 
     use super::*;
 

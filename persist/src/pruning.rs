@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::certificate_log::inspect_pruned;
+use ganglion_storage::history::certificate_log::inspect_pruned;
 use ganglion_storage::{Reader, Recovered, Store, StoreError, write_local};
 use ganglion_types::Manifest;
 use ganglion_types::extensions::Rules;

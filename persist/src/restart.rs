@@ -13,7 +13,7 @@ use std::sync::Arc;
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{State, StateError, Table, execute};
 use ganglion_consensus::proof;
-use ganglion_storage::agreement_log::Entry;
+use ganglion_storage::signing::agreement_log::Entry;
 use ganglion_storage::{
     FORK_BYTES_MAX, Logged, Reader, Recovered as Found, SigningStatus, StateChange, Store,
     StoreError,

@@ -8,7 +8,7 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
-use ganglion_storage::certificate_log::BUNDLE_BYTES_MAX;
+use ganglion_storage::history::certificate_log::BUNDLE_BYTES_MAX;
 use ganglion_storage::{
     EpochCommit, GROUP_EPOCHS_MAX, Position, Reader, RoundCut, StateChange, Store, StoreError,
 };
@@ -24,7 +24,7 @@ use crate::retention::{self, Compaction};
 use crate::{eras, history, snapshots, stored};
 
 /// Log target, which operators name in `log_level`.
-const LOG: &str = "ganglion_persist::keeper";
+const LOG: &str = "crate::keeper";
 
 // The log must be able to store any bundle that a peer may send: `docs/spec/ledger.md`, "Sizes".
 const _: () = assert!(BUNDLE_BYTES_MAX >= limits::RPC_BYTES);
@@ -371,7 +371,7 @@ fn logged_parts(commit: &Commit) -> EpochCommit {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_storage::faulty::FaultyDisk;
+    use ganglion_storage::files::faulty::FaultyDisk;
 
     use super::*;
 

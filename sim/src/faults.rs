@@ -2,7 +2,7 @@
 
 use ganglion_persist::RestartError;
 use ganglion_storage::StoreError;
-use ganglion_storage::faulty::{Crash, FaultyDisk};
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
 use ganglion_subnet::{Channel, Input};
 use ganglion_types::proto::agreement_message::Message;
 use ganglion_types::{Epoch, Hotkey};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use ganglion_consensus::agreement::Watermark;
 use ganglion_persist::{Compaction, StoreWriter, snapshots, stored_answer};
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::round_event::{RoundEvent, VoidReason};
 use ganglion_subnet::runner::Host;

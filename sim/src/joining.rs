@@ -7,11 +7,11 @@ use std::task::Poll;
 
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::snapshots::join::{self, Fetched, JoinError, Joiner, Surroundings as _};
-use ganglion_storage::faulty::Crash;
+use ganglion_storage::files::faulty::Crash;
 use ganglion_storage::{Recovered, Store};
 use ganglion_subnet::{Input, Now};
-use ganglion_types::proto::{self, response::Response};
-use ganglion_types::{Epoch, Hotkey, Manifest};
+use ganglion_types::proto::response::Response;
+use ganglion_types::{Epoch, Hotkey, Manifest, proto};
 
 use crate::async_env::{AsyncEnv, Task};
 use crate::host::{Note, Out};

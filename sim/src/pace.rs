@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use ganglion_storage::StoreError;
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_subnet::runner::{Stopped, TimedHost};
 use ganglion_subnet::{Input, LagCause, Now, Stall};
 

@@ -2,7 +2,7 @@
 //! snapshot sync, concurrently with its participant.
 
 use ganglion_persist::snapshots::join::{Jump, adopt};
-use ganglion_storage::faulty::Crash;
+use ganglion_storage::files::faulty::Crash;
 
 use crate::node::Node;
 use crate::plan::{EPOCH_MS, Fault, Keeping, Plan};

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::{Compaction, Pruning, Removed, maintain_log};
 use ganglion_storage::StoreError;
-use ganglion_storage::faulty::Crash;
+use ganglion_storage::files::faulty::Crash;
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{AskId, Channel, Halt, Input};
 use ganglion_types::extensions::Rules;

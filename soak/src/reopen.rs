@@ -13,7 +13,7 @@ use anyhow::Context as _;
 use ganglion::config::MANIFEST_NAME;
 use ganglion::keys::{KeyKind, KeyPair, Password};
 use ganglion::node::{NodeError, Resumed, resume};
-use ganglion_storage::watermark::RoundCut;
+use ganglion_storage::signing::watermark::RoundCut;
 use ganglion_storage::{Entry, Position, SigningStatus, StoreError, Watermark};
 use ganglion_testnet::layout::Layout;
 use ganglion_types::Manifest;

@@ -297,7 +297,7 @@ impl StoreError {
     #[must_use]
     pub fn is_full(&self) -> bool {
         match self {
-            Self::Io { source, .. } => crate::disk::takes_no_writes(source),
+            Self::Io { source, .. } => crate::files::disk::takes_no_writes(source),
             Self::Database { full, .. } | Self::Poisoned { full, .. } => *full,
             _ => false,
         }

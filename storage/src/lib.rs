@@ -5,8 +5,8 @@
 //!
 //! Start with [`Store`] (one data directory, one writer), then [`Recovered`] (the result of
 //! recovery), then [`Reader`] (reads from any thread). The main files are implemented in
-//! [`certificate_log`], [`agreement_log`] and [`watermark`]. All byte layouts are specified in
-//! `docs/spec/storage.md`.
+//! [`history`], [`signing`] and [`tables`], on top of [`files`]. [`maintenance`] checks and repairs
+//! them. All byte layouts are specified in `docs/spec/storage.md`.
 //!
 //! ```text
 //!               driver thread                          other threads (HTTP, peers)
@@ -36,89 +36,47 @@
     deny(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing)
 )]
 
-mod aged;
-pub mod agreement_log;
-mod auxiliary;
-pub mod backend;
-mod backfill;
-mod begin;
-mod bundle;
-mod carried;
-pub mod certificate_log;
-mod check;
-mod codec;
-mod database;
-mod deferred;
-pub mod disk;
-mod epoch_set;
 mod error;
-pub mod faulty;
-mod fork_file;
-mod frame;
-mod group;
-mod history;
-pub mod inspect;
-mod jump;
-pub mod layout;
-mod local_file;
-mod lock;
-mod logged_items;
-mod look;
-pub mod memory;
-mod migrate;
-mod migrate_tables;
-mod open;
-mod partial;
-mod reader;
-mod record_file;
-mod relocate;
-mod repair;
-mod results;
-mod salvage;
-mod schema;
-mod signer;
-mod signing;
-mod sled_backend;
-mod small_file;
-pub mod snapshots;
+pub mod files;
+pub mod history;
+pub mod maintenance;
+pub mod signing;
 mod store;
-mod sync_time;
-mod table;
-pub mod watermark;
+pub mod tables;
 
-pub use aged::{BLOBS_BYTES_MAX, ITEMS_BYTES_MAX, LISTS_BYTES_MAX};
-pub use agreement_log::Entry;
-pub use backfill::Backfill;
-pub use carried::LOCAL_LOG;
-pub use certificate_log::{Compacted, Compactor, Logged, SEGMENT_EPOCHS};
-pub use check::history::{Expected, Missing, check_history, held_epochs};
-pub use check::{CheckedFile, FileDamage, check_file, check_open_file, checked_files};
-pub use epoch_set::EpochSet;
 pub use error::{Damage, OpenError, Part, StoreError};
-pub use fork_file::{FORK_BYTES_MAX, KeptFork};
-pub use group::GROUP_EPOCHS_MAX;
-pub use inspect::{Contents, Sizes, group_names, inspect, sizes};
-pub use jump::inspect_gaps;
-pub use local_file::{read_local, write_local};
-pub use lock::{DirectoryLock, Holder};
-pub use look::look;
-pub use partial::{Partial, Piece};
-pub use reader::{PAGE_ROWS_MAX, PeerRow, Reader, ResultRow, StateRow};
-pub use record_file::RecordFile;
-pub use relocate::relocate_store;
-pub use repair::drop_history;
-pub use repair::{BALLAST_BYTES, Keep, LogState, Repair, RepairedLog, quarantine};
-pub use salvage::Salvage;
-pub use schema::SCHEMA;
-pub use signer::was_exported;
-pub use signing::moving::{export_log, open_history_on};
-pub use signing::{AdoptError, SigningHistory};
-pub use sled_backend::SledBackend;
-pub use sled_backend::system_error;
-pub use snapshots::SnapshotFiles;
+pub use files::local_file::{read_local, write_local};
+pub use files::lock::{DirectoryLock, Holder};
+pub use files::record_file::RecordFile;
+pub use files::sync_time::take_sync_time;
+pub use history::backfill::Backfill;
+pub use history::certificate_log::{Compacted, Compactor, Logged, SEGMENT_EPOCHS};
+pub use history::epoch_set::EpochSet;
+pub use history::fork_file::{FORK_BYTES_MAX, KeptFork};
+pub use history::partial::{Partial, Piece};
+pub use history::snapshots::SnapshotFiles;
+pub use maintenance::check::history::{Expected, Missing, check_history, held_epochs};
+pub use maintenance::check::{CheckedFile, FileDamage, check_file, check_open_file, checked_files};
+pub use maintenance::inspect::{Contents, Sizes, group_names, inspect, sizes};
+pub use maintenance::look::look;
+pub use maintenance::relocate::relocate_store;
+pub use maintenance::repair::drop_history;
+pub use maintenance::repair::{BALLAST_BYTES, Keep, LogState, Repair, RepairedLog, quarantine};
+pub use maintenance::salvage::Salvage;
+pub use signing::agreement_log::Entry;
+pub use signing::carried::LOCAL_LOG;
+pub use signing::signer::was_exported;
+pub use signing::transfer::moving::{export_log, open_history_on};
+pub use signing::transfer::{AdoptError, SigningHistory};
+pub use signing::watermark::{RoundCut, Watermark};
+pub use store::group::GROUP_EPOCHS_MAX;
+pub use store::jump::inspect_gaps;
+pub use store::reader::{PAGE_ROWS_MAX, PeerRow, Reader, ResultRow, StateRow};
 pub use store::{
     EpochCommit, PEER_BYTES_MAX, PEERS_MAX, Position, Recovered, SigningStatus, StateChange, Store,
 };
-pub use sync_time::take_sync_time;
-pub use table::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
-pub use watermark::{RoundCut, Watermark};
+pub use tables::aged::{BLOBS_BYTES_MAX, ITEMS_BYTES_MAX, LISTS_BYTES_MAX};
+pub use tables::schema::SCHEMA;
+pub use tables::sled_backend::SledBackend;
+pub use tables::sled_backend::system_error;
+pub use tables::table::{KEY_BYTES_MAX, VALUE_BYTES_MAX};

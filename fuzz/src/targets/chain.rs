@@ -6,8 +6,8 @@ use std::sync::{Arc, LazyLock};
 
 use ganglion_consensus::ledger::{State, admissible, execute};
 use ganglion_storage::Store;
-use ganglion_storage::disk::Disk;
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::disk::Disk;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{
     Canonical as _, Certificate, Cut, Digest, EpochBundle, Item, Round, Vote, VoteType,

@@ -6,11 +6,11 @@ use std::sync::{Arc, LazyLock};
 
 use ganglion_consensus::ledger::State;
 use ganglion_persist::snapshots;
-use ganglion_storage::agreement_log::{AgreementLog, Opened};
-use ganglion_storage::certificate_log::CertificateLog;
-use ganglion_storage::disk::Disk;
-use ganglion_storage::faulty::FaultyDisk;
-use ganglion_storage::watermark::WatermarkFile;
+use ganglion_storage::files::disk::Disk;
+use ganglion_storage::files::faulty::FaultyDisk;
+use ganglion_storage::history::certificate_log::CertificateLog;
+use ganglion_storage::signing::agreement_log::{AgreementLog, Opened};
+use ganglion_storage::signing::watermark::WatermarkFile;
 use ganglion_storage::{Logged, SEGMENT_EPOCHS, Store};
 use ganglion_subnet::commit_reveal::SealedRows;
 use ganglion_subnet::scores::Scores;
@@ -170,8 +170,8 @@ pub(super) fn fork_file(bytes: &[u8]) {
 }
 
 pub(super) fn snapshot_file(bytes: &[u8]) {
-    if let Some(parts) = ganglion_storage::snapshots::decode(bytes) {
-        assert_eq!(ganglion_storage::snapshots::encode(&parts), bytes);
+    if let Some(parts) = ganglion_storage::history::snapshots::decode(bytes) {
+        assert_eq!(ganglion_storage::history::snapshots::encode(&parts), bytes);
     }
 }
 

@@ -10,12 +10,13 @@ use ganglion_persist::{
 };
 use ganglion_services::proof::{BackwardProof, Payee};
 use ganglion_services::{Sources, decode_pay};
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_storage::{Reader, Store};
 use ganglion_subnet::Commit;
 use ganglion_types::extensions::Rules;
-use ganglion_types::proto::{self, request::Request, response::Response};
-use ganglion_types::{Certificate, Cut, Digest, EpochBundle, Rao, Round};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
+use ganglion_types::{Certificate, Cut, Digest, EpochBundle, Rao, Round, proto};
 use prost::Message as _;
 
 use super::ledger::fixture::Subnet;

@@ -3,7 +3,7 @@
 use ganglion_persist::archive::{ArchiveError, import};
 use ganglion_persist::{restart, verify};
 use ganglion_storage::SigningStatus;
-use ganglion_storage::disk::Disk as _;
+use ganglion_storage::files::disk::Disk as _;
 use ganglion_types::{CutId, Epoch};
 
 use super::chain::{

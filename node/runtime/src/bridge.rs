@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use ganglion_chain::embedded::Entry;
 use ganglion_chain::limits::ENTRIES;
 use ganglion_p2p as p2p;
-use ganglion_project::blocking;
+use ganglion_package::blocking;
 use ganglion_services::anchors::Anchors;
 use ganglion_services::tasks::refused;
 use ganglion_subnet::{Channel, Input};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::settings::Config;
-use ganglion_project::Host;
+use ganglion_package::Host;
 use ganglion_sandbox::{Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::notices::Level;
 use ganglion_services::view::View;

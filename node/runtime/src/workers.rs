@@ -11,22 +11,20 @@ use ganglion_config::settings::{Serving, Worker};
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
-use ganglion_packs as models;
-use ganglion_packs::{ServerOptions, UnknownBuiltin};
-use ganglion_project::limits_of;
-pub(crate) use ganglion_project::pack_of;
-use ganglion_project::{STARTUP_TIMEOUT, subnet_of, worker_spec};
+use ganglion_package::{STARTUP_TIMEOUT, limits_of, subnet_of, worker_spec};
+use ganglion_packs::{self as models, ServerOptions, UnknownBuiltin};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
 use ganglion_services::rounds::track_setups;
 use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams, TrackId, Tracks};
-use ganglion_worker as worker;
-use ganglion_worker::{TrackSetup, WorkerHandle, WorkerSpec, WorkerState};
+use ganglion_worker::{self as worker, TrackSetup, WorkerHandle, WorkerSpec, WorkerState};
 
 use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;
 use crate::package::Packages;
 use crate::reports::Reports;
 use crate::submissions::Submissions;
+
+pub(crate) use ganglion_package::pack_of;
 
 /// How often an idle worker is asked for its health.
 const HEALTH_EVERY: Duration = Duration::from_secs(5);

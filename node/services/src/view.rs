@@ -19,7 +19,7 @@ use crate::rounds::RoundLog;
 /// A cloneable handle to the node's state. The driver writes it, and other components read it.
 ///
 /// ```
-/// use ganglion_services::view::View;
+/// use View;
 ///
 /// async fn print_new_epochs(view: View) {
 ///     let mut certified = view.certified();

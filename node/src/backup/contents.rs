@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
 
 use ganglion_base::files::FileError;
-use ganglion_storage::layout::{Backup, Part, is_parent_dir};
+use ganglion_storage::files::layout::{Backup, Part, is_parent_dir};
 use rustix::fs::{Mode, OFlags, openat};
 
 use crate::config::{FILE_NAME, MANIFEST_NAME};

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
-use ganglion_storage::layout::Check;
+use ganglion_storage::files::layout::Check;
 use ganglion_storage::{EpochSet, Expected, check_history, check_open_file};
 use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 
@@ -63,7 +63,9 @@ pub(crate) fn outside_store(dir: &Path, source: &Source) -> io::Result<Option<St
         let remedy = "replace that directory from an earlier backup, or from another node";
         return Ok(checked.damage.map(|damage| format!("{damage}; {remedy}")));
     }
-    if ganglion_storage::layout::Part::of(name).is_none_or(|part| part.check != Check::Content) {
+    if ganglion_storage::files::layout::Part::of(name)
+        .is_none_or(|part| part.check != Check::Content)
+    {
         return Ok(None);
     }
 

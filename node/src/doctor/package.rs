@@ -2,7 +2,7 @@
 
 use ganglion_api::package::{PackageStatus, SubnetPackages};
 use ganglion_base::diagnostics::Code;
-use ganglion_project::{AllowList, Host, read_test_data};
+use ganglion_package::{AllowList, Host, read_test_data};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 use ganglion_worker::Enforcement;

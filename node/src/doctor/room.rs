@@ -6,7 +6,7 @@ use std::path::Path;
 use ganglion_api::room::least_room;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_project::RESERVE_BYTES;
+use ganglion_package::RESERVE_BYTES;
 use ganglion_runtime::TESTNET_MARKER;
 use ganglion_types::Manifest;
 

@@ -3,7 +3,7 @@
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_bytes;
 use ganglion_config::intended_role;
-use ganglion_project::{limits_of, subnet_of};
+use ganglion_package::{limits_of, subnet_of};
 use ganglion_runtime::jobs::decide_loading;
 use ganglion_runtime::sandbox::{SHARED_CARD, sandbox_of};
 use ganglion_sandbox::{Limits, MachineFault, check_bubblewrap};

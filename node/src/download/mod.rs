@@ -12,7 +12,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::pause;
-use ganglion_project::Progress;
+use ganglion_package::Progress;
 use reqwest::blocking::{Client, Response};
 use sha2::{Digest as _, Sha256};
 

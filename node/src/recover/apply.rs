@@ -9,8 +9,8 @@ use ganglion_persist::restart::{self, RestartError};
 use ganglion_persist::{
     ensure_rebuildable, last_break, mark_copied, renew_mark, restore_snapshot_cuts,
 };
-use ganglion_storage::certificate_log::SEGMENT_EPOCHS;
-use ganglion_storage::disk::RealDisk;
+use ganglion_storage::files::disk::RealDisk;
+use ganglion_storage::history::certificate_log::SEGMENT_EPOCHS;
 use ganglion_storage::{Keep, OpenError, Part, Repair, Salvage, Store, write_local};
 use ganglion_subnet::Doubt;
 use ganglion_subnet::close::LOCAL_RESTORED;

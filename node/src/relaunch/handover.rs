@@ -7,18 +7,19 @@
 //! relocate   the store into parent-ID.moving/        renamed to parent-ID/ once complete
 //! begin      a new store, relaunched.json            successor.toml becomes subnet.toml
 //! ```
-//! `ganglion_storage::layout::Part` says which files stay with the node.
+//! `ganglion_storage::files::layout::Part` says which files stay with the node.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_base::lock_settings;
 use ganglion_consensus::ledger::{State, SuccessorError};
 use ganglion_persist::{is_unproven, waits_for_peer};
-use ganglion_storage::layout::Part;
+use ganglion_storage::files::layout::Part;
 use ganglion_storage::{
     OpenError, SigningHistory, Store, StoreError, read_local, relocate_store, write_local,
 };
@@ -32,9 +33,7 @@ use super::parent::Parent;
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Relaunched};
 use crate::node::NodeError;
 use crate::progress::Progress;
-use crate::stopped;
-use crate::{manifest, units};
-use ganglion_base::exit::Failure;
+use crate::{manifest, stopped, units};
 
 const SUCCESSOR: &str = "successor.toml";
 const REQUEST: &str = "successor.json";
@@ -126,7 +125,7 @@ pub(crate) fn rejection(dir: &Path) -> Option<String> {
 
 /// Returns the directory that archives a parent subnet's data.
 pub(crate) fn parent_dir(dir: &Path, parent: &SubnetId) -> PathBuf {
-    ganglion_storage::layout::parent_dir(dir, parent.as_bytes())
+    ganglion_storage::files::layout::parent_dir(dir, parent.as_bytes())
 }
 
 /// Fails if `dir` is a parent subnet's archived directory, which must not be run.

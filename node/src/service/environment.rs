@@ -4,7 +4,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::redact_command;
 use ganglion_config::settings::is_variable_name;
-use ganglion_project::configures_workers;
+use ganglion_package::configures_workers;
 
 use crate::config::{Config, SETTINGS};
 use crate::last_run::{self, Variables};

@@ -434,7 +434,7 @@ impl Fleet {
             let reason = trial::reason(error);
             let hint = match launcher.pack() {
                 Some(_) => format!("Try `ganglion worker check -- {model}`."),
-                None => ganglion_project::start_hint(&reason).into(),
+                None => ganglion_play::start_hint(&reason).into(),
             };
             refused(format!("the miner's worker failed: {reason}"), hint)
         };

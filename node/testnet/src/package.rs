@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::document::{Field, Notes, Problem, Problems, Section, take};
 use ganglion_config::package::PackageError;
-use ganglion_project::Packed;
+use ganglion_package::Packed;
 use ganglion_types::Manifest;
 
 use crate::layout::Layout;

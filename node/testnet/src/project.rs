@@ -9,9 +9,8 @@ use ganglion_config::package::Project;
 use ganglion_config::paths::absolute_text;
 use ganglion_config::paths::command::make_absolute;
 use ganglion_config::settings::HostArgs;
-use ganglion_project::{
-    Entry, Host, Installed, Lineup, NODE_LINKS, Packed, Player, Progress, Workspace, command_line,
-};
+use ganglion_package::{Host, Installed, NODE_LINKS, Packed, Progress, Workspace, command_line};
+use ganglion_play::{Entry, Lineup, Player};
 use ganglion_worker::{Enforcement, Program, Role as WorkerRole, TestData};
 
 use crate::behaviour::Behaviour;

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use ganglion_base::files::{self, FileError};
 use ganglion_config::keys::{KeyFile, KeyKind};
 use ganglion_config::{manifest, package};
-use ganglion_project::{LOCAL_LINKS, workspaces};
+use ganglion_package::{LOCAL_LINKS, workspaces};
 use ganglion_services::prizes::referee_key_copy;
 use ganglion_types::Digest;
 use ganglion_types::package::PackageId;

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use ganglion_api::TrackRule;
 use ganglion_config::keys::KeyPair;
-use ganglion_packs as models;
-use ganglion_packs::{Pack, ServerOptions};
-use ganglion_project::{feature_conflict, started, worker_spec};
+use ganglion_package::{feature_conflict, worker_spec};
+use ganglion_packs::{self as models, Pack, ServerOptions};
+use ganglion_play::started;
 use ganglion_types::{Hyperparameters, TaskSpec};
 use ganglion_worker::{
     Launch, Program, Role, TrackSetup, WorkerError, WorkerHandle, WorkerSpec, WorkerState,

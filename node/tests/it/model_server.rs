@@ -4,12 +4,13 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 
 use axum::extract::{Json, State};
 use axum::http::{StatusCode, Uri};
 use ganglion::models::{ServerOptions, default_task};
-use ganglion_project::worker_spec;
+use ganglion_package::worker_spec;
 use ganglion_watchdog::WATCHDOG;
 use ganglion_worker::{Answer, MadeTask, Role, Scored, WorkerHandle, WorkerState};
 use serde_json::{Value, json};

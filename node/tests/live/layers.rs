@@ -26,13 +26,14 @@ const LAYERS: &str = "
     gateway: base openai types
     services: api base chain config consensus gateway p2p persist storage subnet types worker
     explorer:
+    package: api base config packs sandbox types worker
+    play: api base config consensus package packs sandbox subnet types worker
     http: api base config consensus explorer gateway p2p persist services storage subnet types worker
-    project: api base config consensus packs sandbox subnet types worker
-    runtime: api base chain config consensus gateway http openai p2p packs persist project sandbox services storage subnet types worker
-    testnet: api base chain config openai packs project runtime sandbox services storage subnet types worker
+    runtime: api base chain config consensus gateway http openai p2p package packs persist play sandbox services storage subnet types worker
+    testnet: api base chain config openai package packs play runtime sandbox services storage subnet types worker
     subtensor: api base types
     sim: consensus persist storage subnet types
-    ganglion: api base chain config consensus gateway http openai outbound p2p packs persist project runtime sandbox services storage subnet subtensor testnet types worker
+    ganglion: api base chain config consensus gateway http openai outbound p2p package packs persist play runtime sandbox services storage subnet subtensor testnet types worker
     soak: ganglion base consensus p2p persist services storage subnet testnet types
     fuzz: ganglion chain config consensus gateway openai p2p persist runtime sandbox services storage subnet subtensor testnet types worker
     dev: fuzz services sim";
@@ -46,14 +47,14 @@ const DETERMINISTIC: &str = "
 
 /// Dependencies for IO, entropy and models, each with the only crates that may use it.
 const RESTRICTED: &str = "
-    tokio: ganglion chain fuzz gateway http openai p2p packs project runtime sandbox services soak subtensor testnet worker dev watchdog
+    tokio: ganglion chain dev fuzz gateway http openai p2p package packs play runtime sandbox services soak subtensor testnet watchdog worker
     subxt: chain
     reqwest: ganglion chain openai outbound
     ureq: api
     libp2p: p2p
     sled: storage
     smartcore: packs
-    serde_json: ganglion api base chain config fuzz gateway http openai packs project runtime sandbox services sim soak subtensor testnet worker
+    serde_json: ganglion api base chain config fuzz gateway http openai package packs play runtime sandbox services sim soak subtensor testnet worker
     getrandom: ganglion api config gateway runtime services testnet";
 
 fn rows(table: &str) -> impl Iterator<Item = (&str, BTreeSet<&str>)> {

@@ -210,7 +210,8 @@ fn a_moved_validator_keeps_its_supplied_weights_and_has_no_unknown_files() {
     );
     home.ok(&["run", "--node", "a", "--exit-with-stdin"]);
     fs::write(dir.join("parent-notes"), "").unwrap();
-    let strays = ganglion_storage::inspect::inspect(&dir, subnet, None).unwrap().strays;
+    let strays =
+        ganglion_storage::maintenance::inspect::inspect(&dir, subnet, None).unwrap().strays;
     assert_eq!(strays, [dir.join("parent-notes")]);
 }
 

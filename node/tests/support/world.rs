@@ -19,7 +19,7 @@ use ganglion_consensus::ledger::{Participant, State};
 use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::submit::{Submit, SubmitError};
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_storage::{StateChange, Store};
 use ganglion_subnet::{Commit, Draft, sign_certificate};
 use ganglion_types::sign::hotkey_of;

@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use ganglion_storage::faulty::{Crash, FaultyDisk};
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{Salvage, Store};
-use ganglion_types::Manifest;
 use ganglion_types::extensions::Rules;
-use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
+use ganglion_types::{Manifest, proto};
 
 use super::*;
 use crate::eras::Rows;
@@ -231,7 +232,7 @@ fn a_damaged_record_is_fetched_again_with_its_items() {
         assert!(node.fill(is_archive, &full.serving()).is_complete());
         assert_eq!(node.reader().complete_from(), Some(1));
         let disk = node.disk.copy();
-        ganglion_storage::disk::Disk::remove(&disk, Path::new("/n/state.journal")).unwrap();
+        ganglion_storage::files::disk::Disk::remove(&disk, Path::new("/n/state.journal")).unwrap();
         Node::start(disk).assert_serves_as(&full);
     }
 }
@@ -240,7 +241,7 @@ fn a_damaged_record_is_fetched_again_with_its_items() {
 fn epochs_after_an_unbridged_loss_wait_in_the_backfill() {
     let full = Node::empty().grown(0);
     let disk = full.without(70);
-    ganglion_storage::disk::Disk::remove(&disk, Path::new("/n/state.journal")).unwrap();
+    ganglion_storage::files::disk::Disk::remove(&disk, Path::new("/n/state.journal")).unwrap();
     let (mut store, found) = open(&disk);
     assert!(matches!(
         restart::recover(&mut store, &found, &with_eras()),

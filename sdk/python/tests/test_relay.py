@@ -18,7 +18,7 @@ from uv import find_uv_bin
 from projects import Author, Project, wheel, write
 from tests.harness.api import HOST, Api, in_thread
 
-RELAY = REPOSITORY / "node/project/src/indexes/relay.py"
+RELAY = REPOSITORY / "node/package/src/indexes/relay.py"
 PASSWORD = "hunter2-of-the-index"
 # The user of each index. An index's name says how an installer gets to its wheel.
 USERS = {"direct": "one", "redirecting": "two", "linking": "three"}

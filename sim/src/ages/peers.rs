@@ -13,11 +13,12 @@ use ganglion_persist::snapshots::join::{
 };
 use ganglion_persist::snapshots::{Checkpoint, keep};
 use ganglion_persist::{Pruning, StoreWriter, committee_of, maintain_log, restart, stored_answer};
-use ganglion_storage::faulty::{Crash, FaultyDisk};
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{Reader, Store};
 use ganglion_subnet::Commit;
-use ganglion_types::proto::{self, request::Request, response::Response};
-use ganglion_types::{Hotkey, Manifest};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
+use ganglion_types::{Hotkey, Manifest, proto};
 
 use super::{Failure, History, require};
 use crate::host::home;

@@ -7,8 +7,9 @@
 use std::path::PathBuf;
 
 use foldhash::HashSet;
-use ganglion_storage::faulty::FaultyDisk;
-use ganglion_types::proto::{self, agreement_message::Message};
+use ganglion_storage::files::faulty::FaultyDisk;
+use ganglion_types::proto;
+use ganglion_types::proto::agreement_message::Message;
 use prost::Message as _;
 
 use super::wire;

@@ -4,12 +4,13 @@ use std::error::Error;
 use std::sync::Arc;
 
 use ganglion_persist::moved_values;
-use ganglion_storage::disk::Disk as _;
-use ganglion_storage::faulty::{Crash, FaultyDisk};
+use ganglion_storage::files::disk::Disk as _;
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{AdoptError, LOCAL_LOG, SigningHistory, open_history_on};
 use ganglion_subnet::Input;
 use ganglion_subnet::participant::resume_mark;
-use ganglion_types::proto::{request::Request, response::Response};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
 use ganglion_types::{Epoch, Hotkey};
 
 use super::RESUME_WITHIN;

@@ -115,7 +115,7 @@ impl Simulation {
     fn switch_off(&mut self, at: usize) {
         self.checkers.expect_outage();
         self.nodes[at].is_off = true;
-        self.kill(at, ganglion_storage::faulty::Crash::Killed);
+        self.kill(at, ganglion_storage::files::faulty::Crash::Killed);
     }
 
     fn switch_on(&mut self, at: usize) {

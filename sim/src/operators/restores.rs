@@ -7,7 +7,7 @@ use std::error::Error;
 use std::sync::Arc;
 
 use ganglion_storage::Store;
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_subnet::Doubt;
 use ganglion_subnet::close::LOCAL_RESTORED;
 

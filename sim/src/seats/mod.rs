@@ -4,13 +4,14 @@
 mod scenarios;
 
 use ganglion_consensus::ledger::State;
-use ganglion_storage::faulty::Crash;
+use ganglion_storage::files::faulty::Crash;
 use ganglion_types::{Change, Hotkey, Operation, Parameter, Rao, sign};
 
-pub use self::scenarios::{Options, Report, measure};
 use crate::genesis::{hotkey, owner};
 use crate::plan::{EPOCH_MS, Validator};
 use crate::simulation::Simulation;
+
+pub use self::scenarios::{Options, Report, measure};
 
 type Operations = Vec<(usize, Operation)>;
 

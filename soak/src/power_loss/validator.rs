@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use ganglion::api::types::Status;
-use ganglion_storage::watermark::RoundCut;
+use ganglion_storage::signing::watermark::RoundCut;
 use ganglion_storage::{Entry, OpenError, SigningStatus, Watermark};
 use ganglion_testnet::spec::Role;
 

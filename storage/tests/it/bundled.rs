@@ -1,11 +1,10 @@
 //! The model with real bundles, whose cuts, certificates and items the store reads from the certificate log.
 
-use std::{
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use ganglion_storage::{EpochCommit, OpenError, Reader, Recovered, Store, faulty::FaultyDisk};
+use ganglion_storage::files::faulty::FaultyDisk;
+use ganglion_storage::{EpochCommit, OpenError, Reader, Recovered, Store};
 use ganglion_types::proto;
 use prost::Message as _;
 

@@ -6,7 +6,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use ganglion_storage::{Position, RoundCut, SigningStatus, Store, faulty::FaultyDisk, snapshots};
+use ganglion_storage::files::faulty::FaultyDisk;
+use ganglion_storage::history::snapshots;
+use ganglion_storage::{Position, RoundCut, SigningStatus, Store};
 
 use crate::model::{self, SUBNET};
 use crate::vectors::{self, Line};

@@ -1,16 +1,12 @@
 //! Long histories: group commits, quick opening and retention.
 
 use std::assert_matches;
-use std::{
-    ops::RangeInclusive,
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use ganglion_storage::{
-    OpenError, Recovered, Store, StoreError,
-    faulty::{Crash, FaultyDisk},
-};
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
+use ganglion_storage::{OpenError, Recovered, Store, StoreError};
 
 use crate::model::{self, SUBNET};
 

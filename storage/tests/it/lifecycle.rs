@@ -1,14 +1,13 @@
 //! Tests when a node may sign, which epoch may begin, and which data is retained for how long.
 
 use std::assert_matches;
-use std::{
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_storage::{
     Damage, Logged, OpenError, PEERS_MAX, Part, Position, Recovered, SigningStatus, Store,
-    StoreError, faulty::FaultyDisk,
+    StoreError,
 };
 
 use crate::model::{self, SUBNET};
@@ -285,7 +284,7 @@ fn local_values_are_durable_once_put_returns() {
     store.put_local("scores", b"old").unwrap();
     store.put_local("scores", &[5; 20_000]).unwrap();
     drop(store);
-    disk.crash(ganglion_storage::faulty::Crash::LoseAll);
+    disk.crash(ganglion_storage::files::faulty::Crash::LoseAll);
     let (store, _) = open(&disk);
     assert_eq!(store.reader().local("scores").unwrap(), Some(vec![5; 20_000]));
     assert_eq!(store.reader().local("score").unwrap(), None);

@@ -1,17 +1,13 @@
 //! The migration of tables of schema 1, on the simulated disk. Directories that the releases wrote are tested in `node`.
 
-use ganglion_storage::{
-    EpochCommit, Store,
-    backend::Backend as _,
-    disk::Disk as _,
-    faulty::{Crash, FaultyDisk},
-    memory::MemoryBackend,
-};
+use ganglion_storage::files::disk::Disk as _;
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
+use ganglion_storage::tables::backend::Backend as _;
+use ganglion_storage::tables::memory::MemoryBackend;
+use ganglion_storage::{EpochCommit, Store};
 
-use crate::{
-    bundled::{aged, commit, committee_root, compare, open, path, results_file},
-    model,
-};
+use crate::bundled::{aged, commit, committee_root, compare, open, path, results_file};
+use crate::model;
 
 const EPOCHS: u64 = 20;
 const COMPACTED: u64 = 16;

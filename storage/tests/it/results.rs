@@ -4,21 +4,17 @@
 use std::assert_matches;
 use std::collections::BTreeSet;
 
-use ganglion_storage::{
-    EpochCommit, Part, StateChange, Store, StoreError,
-    backend::Backend as _,
-    disk::Disk as _,
-    faulty::{Crash, FaultyDisk},
-    memory::MemoryBackend,
-};
+use ganglion_storage::files::disk::Disk as _;
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
+use ganglion_storage::tables::backend::Backend as _;
+use ganglion_storage::tables::memory::MemoryBackend;
+use ganglion_storage::{EpochCommit, Part, StateChange, Store, StoreError};
 use prost::Message as _;
 
-use crate::{
-    bundled::{
-        UIDS, aged, certified, commit, committee, compact, compare, open, path, results_file,
-    },
-    model,
+use crate::bundled::{
+    UIDS, aged, certified, commit, committee, compact, compare, open, path, results_file,
 };
+use crate::model;
 
 fn files(disk: &FaultyDisk) -> usize {
     disk.list(&path("results")).unwrap().len()

@@ -1,19 +1,13 @@
 //! The rewrite of the state database.
 
-use std::{
-    fs,
-    sync::atomic::{AtomicBool, Ordering},
-};
+use std::fs;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use ganglion_storage::{
-    EpochCommit, StateChange, Store,
-    faulty::{Crash, FaultyDisk},
-};
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
+use ganglion_storage::{EpochCommit, StateChange, Store};
 
-use crate::{
-    bundled::{aged, commit, compare, open, path},
-    model::{self, SUBNET},
-};
+use crate::bundled::{aged, commit, compare, open, path};
+use crate::model::{self, SUBNET};
 
 fn has_leftovers(disk: &FaultyDisk) -> bool {
     disk.content(&path("state.next")).is_some()

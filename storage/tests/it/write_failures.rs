@@ -2,12 +2,11 @@
 //! restart.
 
 use std::assert_matches;
-use std::{path::Path, sync::Arc};
+use std::path::Path;
+use std::sync::Arc;
 
-use ganglion_storage::{
-    Position, Store, StoreError,
-    faulty::{Crash, FaultyDisk},
-};
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
+use ganglion_storage::{Position, Store, StoreError};
 
 use crate::model::{self, SUBNET};
 
@@ -125,7 +124,7 @@ fn a_full_disk_is_reported_and_a_restart_with_free_space_succeeds() {
 fn a_refusal_that_wrote_nothing_does_not_poison() {
     let (_, mut store) = started();
     let too_large = ganglion_storage::EpochCommit {
-        bundle: vec![0; ganglion_storage::certificate_log::BUNDLE_BYTES_MAX + 1],
+        bundle: vec![0; ganglion_storage::history::certificate_log::BUNDLE_BYTES_MAX + 1],
         ..model::commit(1)
     };
     assert_matches!(store.commit_epoch(too_large), Err(StoreError::TooLarge { .. }));

@@ -1,12 +1,13 @@
 //! Cuts the power during every disk operation, and restarts with each kind of unsynced remainder.
 
 use std::assert_matches;
-use std::{path::Path, sync::Arc};
+use std::path::Path;
+use std::sync::Arc;
 
+use ganglion_storage::files::disk::Disk as _;
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{
     OpenError, Position, Recovered, RoundCut, SigningStatus, Store, StoreError,
-    disk::Disk as _,
-    faulty::{Crash, FaultyDisk},
 };
 
 use crate::model::{self, SUBNET};

@@ -24,14 +24,13 @@ use std::time::Duration;
 
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_p2p::Handle as Network;
-use ganglion_project::feature_conflict;
+use ganglion_package::feature_conflict;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
 use ganglion_subnet::scoring::RoundResult;
 use ganglion_subnet::{Backoff, Input, Job, JobId, Schedule};
 use ganglion_types::{Epoch, Payload, TaskSpec, TrackId, Uid};
 use ganglion_worker::{Launch, WorkerError, WorkerHandle};
-pub use loaded::decide_loading;
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
@@ -41,6 +40,8 @@ use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
 use crate::driver::Driver;
 use crate::workers::Workers;
+
+pub use loaded::decide_loading;
 
 /// Capacity of the job queue. A round has one job of each kind, plus one answer job per validator
 /// and one fetch job per miner.

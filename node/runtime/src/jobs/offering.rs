@@ -12,6 +12,9 @@ use tokio::time::Instant;
 use super::{JobContext, SHARED_BYTES};
 use crate::bundles::{Audience, Bundle};
 
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion_runtime::jobs::offering";
+
 impl JobContext {
     /// Converts a batch's answers to inline payloads, blobs or a bundle reference. One item carries
     /// the answers to all validators, so each batch gets an equal share of the inline space.
@@ -50,7 +53,7 @@ impl JobContext {
                 let past = Duration::from_millis(wall.saturating_sub(due));
                 self.offer(Arc::new(answers), (now + left).checked_sub(past).unwrap_or(now));
             } else if let Err(error) = self.as_blobs(&answers, 0).await {
-                tracing::warn!(%error, "cannot read the answers from before the restart");
+                tracing::warn!(target: LOG, %error, "cannot read the answers from before the restart");
             }
         }
     }
@@ -71,7 +74,7 @@ impl JobContext {
         let (epoch, batches) = (self.epoch(), self.validators());
         spawn_blocking(move || {
             if let Err(error) = kept.save(epoch, due, &answers, batches) {
-                tracing::debug!(%error, "cannot store answers: a restart would lose this round");
+                tracing::debug!(target: LOG, %error, "cannot store answers: a restart would lose this round");
             }
         });
     }

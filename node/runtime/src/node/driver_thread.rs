@@ -341,7 +341,7 @@ fn is_transient(error: &NodeError) -> bool {
     match error {
         NodeError::Open(OpenError::Locked { pid, .. }) => *pid == Some(std::process::id()),
         NodeError::Open(OpenError::Io { source, .. }) => {
-            ganglion_storage::disk::takes_no_writes(source)
+            ganglion_storage::files::disk::takes_no_writes(source)
         }
         NodeError::Store(error) | NodeError::Restart(RestartError::Store(error)) => error.is_full(),
         _ => false,

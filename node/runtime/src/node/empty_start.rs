@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use ganglion_base::units::now_ms;
 use ganglion_config::settings::{Config, Relaunched};
+use ganglion_package::blocking;
 use ganglion_persist::{is_late_and_empty, is_unproven, mark_empty, set_unproven};
-use ganglion_project::blocking;
 use ganglion_services::view::View;
 use ganglion_storage::{Recovered, Store, StoreError};
 use ganglion_types::Manifest;

@@ -5,7 +5,7 @@ use futures::future::BoxFuture;
 use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade, SubnetPackages};
 use ganglion_api::submissions::Holding;
 use ganglion_http::{PackageStore, UploadError};
-use ganglion_project::{AllowList, describe};
+use ganglion_package::{AllowList, describe};
 use ganglion_types::Digest;
 use ganglion_types::package::PackageId;
 use ganglion_types::submission::SubmissionIndex;

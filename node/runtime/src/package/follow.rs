@@ -12,7 +12,7 @@ use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
-use ganglion_project::{
+use ganglion_package::{
     NODE_LINKS, Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache,
     unpack, with_links,
 };

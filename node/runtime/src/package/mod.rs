@@ -24,7 +24,7 @@ use ganglion_config::package::Consents;
 use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
-use ganglion_project::{Host, NODE_LINKS, remove_dir};
+use ganglion_package::{Host, NODE_LINKS, remove_dir};
 use ganglion_sandbox::Sandbox;
 use ganglion_services::view::View;
 use ganglion_types::package::PackageId;

@@ -12,7 +12,7 @@ use ganglion_config::package::{Consent, allow, saved_archive, withdraw};
 use ganglion_config::settings::{ConfigArgs, Explorer, resolve};
 use ganglion_http::PackageStore as _;
 use ganglion_p2p::{self as p2p, Event};
-use ganglion_project::Packed;
+use ganglion_package::Packed;
 use ganglion_sandbox::archive;
 use ganglion_services::fixture::{self, hotkey, key};
 use ganglion_services::notices::Level;
@@ -64,7 +64,7 @@ impl Subnet {
     }
 
     fn of(mut manifest: Manifest, archive: Vec<u8>) -> Self {
-        let id = PackageId::of_index(&ganglion_project::index_of(&archive).unwrap());
+        let id = PackageId::of_index(&ganglion_package::index_of(&archive).unwrap());
         id.put_into(manifest.task.params.get_or_insert_default());
         Self { state: State::genesis(Arc::new(manifest)).unwrap(), archive, addresses: Vec::new() }
     }

@@ -8,7 +8,7 @@ use ganglion_base::files;
 use ganglion_config::package::saved_archive;
 use ganglion_config::settings::Config;
 use ganglion_p2p::RequestError;
-use ganglion_project::{AllowList, Packed, index_of, parts};
+use ganglion_package::{AllowList, Packed, index_of, parts};
 use ganglion_types::package::PackageId;
 use ganglion_types::submission::SubmissionIndex;
 use ganglion_types::{Digest, Hotkey, proto};

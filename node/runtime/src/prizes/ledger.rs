@@ -10,7 +10,7 @@ use ganglion_config::settings::MANIFEST_NAME;
 use ganglion_consensus::ledger::{Entrant, HeatTerms, State, TrackState, waiting};
 use ganglion_http::{SlicePart, divide_slice, winners_after};
 use ganglion_persist::restart;
-use ganglion_storage::layout::parent_dir;
+use ganglion_storage::files::layout::parent_dir;
 use ganglion_storage::{Reader, Store};
 use ganglion_types::Manifest;
 

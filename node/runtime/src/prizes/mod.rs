@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
 use ganglion_p2p::Handle as Network;
-use ganglion_project::blocking;
+use ganglion_package::blocking;
 use ganglion_services::prizes::{REFEREE_RECORD, RefereeRecord, RefereeSettings};
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::submit::Submit;

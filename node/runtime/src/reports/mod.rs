@@ -30,7 +30,7 @@ use ganglion_base::lock;
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_http::ReportSource;
 use ganglion_p2p::Handle as Network;
-use ganglion_project::blocking;
+use ganglion_package::blocking;
 use ganglion_services::rounds::own_medians;
 use ganglion_services::view::View;
 use ganglion_types::{Hotkey, proto};

@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex};
 use ganglion_base::files::{self, Access};
 use ganglion_base::units::now_ms;
 use ganglion_consensus::ledger::Submission;
-use ganglion_project::require_space;
+use ganglion_package::require_space;
 use ganglion_sandbox::archive;
 use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex, commitment};
 use ganglion_types::{Digest, Hotkey};

@@ -25,7 +25,7 @@ pub(crate) use ganglion_base::lock;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::Handle as Network;
-pub(crate) use ganglion_project::blocking;
+pub(crate) use ganglion_package::blocking;
 use ganglion_services::view::View;
 use ganglion_types::{Digest, Hotkey};
 use tokio::sync::{Notify, Semaphore};
@@ -188,7 +188,7 @@ impl Submissions {
     pub(crate) fn lacks_room(&self, row: &Submission) -> bool {
         let is_stored = self.0.store.held(row) == row.size;
         let is_refused = !is_stored && self.machine_problem(row).is_some();
-        is_refused || ganglion_project::require_space(self.dir(), row.size).is_err()
+        is_refused || ganglion_package::require_space(self.dir(), row.size).is_err()
     }
 
     /// Returns the directory of the archives, in which a validator also keeps its rounds.

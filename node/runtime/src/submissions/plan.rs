@@ -7,7 +7,7 @@ use ganglion_api::room::{FORMER_LEADERS_KEPT, least_room, most_room};
 use ganglion_api::{Privacy, former_winners, has_private_entries};
 use ganglion_base::units::{now_ms, show_bytes};
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrackState};
-use ganglion_project::RESERVE_BYTES;
+use ganglion_package::RESERVE_BYTES;
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, timeout};

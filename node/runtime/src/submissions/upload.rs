@@ -2,7 +2,7 @@
 
 use ganglion_api::submissions::Holding;
 use ganglion_http::UploadError;
-use ganglion_project::require_space;
+use ganglion_package::require_space;
 use ganglion_types::Digest;
 use ganglion_types::submission::SubmissionIndex;
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use ganglion_p2p::idle_pause;
 use ganglion_persist::StoreAccess as _;
 use ganglion_services::notices::Level;
-use ganglion_storage::certificate_log::SEGMENT_EPOCHS;
+use ganglion_storage::history::certificate_log::SEGMENT_EPOCHS;
 use ganglion_storage::{Reader, StoreError, check_file, checked_files};
 
 use super::Upkeep;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ganglion_base::units::show_bytes;
-use ganglion_project::{RESERVE_BYTES, blocking};
+use ganglion_package::{RESERVE_BYTES, blocking};
 use ganglion_services::notices::Level;
 
 use super::Upkeep;

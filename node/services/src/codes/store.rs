@@ -2,10 +2,9 @@
 
 use std::io;
 
-use ganglion_storage::disk::takes_no_writes;
-use ganglion_storage::{OpenError, StoreError, system_error};
-
 use ganglion_base::diagnostics::Code;
+use ganglion_storage::files::disk::takes_no_writes;
+use ganglion_storage::{OpenError, StoreError, system_error};
 
 /// The `errno` value for a low-level I/O error.
 const EIO: i32 = 5;

@@ -63,7 +63,7 @@ impl ProgressLine {
     }
 }
 
-impl ganglion_project::Progress for ProgressLine {
+impl ganglion_package::Progress for ProgressLine {
     fn show(&mut self, text: &str) {
         Self::show(self, text);
     }

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
-use ganglion_project::{Host, Standings};
+use ganglion_package::Host;
+use ganglion_play::Standings;
 use ganglion_types::Role;
 use ganglion_types::extensions::Rules;
 

@@ -11,10 +11,10 @@ use ganglion_base::files::shell_word;
 use ganglion_base::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
-use ganglion_project::{
-    Host, Installed, Lineup, Plan, Workspace, check_data, note_quoted, note_stand_in,
-    read_test_data,
+use ganglion_package::{
+    Host, Installed, Workspace, check_data, note_quoted, note_stand_in, read_test_data,
 };
+use ganglion_play::{Lineup, Plan};
 use ganglion_runtime::package::stored_package;
 use ganglion_runtime::workers::server_options;
 use ganglion_sandbox::{Sandbox, Settings};

@@ -8,10 +8,10 @@ use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
-use ganglion_project::{
-    Entry, Fingerprint, Host, Installed, Lineup, Obstacle, Packed, Reader, Standings, TestSet,
-    Workspace, front_page_warnings, note_stand_in, scratch,
+use ganglion_package::{
+    Host, Installed, Packed, Workspace, front_page_warnings, note_stand_in, scratch,
 };
+use ganglion_play::{Entry, Fingerprint, Lineup, Obstacle, Reader, Standings, TestSet};
 use ganglion_runtime::package::stored_package;
 use ganglion_testnet::layout::Layout;
 use ganglion_types::extensions::Rules;

@@ -15,9 +15,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_config::package::{FILE_NAME, Project as ProjectFile};
 use ganglion_config::settings::HostArgs;
-use ganglion_project::{
-    AnswerLog, Entry, Host, Installed, Lineup, PLAY_TIME, Packed, Standings, Watched, scratch,
-};
+use ganglion_package::{Host, Installed, Packed, Watched, scratch};
+use ganglion_play::{AnswerLog, Entry, Lineup, PLAY_TIME, Standings};
 use ganglion_types::Manifest;
 use ganglion_worker::{Enforcement, Program, Role};
 use serde_json::{Value, json};

@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::competition::{LeaderRow, Leaderboard};
-use ganglion_project::{Comparison, Rival, RivalFiles, Target, require_entry, scratch};
+use ganglion_package::scratch;
+use ganglion_play::{Comparison, Rival, RivalFiles, Target, require_entry};
 use tempfile::TempDir;
 
 use crate::api::Client;

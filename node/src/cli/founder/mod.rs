@@ -18,18 +18,17 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access};
 use ganglion_config::invitation::Invitation;
 use ganglion_config::package::{Consent, Consents};
-use ganglion_project::limits_of;
+use ganglion_package::limits_of;
 use ganglion_runtime::sandbox::sandbox_of;
 use ganglion_sandbox::Limits;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
 use serde_json::json;
 
-pub(crate) use self::first_start::{apply as apply_new_key, forget as forget_new_key};
 use crate::api::Client;
 use crate::api::types::{Peer, Status};
-use crate::cli::common::local_nodes::LocalNode;
-use crate::cli::common::{address, local_nodes, syncing};
+use crate::cli::common::local_nodes::{self, LocalNode};
+use crate::cli::common::{address, syncing};
 use crate::cli::exit::Failure;
 use crate::cli::join::args::JoinArgs;
 use crate::cli::join::enroll::{Enrollment, Step, poll};
@@ -40,6 +39,8 @@ use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
 use crate::doctor::sandbox;
 use crate::keys::KeyKind;
 use crate::models;
+
+pub(crate) use self::first_start::{apply as apply_new_key, forget as forget_new_key};
 
 const USUAL_SERVER: &str = "http://127.0.0.1:8080";
 

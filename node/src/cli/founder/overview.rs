@@ -5,7 +5,7 @@ use ganglion_config::address_warning;
 use ganglion_config::invitation::Invitation;
 use ganglion_config::manifest::{declared_in, list_shares};
 use ganglion_config::package::Consent;
-use ganglion_project::Host;
+use ganglion_package::Host;
 use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{GenesisParticipant, Hyperparameters, Manifest, Parameter, Parameters, Role};
 

@@ -290,7 +290,7 @@ impl Enrollment {
         let Some(competition) = manifest.hyperparameters.extensions.competition else {
             return Ok(());
         };
-        let mut limits = ganglion_project::limits_of(&competition);
+        let mut limits = ganglion_package::limits_of(&competition);
         crate::doctor::sandbox::require_own_card(&self.config, &limits)?;
         // Allow extra time, because the machine is busy while the node starts.
         limits.time = limits.time.max(WORKER_FAILING_MAX);

@@ -10,7 +10,7 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files;
 use ganglion_consensus::ledger::State;
-use ganglion_storage::layout::is_parent_dir;
+use ganglion_storage::files::layout::is_parent_dir;
 use ganglion_storage::{DirectoryLock, OpenError, Store, write_local};
 use ganglion_subnet::Doubt;
 use ganglion_subnet::close::LOCAL_RESTORED;
@@ -19,8 +19,7 @@ use serde_json::json;
 
 use super::backup::{peers, warn, warn_of_damage};
 use crate::backup::format::{self, Header, Part, Summary, damaged};
-use crate::backup::io_error;
-use crate::backup::links;
+use crate::backup::{io_error, links};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;

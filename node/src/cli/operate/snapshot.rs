@@ -9,7 +9,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access};
 use ganglion_persist::snapshots::{BadSnapshot, Checkpoint, Loaded, commit_of, import_bytes, load};
 use ganglion_persist::{creation_time, restart};
-use ganglion_storage::{SnapshotFiles, Store, snapshots as file};
+use ganglion_storage::history::snapshots as file;
+use ganglion_storage::{SnapshotFiles, Store};
 use ganglion_types::{Canonical as _, Snapshot, limits};
 use serde_json::json;
 

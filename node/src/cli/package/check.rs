@@ -4,9 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_config::settings::HostArgs;
-use ganglion_project::{
-    Host, Packed, Plan, Workspace, check_marking, check_track, scratch, with_package_hint,
-};
+use ganglion_package::{Host, Packed, Workspace, check_marking, scratch};
+use ganglion_play::{Plan, check_track, with_package_hint};
 use serde_json::json;
 
 use crate::cli::common::progress::ProgressLine;

@@ -10,7 +10,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_config::package::FILE_NAME;
 use ganglion_config::settings::HostArgs;
-use ganglion_project::{Host, Packed};
+use ganglion_package::{Host, Packed};
 use ganglion_types::TaskSpec;
 use ganglion_types::package::PARAM;
 use serde_json::json;

@@ -109,7 +109,7 @@ pub(super) fn run(global: &Global, args: &AcceptArgs) -> Result<(), Failure> {
         doubts.extend(missing_history(&client, terms.start));
     }
     let has_parent =
-        ganglion_storage::layout::parent_dir(&own.dir, terms.subnet.as_bytes()).exists();
+        ganglion_storage::files::layout::parent_dir(&own.dir, terms.subnet.as_bytes()).exists();
     if terms.subnet.to_hex() != report.subnet && !has_parent {
         let text = "this node lacks the data of the subnet in which the prize began".into();
         doubts.push(Doubt { is_grave: true, text });

@@ -1,7 +1,7 @@
 //! Keeps `test_size` in line with a project's test sets. A size that somebody has stated, in the
 //! project or by a revision, is never replaced with a count.
 
-use ganglion_project::TestSet;
+use ganglion_play::TestSet;
 use ganglion_types::Manifest;
 
 use super::merge::{Merge, Versions};

@@ -9,7 +9,7 @@ use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::files::{FileError, read_bytes};
 use ganglion_base::text::line;
 use ganglion_config::package::{FILE_NAME, Project};
-use ganglion_project::Packed;
+use ganglion_package::Packed;
 use ganglion_types::package::{BYTES_MAX, PackageId};
 use similar::{ChangeTag, TextDiff};
 

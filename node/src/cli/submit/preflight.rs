@@ -10,7 +10,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
-use ganglion_project::{Contestant, limits_of};
+use ganglion_package::limits_of;
+use ganglion_play::Contestant;
 use ganglion_sandbox::check_bubblewrap;
 use ganglion_types::Competition;
 

@@ -4,7 +4,7 @@ use ganglion_api::Client;
 use ganglion_api::seats::Seats;
 use ganglion_base::diagnostics::Code;
 use ganglion_config::parameters;
-use ganglion_project::check_pinned;
+use ganglion_package::check_pinned;
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::parameters::{Declaration, Unit};

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
-use ganglion_project::{
+use ganglion_package::worker_spec;
+use ganglion_play::{
     DECLARE_LIVE_DATA, Plan, Started, check_weigh, command_of, failed, first_start, play,
-    worker_spec,
 };
 use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
 use ganglion_worker::{Answer, Program, Role, WorkerHandle, WorkerInfo};
@@ -22,9 +22,8 @@ use self::plan::RoundArgs;
 use self::project::TestedProject;
 use self::submission::SubmissionArgs;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::dev;
-use crate::cli::dev::DevArgs;
 use crate::cli::dev::joined::Joined;
+use crate::cli::dev::{self, DevArgs};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
 use crate::models::{self, DEFAULT_PACK};

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
-use ganglion_project::{Plan, Reader};
+use ganglion_play::{Plan, Reader};
 use ganglion_testnet::{runner_of, spec, stand_in_of};
 use ganglion_types::{Manifest, Phases, Role};
 

@@ -6,7 +6,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_config::package::{FILE_NAME, Project};
 use ganglion_config::paths::command::make_absolute;
 use ganglion_config::settings::HostArgs;
-use ganglion_project::{Host, Installed, Packed, Workspace};
+use ganglion_package::{Host, Installed, Packed, Workspace};
 use ganglion_sandbox::Settings;
 use ganglion_testnet::runner_of;
 use ganglion_testnet::spec::Model;

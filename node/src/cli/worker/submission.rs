@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_config::paths::command::expand_home;
-use ganglion_project::{Comparison, Contestant, Plan, compare, evaluate, scratch};
+use ganglion_package::scratch;
+use ganglion_play::{Comparison, Contestant, Plan, compare, evaluate};
 use ganglion_sandbox::{Sandbox, Settings};
 
 use super::CheckArgs;

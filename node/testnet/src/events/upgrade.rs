@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_config::package::Project;
-use ganglion_project::Packed;
+use ganglion_package::Packed;
 use ganglion_types::Role as LedgerRole;
 
 use super::check::Refusal;

@@ -10,7 +10,7 @@ use std::path::Path;
 use ganglion_base::exit::Failure;
 use ganglion_base::{files, source_of};
 use ganglion_config::package::{Requirements, without_own_packages};
-use ganglion_project::Packed;
+use ganglion_package::Packed;
 use serde_json::json;
 
 use super::output::Output;

@@ -29,7 +29,7 @@ use std::path::PathBuf;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::manifest;
-use ganglion_project::Packed;
+use ganglion_package::Packed;
 use ganglion_types::Manifest;
 
 use self::container::host_name;
@@ -66,7 +66,7 @@ pub struct Export {
     /// Overrides the default base image. It must include Python.
     pub base_image: Option<String>,
     /// The settings of this machine whose test sets no image may have.
-    pub private: Vec<ganglion_project::Host>,
+    pub private: Vec<ganglion_package::Host>,
 }
 
 /// A summary of a completed export.

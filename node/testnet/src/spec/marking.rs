@@ -3,8 +3,8 @@
 use ganglion_base::document::{Notes, Section};
 use ganglion_config::manifest::{declared_in, field_of};
 use ganglion_config::package::Project;
+use ganglion_package::{check_pinned, pack_of};
 use ganglion_packs::Pack;
-use ganglion_project::{check_pinned, pack_of};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Marking};
 

@@ -207,7 +207,7 @@ pub struct Spec {
     pub(crate) offering: Vec<String>,
     pub(crate) package: Option<PackageSource>,
     /// The settings of this machine, which come from the command line.
-    pub(crate) host: Option<ganglion_project::Host>,
+    pub(crate) host: Option<ganglion_package::Host>,
     pub(crate) events: Vec<crate::events::Event>,
     pub(crate) chain: Option<chain::ChainSpec>,
     pub(crate) prize: Option<chain::PrizeSpec>,

@@ -177,7 +177,7 @@ impl Diagnose for UpError {
         match self {
             Self::Setup(error) => error.hint(),
             Self::Spec(error) => error.hint(),
-            Self::Worker { reason, .. } => ganglion_project::start_hint(reason).into(),
+            Self::Worker { reason, .. } => ganglion_play::start_hint(reason).into(),
             Self::Interrupted(_) => "Run the command again.".into(),
             Self::Running { dir, .. } => {
                 let dir = shell_word(dir);

@@ -5,7 +5,8 @@ use std::io::sink;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use ganglion_project::{Plan, Reader, limits_of, size_hint, subnet_of};
+use ganglion_package::{limits_of, subnet_of};
+use ganglion_play::{Plan, Reader, size_hint};
 use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_sandbox::{Limits, Sandbox};
 use ganglion_types::Manifest;
@@ -17,8 +18,7 @@ use super::error::missing_error;
 use crate::screen::Screen;
 use crate::spec::tracks::TrackPlan;
 use crate::spec::{Model, NodeSpec, Role, Spec};
-use crate::trial;
-use crate::trial::{Launcher, Trial};
+use crate::trial::{self, Launcher, Trial};
 
 /// Minimum time from starting the nodes to genesis, if they have workers.
 const GENESIS_DELAY_MIN: Duration = Duration::from_secs(15);

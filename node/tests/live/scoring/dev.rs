@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_consensus::ledger::State;
-use ganglion_project::{Entry, Installed, Lineup, Player};
+use ganglion_package::Installed;
+use ganglion_play::{Entry, Lineup, Player};
 use ganglion_types::{Manifest, Uid};
 use ganglion_worker::Program;
 

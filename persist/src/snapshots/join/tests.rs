@@ -9,8 +9,8 @@ use std::task::{Context, Poll, Waker};
 use ed25519_dalek::SigningKey;
 use futures::channel::oneshot;
 use ganglion_storage::Store;
-use ganglion_storage::disk::Disk as _;
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::disk::Disk as _;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_subnet::Draft;
 use ganglion_types::snapshot::{ChunkInfo, chunk_digest};
 use ganglion_types::{

@@ -1,8 +1,9 @@
 //! Tests of the `medium` checker.
 
-use ganglion_storage::disk::Disk as _;
-use ganglion_storage::faulty::FaultyDisk;
-use ganglion_types::proto::{self, agreement_message::Message};
+use ganglion_storage::files::disk::Disk as _;
+use ganglion_storage::files::faulty::FaultyDisk;
+use ganglion_types::proto;
+use ganglion_types::proto::agreement_message::Message;
 use prost::Message as _;
 
 use super::{key, vote};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ganglion_project::{disqualification_text, is_forking, record_call};
+use ganglion_play::{disqualification_text, is_forking, record_call};
 use ganglion_services::rounds::{Cause, Measured, Round};
 use ganglion_subnet::Response;
 use ganglion_subnet::queue::{Batch, BatchResult, Entrant, FRAME_BYTES, Isolation, Status};

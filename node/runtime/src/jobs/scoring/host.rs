@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use ganglion_consensus::ledger::TrackState;
-use ganglion_project::replies_of;
+use ganglion_play::replies_of;
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::Schedule;
 use ganglion_subnet::queue::{

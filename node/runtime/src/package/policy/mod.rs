@@ -8,7 +8,7 @@ use std::sync::Arc;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_ms;
 use ganglion_config::package::{Consents, Project};
-use ganglion_project::{DataError, Installed, check_data, check_marking};
+use ganglion_package::{DataError, Installed, check_data, check_marking};
 use ganglion_services::notices::Level;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Hyperparameters, Role};

@@ -9,7 +9,7 @@ use ganglion_consensus::ledger::State;
 use ganglion_http::{StatementSelection, read_stopped};
 use ganglion_persist::restart::stored_state;
 use ganglion_services::prizes::Notes;
-use ganglion_storage::layout::is_parent_dir;
+use ganglion_storage::files::layout::is_parent_dir;
 use ganglion_types::{Coldkey, Rao};
 
 use super::EarningsArgs;

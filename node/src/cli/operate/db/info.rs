@@ -6,9 +6,9 @@ use std::ops::RangeInclusive;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_persist::waits_for_peer;
+use ganglion_storage::history::certificate_log;
 use ganglion_storage::{
-    Contents, Holder, OpenError, SCHEMA, SigningStatus, certificate_log, inspect, inspect_gaps,
-    look,
+    Contents, Holder, OpenError, SCHEMA, SigningStatus, inspect, inspect_gaps, look,
 };
 use ganglion_types::Hotkey;
 use serde_json::{Value, json};

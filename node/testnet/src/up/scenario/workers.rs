@@ -9,7 +9,7 @@ use ganglion_api::package::{PackageState, SubnetPackages};
 use ganglion_base::files::{self, Access};
 use ganglion_config::package::{Consent, allow};
 use ganglion_config::settings;
-use ganglion_project::Packed;
+use ganglion_package::Packed;
 use tokio::time::sleep;
 
 use super::stage::{Done, POLL_INTERVAL, Stage, fail, is_up, lock};

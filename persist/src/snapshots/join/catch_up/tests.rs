@@ -5,9 +5,10 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex};
 
 use futures::future::Either;
-use ganglion_storage::faulty::FaultyDisk;
+use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_storage::{Reader, Store};
-use ganglion_types::proto::{request::Request, response::Response};
+use ganglion_types::proto::request::Request;
+use ganglion_types::proto::response::Response;
 
 use super::super::jump::tests::{BOOTNODE, LEFT, forged, honest, node, outsider, peer};
 use super::super::jump::{NoAnchors, OwnCuts as _};

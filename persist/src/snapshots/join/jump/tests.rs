@@ -6,8 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use ganglion_storage::disk::Disk as _;
-use ganglion_storage::faulty::{Crash, FaultyDisk};
+use ganglion_storage::files::disk::Disk as _;
+use ganglion_storage::files::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{Position, Store};
 use ganglion_types::sign::hotkey_of;
 
