@@ -46,6 +46,7 @@ pub mod fuzzing;
 #[allow(unreachable_pub, reason = "the module `fuzzing` exports its decoder")]
 mod history;
 mod last_run;
+pub mod node;
 mod portable;
 mod progress;
 mod recover;
@@ -60,5 +61,4 @@ pub use ganglion_base::units;
 pub use ganglion_config::{home, keys, manifest, settings as config};
 pub use ganglion_http as http;
 pub use ganglion_packs as models;
-pub use ganglion_runtime::node;
 pub use ganglion_services::view;

@@ -6,10 +6,11 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use futures::future::BoxFuture;
 use ganglion::api::AskMiners;
 use ganglion::api::types::{ErrorBody, TaskAnswers};
 use ganglion::api::{NoAnswer, NoAnswerCause};
-use ganglion::http::{BoxFuture, Context, WorkerHealth};
+use ganglion::http::{Context, WorkerHealth};
 use ganglion::view::View;
 use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
@@ -90,6 +91,9 @@ static SERVER: LazyLock<Server> = LazyLock::new(|| {
         token: None,
         metrics: ganglion::fuzzing::no_metrics(),
         hosts: vec!["node.test".into()],
+        submissions: None,
+        packages: None,
+        reports: None,
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
     Server {

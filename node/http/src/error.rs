@@ -9,6 +9,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_consensus::ledger::Inadmissible;
 use ganglion_gateway::KeyRefusal;
+use ganglion_runtime::read_error::ReadError;
 use ganglion_storage::StoreError;
 
 /// Log target, which operators name in `log_level`.
@@ -217,5 +218,23 @@ impl From<QueryRejection> for ApiError {
 impl From<BytesRejection> for ApiError {
     fn from(error: BytesRejection) -> Self {
         Self::new(error.status(), error.body_text())
+    }
+}
+
+impl From<ReadError> for ApiError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Invalid(_) | ReadError::Prize(_) => Self::bad_request(error.to_string()),
+            ReadError::PeriodOpen(text) => Self::conflict(text).with_cause(&Code::PERIOD_OPEN),
+            ReadError::BeforeRelaunch(text) => {
+                Self::refused(text).with_cause(&Code::PERIOD_BEFORE_RELAUNCH)
+            }
+            ReadError::NoEra(text) => Self::gone(text).with_cause(&Code::NO_ERA),
+            ReadError::Gone(text) => Self::gone(text),
+            ReadError::Damaged(text) => Self::new(StatusCode::INTERNAL_SERVER_ERROR, text),
+            ReadError::Corrupt(text) => Self::internal(&text),
+            ReadError::Rows(error) => error.into(),
+            ReadError::Store(error) => error.into(),
+        }
     }
 }

@@ -10,16 +10,16 @@ use axum::response::IntoResponse;
 use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
 use ganglion_api::types::{MarkingReport, Ready};
+use ganglion_runtime::WorkerHealth;
 use ganglion_services::condition::{Condition, missing_text};
 use ganglion_services::quorum::stake_to_halt;
-use ganglion_services::view::Snapshot;
-use ganglion_subnet::Stranded;
+use ganglion_services::view::{Snapshot, stranded_text};
 use ganglion_subnet::close::SigningState;
 use ganglion_types::Coldkey;
 
 use super::access::Access;
 use super::privacy::hides_worker_texts;
-use super::{App, Shared, WorkerHealth};
+use super::{App, Shared};
 
 /// A driver stalled for this long makes the node not ready. It exceeds the slowest normal step,
 /// such as closing a large epoch or writing to a busy disk.
@@ -263,16 +263,6 @@ fn lacks_weights(now: &Snapshot) -> Option<String> {
             state.last_statement(uid)
         )
     })
-}
-
-/// Explains that no peer can serve the next epoch, and what the operator can do.
-pub fn stranded_text(stranded: &Stranded) -> String {
-    let Stranded { next, oldest } = stranded;
-    format!(
-        "no connected peer has the items of epoch {next} any more; the oldest available is \
-         epoch {oldest}. The node continues from a snapshot by itself, unless a notice says \
-         otherwise. Connect to an archive node (`ganglion peers` shows which are) to skip nothing"
-    )
 }
 
 fn not_signing(state: SigningState) -> String {

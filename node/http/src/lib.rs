@@ -15,58 +15,44 @@ mod access;
 mod committees;
 mod download_limits;
 mod drain;
-mod epochs;
 mod error;
 mod guard;
-mod health;
+pub mod health;
 mod listen;
 mod long_json;
-mod package_store;
-mod payments;
 mod privacy;
 mod rendering;
-mod report_source;
 mod server;
 mod slots;
-mod submission_store;
 mod submitted_ops;
 mod token;
-mod v1;
+pub mod v1;
 
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-pub use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
-pub use error::ApiError;
-pub use futures::future::BoxFuture;
 use ganglion_api::Reported;
-use ganglion_api::{ApiToken, AskMiners};
 use ganglion_config::settings::Explorer;
+use ganglion_runtime::reports::Reports;
 use ganglion_services::metrics::{leaderboard_metrics, prize_metrics};
-use ganglion_services::network::Network;
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::submit::Submit;
-use ganglion_services::view::{Snapshot, View};
+use ganglion_services::view::Snapshot;
 use ganglion_services::{Fetcher, Sources};
 use ganglion_storage::Reader;
-pub use health::stranded_text;
-pub use listen::bind;
-use metrics_exporter_prometheus::PrometheusHandle;
-pub use package_store::PackageStore;
-pub use report_source::ReportSource;
-pub use server::{Server, router};
-pub use submission_store::{SubmissionStore, UploadError};
-pub use v1::earnings::slice::{SlicePart, divide_slice, winners_after};
-pub use v1::earnings::{Selection as StatementSelection, read_stopped};
 
 use self::download_limits::DownloadLimits;
 use self::rendering::SharedRenderer;
+
+pub use axum::Router;
+pub use error::ApiError;
+pub use ganglion_runtime::{Context, WorkerHealth};
+pub use listen::bind;
+pub use server::{Server, router};
 
 /// Maximum size of a request body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
@@ -77,77 +63,13 @@ const SCRAPE_PAUSE: Duration = Duration::from_millis(500);
 /// configured port is 0.
 const ADDRESS_FILE: &str = "api.addr";
 
-/// The state of the node's worker.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum WorkerHealth {
-    /// The node has no worker, as with an observer or a bootnode.
-    None,
-    /// The worker has not completed its handshake yet.
-    Starting,
-    /// The worker accepts requests.
-    Ready,
-    /// The worker failed, and will be restarted after a backoff.
-    Failing {
-        /// The reason for the last failure.
-        reason: String,
-    },
-}
-
-impl WorkerHealth {
-    const fn name(&self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Starting => "starting",
-            Self::Ready => "ready",
-            Self::Failing { .. } => "failing",
-        }
-    }
-}
-
-/// The server's dependencies.
-#[derive(Clone)]
-pub struct Context {
-    /// The node state published by the driver.
-    pub view: View,
-    /// Read access to the store.
-    pub library: SharedReader,
-    /// Submits operations to the driver.
-    pub submit: Arc<dyn Submit>,
-    /// Sends external tasks to miners.
-    pub tasks: Arc<dyn AskMiners>,
-    /// Provides peer information and network metrics.
-    pub network: Arc<dyn Network>,
-    /// Returns the worker's current state.
-    pub worker: Arc<dyn Fn() -> WorkerHealth + Send + Sync>,
-    /// All metrics of the process.
-    pub metrics: PrometheusHandle,
-    /// The anchoring service, if enabled.
-    pub anchors: Option<ganglion_services::anchors::Anchors>,
-    /// This node's latest reading of the external registry, if it watches one.
-    pub registry: Option<ganglion_services::registry_watcher::SharedSeen>,
-    /// The bearer token required by routes that change the node's state. `None` disables the check.
-    pub token: Option<ApiToken>,
-    /// Host names that the server answers to, besides `localhost` and all IP addresses.
-    pub hosts: Vec<String>,
-}
-
-impl std::fmt::Debug for Context {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Context").field("view", &self.view).finish_non_exhaustive()
-    }
-}
-
 /// State shared by all handlers.
 #[derive(Debug)]
 pub(crate) struct App {
     context: Context,
     submitted_ops: submitted_ops::SubmittedOps,
-    /// Present in a competition.
-    submission_store: Option<Arc<dyn SubmissionStore>>,
-    package_store: Option<Arc<dyn PackageStore>>,
-    reports: Option<Arc<dyn ReportSource>>,
     replayed: v1::outcomes::Replayed,
-    unsettled: v1::earnings::unsettled::UnsettledCache,
+    unsettled: ganglion_runtime::earnings::unsettled::UnsettledCache,
     /// Allows one re-execution of epochs at a time, since each needs a core and memory for a ledger
     /// state.
     audit_permit: Arc<tokio::sync::Semaphore>,
@@ -162,21 +84,12 @@ pub(crate) struct App {
 }
 
 impl App {
-    fn new(
-        context: Context,
-        submission_store: Option<Arc<dyn SubmissionStore>>,
-        package_store: Option<Arc<dyn PackageStore>>,
-        reports: Option<Arc<dyn ReportSource>>,
-        explorer: &Explorer,
-    ) -> Arc<Self> {
+    fn new(context: Context, explorer: &Explorer) -> Arc<Self> {
         Arc::new(Self {
             context,
             submitted_ops: submitted_ops::SubmittedOps::default(),
-            submission_store,
-            package_store,
-            reports,
             replayed: v1::outcomes::Replayed::default(),
-            unsettled: v1::earnings::unsettled::UnsettledCache::default(),
+            unsettled: ganglion_runtime::earnings::unsettled::UnsettledCache::default(),
             audit_permit: Arc::new(tokio::sync::Semaphore::new(1)),
             public_permit: Arc::new(tokio::sync::Semaphore::new(1)),
             weights_lock: tokio::sync::Mutex::default(),
@@ -201,8 +114,8 @@ impl App {
     }
 
     async fn reported(&self) -> Arc<Reported> {
-        match &self.reports {
-            Some(reports) => reports.reported().await,
+        match &self.context.reports {
+            Some(reports) => reports.medians().await,
             None => Arc::default(),
         }
     }
@@ -319,7 +232,7 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
         let connectivity = ganglion_services::connectivity(view, &*app.context.network);
         ganglion_services::record_connectivity(&connectivity);
         let network = app.context.network.metrics();
-        let reported = app.reports.as_ref().and_then(|reports| reports.for_scrape());
+        let reported = app.context.reports.as_ref().and_then(Reports::last_medians);
         let quality = reported.map(|reported| leaderboard_metrics(&view.state(), &reported));
         ganglion_services::metrics::scrape_view(&app.context.metrics, view, ready, &network)
             + &quality.unwrap_or_default()

@@ -9,12 +9,12 @@ use axum::extract::Request;
 use futures::FutureExt as _;
 use ganglion_config::settings::Explorer;
 use ganglion_gateway::Gateway;
+use ganglion_runtime::Context;
 use tokio::net::TcpListener;
 
 use crate::access::Hosts;
 use crate::guard::{self, Guard};
-use crate::report_source::ReportSource;
-use crate::{App, Context, PackageStore, SubmissionStore, listen, monitoring_routes, routes, v1};
+use crate::{App, listen, monitoring_routes, routes, v1};
 
 /// Maximum number of active connections, excluding miner calls, event streams and downloads.
 const CONNECTIONS_MAX: usize = 256;
@@ -47,9 +47,6 @@ pub struct Server {
     explorer: Explorer,
     explorer_listener: Option<TcpListener>,
     metrics_listener: Option<TcpListener>,
-    submissions: Option<Arc<dyn SubmissionStore>>,
-    packages: Option<Arc<dyn PackageStore>>,
-    reports: Option<Arc<dyn ReportSource>>,
 }
 
 impl Server {
@@ -65,9 +62,6 @@ impl Server {
             explorer: Explorer::default(),
             explorer_listener: None,
             metrics_listener: None,
-            submissions: None,
-            packages: None,
-            reports: None,
         }
     }
 
@@ -88,24 +82,6 @@ impl Server {
     #[must_use]
     pub fn with_gateway_hosts(self, gateway_hosts: Vec<String>) -> Self {
         Self { gateway_hosts, ..self }
-    }
-
-    /// Enables uploading and downloading a competition's submissions.
-    #[must_use]
-    pub fn with_submissions(self, store: Arc<dyn SubmissionStore>) -> Self {
-        Self { submissions: Some(store), ..self }
-    }
-
-    /// Enables the routes for the subnet's package.
-    #[must_use]
-    pub fn with_packages(self, store: Arc<dyn PackageStore>) -> Self {
-        Self { packages: Some(store), ..self }
-    }
-
-    /// Adds the validators' reports to the leaderboard.
-    #[must_use]
-    pub fn with_reports(self, source: Arc<dyn ReportSource>) -> Self {
-        Self { reports: Some(source), ..self }
     }
 
     /// Publishes the explorer. `listener` serves only the explorer and its routes, with limits of
@@ -138,8 +114,7 @@ impl Server {
         let gateway_hosts =
             Hosts::new(&self.context.hosts, &Explorer::default()).with_gateway(&self.gateway_hosts);
 
-        let app =
-            App::new(self.context, self.submissions, self.packages, self.reports, &self.explorer);
+        let app = App::new(self.context, &self.explorer);
         let mut sites = vec![(listener, guarded(&app, self.extra, hosts, self.gateway.clone()))];
         if let Some(listener) = self.explorer_listener {
             let hosts = Hosts::public(&self.explorer);
@@ -167,7 +142,7 @@ impl Server {
 pub fn router(context: Context) -> Router {
     let explorer = Explorer::default();
     let hosts = Hosts::new(&context.hosts, &explorer);
-    guarded(&App::new(context, None, None, None, &explorer), Router::new(), hosts, None)
+    guarded(&App::new(context, &explorer), Router::new(), hosts, None)
 }
 
 fn guarded(app: &Arc<App>, extra: Router, hosts: Hosts, gateway: Option<Gateway>) -> Router {

@@ -10,7 +10,6 @@ use ganglion_api::worker_params;
 use ganglion_config::settings::{Serving, Worker};
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_gateway::admission::Admission;
-use ganglion_http::WorkerHealth;
 use ganglion_package::{STARTUP_TIMEOUT, limits_of, subnet_of, worker_spec};
 use ganglion_packs::{self as models, ServerOptions, UnknownBuiltin};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
@@ -18,6 +17,7 @@ use ganglion_services::rounds::track_setups;
 use ganglion_types::{Digest, Hotkey, Manifest, Role, TaskParams, TrackId, Tracks};
 use ganglion_worker::{self as worker, TrackSetup, WorkerHandle, WorkerSpec, WorkerState};
 
+use crate::WorkerHealth;
 use crate::calls::model_server::ModelServer;
 use crate::calls::service::Service;
 use crate::package::Packages;

@@ -304,3 +304,13 @@ impl Snapshot {
             .map_or("observer", |member| member.role.name())
     }
 }
+
+/// Explains that no peer can serve the next epoch, and what the operator can do.
+pub fn stranded_text(stranded: &Stranded) -> String {
+    let Stranded { next, oldest } = stranded;
+    format!(
+        "no connected peer has the items of epoch {next} any more; the oldest available is \
+         epoch {oldest}. The node continues from a snapshot by itself, unless a notice says \
+         otherwise. Connect to an archive node (`ganglion peers` shows which are) to skip nothing"
+    )
+}

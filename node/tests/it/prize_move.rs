@@ -7,7 +7,7 @@ use std::sync::Arc;
 use ganglion::keys::KeyKind;
 use ganglion_api::{PrizeFit, PrizePayReport, PrizesReport, StatementPage};
 use ganglion_consensus::ledger::RoundScores;
-use ganglion_http::{divide_slice, winners_after};
+use ganglion_runtime::earnings::slice::{divide_slice, winners_after};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Change, Digest, Epoch, Operation, Parameter, Uid};
 

@@ -28,8 +28,8 @@ const LAYERS: &str = "
     explorer:
     package: api base config packs sandbox types worker
     play: api base config consensus package packs sandbox subnet types worker
-    http: api base config consensus explorer gateway p2p persist services storage subnet types worker
-    runtime: api base chain config consensus gateway http openai p2p package packs persist play sandbox services storage subnet types worker
+    runtime: api base chain config consensus gateway openai p2p package packs persist play sandbox services storage subnet types watchdog worker
+    http: api base config consensus explorer gateway p2p persist runtime services storage subnet types worker
     testnet: api base chain config openai package packs play runtime sandbox services storage subnet types worker
     subtensor: api base types
     sim: consensus persist storage subnet types

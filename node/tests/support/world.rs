@@ -9,10 +9,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use futures::future::BoxFuture;
 use ganglion::api::Client;
 use ganglion::api::types::{TaskAnswer, TaskAnswers, TaskFailure};
 use ganglion::config::Explorer;
-use ganglion::http::{self, BoxFuture, Context, WorkerHealth};
+use ganglion::http::{self, Context, WorkerHealth};
 use ganglion::view::View;
 use ganglion_api::{ApiToken, AskMiners, NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::{Participant, State};
@@ -408,6 +409,9 @@ impl World {
             registry: None,
             token,
             hosts: vec!["node.test".into()],
+            submissions: None,
+            packages: None,
+            reports: None,
         };
         let runtime = Runtime::new().unwrap();
         let bound = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0")).unwrap();

@@ -6,11 +6,11 @@ use axum::{Extension, Json};
 use ganglion_api::about::{NodeInfo, SubnetInfo};
 use ganglion_api::params_json;
 use ganglion_api::types::Ready;
+use ganglion_runtime::epochs::first_result;
 use ganglion_subnet::Schedule;
 use ganglion_worker::WorkerState;
 
 use crate::access::Access;
-use crate::epochs::first_result;
 use crate::{ApiError, Shared, committees, health};
 
 /// The subnet's task, schedule and size.

@@ -9,8 +9,12 @@ use ganglion_api::account_history::{
     AccountHistory, AccountOperation, AccountPayment, Earnings, EarningsSource,
 };
 use ganglion_api::types::{Amount, OperationOutcome};
-use ganglion_consensus::ledger::{ResultRow, State as Ledger, TrackState};
+use ganglion_consensus::ledger::{State as Ledger, TrackState};
 use ganglion_persist::stored::Outcomes;
+use ganglion_runtime::earnings::payments::paid_to_owner;
+use ganglion_runtime::epochs::{
+    contiguous_from, cut_time, decode, header, intact_runs, not_kept, result_rows, rows_of_coldkey,
+};
 use ganglion_storage::Reader;
 use ganglion_types::{Coldkey, Cut, Epoch, EpochBundle, RegistryOp};
 use serde::Deserialize;
@@ -18,9 +22,6 @@ use utoipa::IntoParams;
 
 use super::accounts::coldkey_of;
 use super::outcomes::{describe, target_and_amount};
-use crate::epochs::{
-    contiguous_from, cut_time, decode, header, intact_runs, not_kept, result_rows, rows_of_coldkey,
-};
 use crate::submitted_ops::operation_of;
 use crate::{ApiError, Shared};
 
@@ -105,11 +106,6 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     Ok(earnings)
 }
 
-/// Returns the payment less the delegators' part.
-pub(super) const fn paid_to_owner(row: &ResultRow) -> u64 {
-    row.paid.get().saturating_sub(row.delegated.get())
-}
-
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -158,7 +154,7 @@ fn read_page(
     let run = runs.iter().find(|run| run.contains(&page.to));
     page.operations_from = reader.complete_from().unwrap_or(1).max(page.results_from);
     if to.is_some() && page.to > 0 && run.is_none() {
-        return Err(not_kept(Epoch::new(page.to)));
+        return Err(not_kept(Epoch::new(page.to)).into());
     }
 
     let count = (ROWS_MAX / u64::from(state.uid_count()).max(1)).clamp(1, EPOCHS_MAX);

@@ -38,7 +38,7 @@ pub(crate) async fn get(
 
         let result = last_result(app, &now)?;
         let mut board = Leaderboard::new(&now.state, track, &result, &reported);
-        board.hosts_leader = app.submission_store.as_ref().is_some_and(|store| {
+        board.hosts_leader = app.context.submissions.as_ref().is_some_and(|store| {
             store.hosts_leader() && store.hosted_track().or(default.name()) == track.name()
         });
         Ok(Json(board))

@@ -104,10 +104,12 @@ impl Content {
         }
 
         let is_held = match self {
-            Self::Package(id) => app.package_store.as_ref().is_some_and(|store| store.holds(*id)),
+            Self::Package(id) => {
+                app.context.packages.as_ref().is_some_and(|store| store.holds(*id))
+            }
             Self::Leader(_) if !offers_leader(app) => return Some(Obstacle::LeaderNotOffered),
             Self::Leader(row) => {
-                let store = app.submission_store.as_ref();
+                let store = app.context.submissions.as_ref();
                 store.is_some_and(|store| store.holding(row).held_bytes == row.size)
             }
         };
@@ -118,21 +120,23 @@ impl Content {
     fn failure(&self, app: &App) -> Option<String> {
         match self {
             Self::Package(_) => {
-                let current = app.package_store.as_ref()?.status().current?;
+                let current = app.context.packages.as_ref()?.status().current?;
                 // The store's own text may contain a path, which visitors must not see.
                 let reason = "the package is invalid, or the node cannot store it";
                 (current.state == PackageState::Failed).then(|| reason.into())
             }
-            Self::Leader(row) => app.submission_store.as_ref()?.storage_problem(row),
+            Self::Leader(row) => app.context.submissions.as_ref()?.storage_problem(row),
         }
     }
 
     /// Reads a part, which the store verifies against its hash.
     async fn part(self, app: Arc<App>, number: u32) -> Option<Vec<u8>> {
         match self {
-            Self::Package(id) => app.package_store.as_ref()?.content(id.digest, Some(number)).await,
+            Self::Package(id) => {
+                app.context.packages.as_ref()?.content(id.digest, Some(number)).await
+            }
             Self::Leader(row) => {
-                let bytes = app.submission_store.as_ref()?.part(&row, number).await?;
+                let bytes = app.context.submissions.as_ref()?.part(&row, number).await?;
                 // A revision can make the leader private again during a download.
                 let is_private = Privacy::of(&app.context.view.state(), &row).is_private;
                 (!is_private).then_some(bytes)
@@ -153,7 +157,7 @@ fn offered_package(state: &Ledger) -> Result<PackageId, ApiError> {
 
 fn offers_leader(app: &App) -> bool {
     app.downloads.allow_downloads()
-        && app.submission_store.as_ref().is_some_and(|store| store.offers_leader())
+        && app.context.submissions.as_ref().is_some_and(|store| store.offers_leader())
 }
 
 /// Joins `names` and the start of `digest`, as in `speech-package-1a2b3c4d.tar`. Others chose the

@@ -10,6 +10,9 @@ use ganglion_api::history::{EpochCut, EpochGaps};
 use ganglion_api::types::{Amount, EpochDetail, EpochSummary, Offence, ResultRow, WeightsRow};
 use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow, State as Ledger};
 use ganglion_persist::stored::Outcomes;
+use ganglion_runtime::epochs::{
+    Decided, EffectiveWeights, bundle, effective_weights, intact_runs, load, load_summary,
+};
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
 use ganglion_types::{Body, Epoch, Item, Uid};
@@ -17,9 +20,6 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::outcomes::describe;
-use crate::epochs::{
-    Decided, EffectiveWeights, bundle, effective_weights, intact_runs, load, load_summary,
-};
 use crate::{ApiError, App, Shared, committees};
 
 const LIMIT_MAX: u64 = 100;

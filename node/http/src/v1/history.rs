@@ -11,13 +11,13 @@ use ganglion_api::history::{HistoryPoint, ParticipantHistory, RecentHistory, Rec
 use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{Participant, ResultRow, State as Ledger, TrackState};
 use ganglion_persist::StoredResult;
+use ganglion_runtime::epochs::{cut_time, first_result, result_row, result_rows};
 use ganglion_storage::Reader;
 use ganglion_types::{Epoch, Hotkey, Role, Uid};
 use prost::Message;
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::epochs::{cut_time, first_result, result_row, result_rows};
 use crate::{ApiError, App, Shared, committees};
 
 const POINTS_MAX: u64 = 500;

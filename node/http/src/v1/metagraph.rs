@@ -9,11 +9,12 @@ use ganglion_api::competition::DisplayName;
 use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
 use ganglion_api::{MinerTrack, TrackOutcome};
 use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger, TrackState};
+use ganglion_runtime::epochs;
 use ganglion_services::merit;
 use ganglion_services::view::Snapshot;
 use ganglion_types::{Epoch, Uid};
 
-use crate::{ApiError, App, Shared, epochs};
+use crate::{ApiError, App, Shared};
 
 /// All participants with their results from the last epoch.
 #[utoipa::path(

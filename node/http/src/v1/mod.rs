@@ -1,12 +1,12 @@
 //! Version 1 of the HTTP API, one file per resource.
 
 pub(super) mod about;
-pub(super) mod account_history;
+pub mod account_history;
 pub(super) mod accounts;
 pub(super) mod anchors;
 pub(super) mod competition;
 mod downloads;
-pub(crate) mod earnings;
+mod earnings;
 pub(super) mod epochs;
 pub(super) mod events;
 pub(super) mod explain;

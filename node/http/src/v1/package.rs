@@ -10,6 +10,7 @@ use ganglion_api::PackageReadme;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::submissions::Holding;
 use ganglion_api::types::TaskSample;
+use ganglion_runtime::package::Packages;
 use ganglion_types::Digest;
 use ganglion_types::package::{BYTES_MAX, PackageId};
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
@@ -21,14 +22,14 @@ use super::submissions::BINARY;
 use super::tasks::find_track;
 use super::uploads::read_binary;
 use crate::access::Access;
-use crate::{ApiError, App, PackageStore, Shared};
+use crate::{ApiError, App, Shared};
 
 pub(super) fn no_package() -> ApiError {
     ApiError::not_found("this subnet has no package")
 }
 
-fn store(app: &App) -> Result<&dyn PackageStore, ApiError> {
-    app.package_store.as_deref().ok_or_else(|| {
+fn store(app: &App) -> Result<&Packages, ApiError> {
+    app.context.packages.as_ref().ok_or_else(|| {
         match app.context.view.state().task_params().and_then(PackageId::of) {
             Some(_) => ApiError::busy("the node is still joining the subnet"),
             None => no_package(),

@@ -7,11 +7,10 @@ use ganglion_api::TrackOutcome;
 use ganglion_api::history::Payouts;
 use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_runtime::earnings::payments::{Payments, paid_to_owner};
 use ganglion_types::Epoch;
 
-use super::account_history::paid_to_owner;
 use super::epochs::{decided, epoch_of};
-use crate::payments::Payments;
 use crate::{ApiError, Shared};
 
 /// How an epoch's emission was divided between the owner, miners, validators and delegators.

@@ -43,7 +43,7 @@ pub(crate) async fn get(
         problem: problem.or_else(|| zero_problem(view)),
         rounds: view.rounds().reports(limit),
         latest_scores: view.rounds().latest_scores(),
-        score_history: app.reports.iter().flat_map(|source| source.own_scores()).collect(),
+        score_history: app.context.reports.iter().flat_map(|source| source.own_scores()).collect(),
     };
     if privacy::hides_worker_texts(&app, &headers) {
         privacy::redact_rounds(&mut response);

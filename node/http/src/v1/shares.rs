@@ -5,11 +5,11 @@ use axum::extract::State;
 use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
 use ganglion_api::track_result;
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, TrackState, split};
+use ganglion_runtime::earnings::payments::Payments;
 use ganglion_services::view::Snapshot;
 use ganglion_types::extensions::MILLION;
 
 use super::metagraph::last_result;
-use crate::payments::Payments;
 use crate::{ApiError, Shared};
 
 const BILLION: u64 = 1_000_000_000;

@@ -9,13 +9,13 @@ use axum::extract::{Path, Query, State};
 use ganglion_api::types::{ReplayReport, StageDigest, StageRow, StageRows, Stages};
 use ganglion_base::diagnostics::{Diagnose as _, Fault};
 use ganglion_consensus::ledger::stages::{Stage, stage_name, stage_number, stages};
+use ganglion_runtime::epochs::load;
 use ganglion_services::audit::{AuditError, Dump, read_epoch, verdict};
 use ganglion_types::{Cut, Epoch, hex};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::epochs::epoch_of;
-use crate::epochs::load;
 use crate::{ApiError, App, Shared};
 
 const LIMIT_MAX: usize = 1_000;

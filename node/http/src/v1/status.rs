@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::{Extension, Json};
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
+use ganglion_runtime::WorkerHealth;
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
 use ganglion_services::view::Snapshot;
 use ganglion_services::{connectivity, own_outcomes, own_track, stall_reason};
@@ -12,7 +13,7 @@ use ganglion_types::{Canonical as _, Epoch, Fork, hex};
 use ganglion_worker::WorkerHandle;
 
 use crate::access::Access;
-use crate::{App, Shared, WorkerHealth, until_ms};
+use crate::{App, Shared, until_ms};
 
 /// This node and its subnet: epoch, phase, stake online, peers, worker and notices.
 #[utoipa::path(

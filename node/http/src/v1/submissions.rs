@@ -13,10 +13,11 @@ use ganglion_api::{entry_scores, former_winners};
 use ganglion_consensus::ledger::{
     Inadmissible, Refusal, State as Ledger, Submission, SubmissionStatus, TrackState,
 };
+use ganglion_runtime::submissions::Submissions;
 use ganglion_types::{Digest, Uid};
 
 use super::history::find;
-use crate::{ApiError, App, Shared, SubmissionStore, privacy};
+use crate::{ApiError, App, Shared, privacy};
 
 pub(super) const BINARY: &str = "application/octet-stream";
 
@@ -30,10 +31,11 @@ pub(super) fn terms_of(state: &Ledger) -> Result<SubmissionTerms, ApiError> {
     SubmissionTerms::of(state).ok_or_else(no_competition)
 }
 
-pub(super) fn store(app: &App) -> Result<&dyn SubmissionStore, ApiError> {
+pub(super) fn store(app: &App) -> Result<&Submissions, ApiError> {
     terms_of(&app.context.view.state())?;
-    app.submission_store
-        .as_deref()
+    app.context
+        .submissions
+        .as_ref()
         .ok_or_else(|| ApiError::busy("the node is still joining the subnet"))
 }
 

@@ -208,7 +208,7 @@ pub(crate) async fn call(
     let timeout = Duration::from_millis(timeout_ms);
 
     if state.hyperparameters().extensions.competition.is_some() {
-        let host = app.submission_store.as_ref().filter(|store| store.hosts_leader());
+        let host = app.context.submissions.as_ref().filter(|store| store.hosts_leader());
         let hosted =
             host.and_then(|host| host.hosted_track().or(TrackState::default_of(&state).name()));
         if let Some(hosted) = hosted.filter(|hosted| Some(*hosted) != track.name()) {

@@ -7,12 +7,13 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use ganglion_api::submissions::Holding;
 use ganglion_consensus::ledger::{Inadmissible, Refusal};
+use ganglion_runtime::submissions::UploadError;
 use ganglion_types::Digest;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
 
 use super::submissions::{BINARY, store, terms_of};
 use crate::guard::too_large;
-use crate::{ApiError, Shared, UploadError};
+use crate::{ApiError, Shared};
 
 /// Begins or resumes an upload, in the name of this node's hotkey. Nobody can fetch it before its
 /// record is certified.

@@ -3,11 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use ganglion_http::stranded_text;
 use ganglion_persist::snapshots;
-use ganglion_services::rounds;
-use ganglion_services::rounds::{on_answers_dropped, on_lagged};
-use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
+use ganglion_services::rounds::{self, on_answers_dropped, on_lagged};
+use ganglion_services::view::{LATENCIES, RECENT, ScoreView, stranded_text};
 use ganglion_subnet::close::SigningState;
 use ganglion_subnet::{
     Certified, MinerScore, Phase, Rejection, Report, RoundEvent, Spoken, SyncProgress,

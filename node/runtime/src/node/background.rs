@@ -7,7 +7,6 @@ use std::sync::Arc;
 use futures::future::{OptionFuture, join, select};
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
-use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_services::anchors::{self, Anchors, Exchange, limit_publishers};
 use ganglion_services::registry_watcher::{self, RegistryWatcher};
@@ -18,6 +17,7 @@ use ganglion_types::{Hotkey, Manifest, SubnetId};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
+use crate::Context;
 use crate::bridge::Server;
 use crate::driver::Driver;
 use crate::package::Packages;
@@ -58,7 +58,7 @@ impl BackgroundTasks {
         network: &p2p::Handle,
         driver: &Driver,
         server: &mut Server,
-        context: &mut http::Context,
+        context: &mut Context,
     ) -> Self {
         let (anchors, anchoring) = open_anchors(config, hotkey, server.subnet, context).unzip();
         if let Some(anchors) = &anchors {
@@ -159,7 +159,7 @@ fn open_anchors(
     config: &Config,
     hotkey: &KeyPair,
     subnet: SubnetId,
-    context: &http::Context,
+    context: &Context,
 ) -> Option<(Anchors, anchors::Task)> {
     let settings = (&config.anchor, &config.anchor_fees);
     let ledger = (subnet, context.library.clone(), context.view.clone());
@@ -180,7 +180,7 @@ fn open_registry_watcher(
     config: &Config,
     manifest: &Manifest,
     hotkey: &KeyPair,
-    context: &http::Context,
+    context: &Context,
 ) -> Option<RegistryWatcher> {
     let source = manifest.registry.as_ref()?;
     let Some(rpc) = &config.registry_rpc else {

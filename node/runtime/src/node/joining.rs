@@ -9,8 +9,6 @@ use futures::future::BoxFuture;
 use ganglion_api::types::TaskAnswers;
 use ganglion_api::{AskMiners, NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::State;
-use ganglion_http as http;
-use ganglion_http::WorkerHealth;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart;
 use ganglion_persist::snapshots::Checkpoint;
@@ -21,11 +19,11 @@ use ganglion_services::view::View;
 use ganglion_storage::{Reader, Recovered, Store};
 use ganglion_types::{Fork, Hotkey, Item, ItemId, Manifest};
 use metrics_exporter_prometheus::PrometheusHandle;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 
 use super::NodeError;
-use super::listeners::{Listeners, Services};
 use crate::snapshots::join;
+use crate::{Context, WorkerHealth};
 
 /// The error message for submissions and external tasks while the node is joining.
 const STILL_JOINING: &str =
@@ -66,7 +64,8 @@ pub(super) struct Joining<'a> {
 }
 
 /// The state that a node starts from, and the peers already connected at that point.
-pub(super) struct StartingPoint {
+#[derive(Debug)]
+pub struct StartingPoint {
     pub(super) state: State,
     pub(super) connected: BTreeSet<Hotkey>,
 }
@@ -80,10 +79,10 @@ impl StartingPoint {
 impl Joining<'_> {
     /// Fetches a snapshot and initialises the store from it. Returns `None` if `shutdown` completes
     /// first.
-    pub(super) async fn run(
+    pub(super) async fn run<Stop: Future<Output = ()>>(
         self,
         recovered: &Recovered,
-        listeners: &Listeners,
+        serve: impl FnOnce(Context) -> Result<Stop, NodeError>,
         events: &mut mpsc::Receiver<p2p::Event>,
         records: &mpsc::Sender<Item>,
         shutdown: Pin<&mut (impl Future<Output = ()> + Send)>,
@@ -94,10 +93,7 @@ impl Joining<'_> {
 
         let reader = self.store.reader().clone();
         let context = context(view.clone(), reader, self.network.clone(), self.metrics);
-        let (stop, stopped) = oneshot::channel::<()>();
-        let serving = listeners.serve(context, Services::default(), async {
-            let _ = stopped.await;
-        })?;
+        let stop_serving = serve(context)?;
 
         let mismatches = watch_mismatches(view.clone(), self.network);
         let joiner = join::Joiner {
@@ -113,10 +109,9 @@ impl Joining<'_> {
             () = mismatches => Err(network_ended()),
         };
 
-        drop(stop);
         // The server holds a store reader and thus the directory lock, so it must stop before the
         // node continues or exits.
-        let _ = serving.await;
+        stop_serving.await;
 
         let Some((fetched, connected)) = joined? else { return Ok(None) };
         let Some((loaded, parts)) = fetched else {
@@ -144,13 +139,15 @@ fn network_ended() -> NodeError {
     NodeError::Ended { task: "network", reason: "it stopped while the node was joining".into() }
 }
 
-pub(crate) fn context(
+/// Returns the context of a node that can only report its state.
+#[allow(unreachable_pub, reason = "the feature `fixture` exports it")]
+pub fn context(
     view: View,
     reader: Reader,
     network: p2p::Handle,
     metrics: PrometheusHandle,
-) -> http::Context {
-    http::Context {
+) -> Context {
+    Context {
         view,
         library: SharedReader::new(reader),
         submit: Arc::new(StillJoining),
@@ -163,5 +160,8 @@ pub(crate) fn context(
         // No token is set, because nothing can be changed before the node has a state.
         token: None,
         hosts: Vec::new(),
+        submissions: None,
+        packages: None,
+        reports: None,
     }
 }

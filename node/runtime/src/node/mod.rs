@@ -16,7 +16,6 @@ mod driver_thread;
 mod empty_start;
 mod error;
 mod joining;
-mod listeners;
 mod parts;
 mod relaunched;
 mod resuming;
@@ -28,19 +27,15 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use error::NodeError;
 use ganglion_api::ApiToken;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::State;
 use ganglion_gateway::Gateway;
-use ganglion_http as http;
-use ganglion_http::WorkerHealth;
 use ganglion_p2p as p2p;
-use ganglion_persist::KnownFork;
-use ganglion_persist::RestartError;
 use ganglion_persist::restart::{self, Who};
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_persist::{KnownFork, RestartError};
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
@@ -48,23 +43,26 @@ use ganglion_storage::{OpenError, Recovered, Store, StoreError, quarantine};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Behaviour, Halt, Input, Job, Participant};
 use ganglion_types::{Hotkey, Item, Manifest, SubnetId};
-#[cfg(test)]
-pub(crate) use joining::context as idle_context;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 
 use self::background::BackgroundTasks;
 use self::driver_thread::DriverThread;
-use self::joining::{Joining, StartingPoint};
-use self::listeners::{Listeners, Services};
+use self::joining::Joining;
 use crate::bridge::{self, Server};
 use crate::calls::Calls;
 use crate::driver::Driver;
 use crate::host::NodeHost;
-use crate::jobs;
 use crate::upkeep::Retention;
 use crate::workers::Workers;
+use crate::{Context, WorkerHealth, jobs};
+
+pub use error::NodeError;
+#[cfg(feature = "fixture")]
+pub use joining::context as idle_context;
+
+pub use self::joining::StartingPoint;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node";
@@ -186,61 +184,28 @@ fn restore_participant(
     Ok(Restored { participant, forks })
 }
 
-/// Runs a node until `shutdown` completes.
+/// A node whose store is open and whose network runs, but which has no ledger state yet.
 ///
-/// # Errors
-/// Returns the error that prevented the node from starting or forced it to stop. A node whose
-/// history contradicts its checkpoint stops with [`NodeError::Ended`], and drops that history at its
-/// next start.
-///
-/// # Examples
-/// ```
-/// use ganglion_runtime::node::{self, NodeError, Start};
-///
-/// /// Runs a node until Ctrl-C or SIGTERM.
-/// async fn serve(start: Start) -> Result<(), NodeError> {
-///     node::run(start, node::asked_to_stop(false)).await
-/// }
-/// ```
-pub async fn run(start: Start, shutdown: impl Future<Output = ()> + Send) -> Result<(), NodeError> {
-    run_with(start, |_| http::Router::new(), shutdown).await
-}
-
-/// Like [`run`], and also serves the HTTP routes that `routes` builds once the node is assembled. This
-/// lets a program add a gateway or web pages without the runtime depending on them.
-///
-/// # Errors
-/// Returns the error that prevented the node from starting or forced it to stop.
-pub async fn run_with(
-    start: Start,
-    routes: impl FnOnce(&http::Context) -> http::Router + Send,
-    shutdown: impl Future<Output = ()> + Send,
-) -> Result<(), NodeError> {
-    let exporter = metrics::install()
-        .map_err(|error| NodeError::Ended { task: "metrics", reason: error.to_string() })?;
-    let disk = tokio::spawn(metrics::watch_disk(start.config.data_dir.clone()));
-
-    let mut shutdown = std::pin::pin!(shutdown);
-    let Some(node) = Box::pin(assemble(start, exporter.clone(), shutdown.as_mut())).await? else {
-        return Ok(());
-    };
-
-    let routes = routes(&node.context);
-    let announcing = tokio::spawn(relaunched::announce(node.context.view.clone()));
-    let mut running = node.start(routes)?;
-    let upkeep = tokio::spawn(metrics::upkeep(exporter));
-    let outcome = running.wait(shutdown).await;
-
-    tracing::info!(target: LOG, "stopping");
-    upkeep.abort();
-    announcing.abort();
-    disk.abort();
-    running.shut_down().await;
-    outcome
+/// Running a node takes [`Opened::new`], [`Opened::load`], [`Opened::assemble`] and [`Assembly::start`]. The caller
+/// serves HTTP between those steps, because the server is in a crate above this one.
+#[allow(missing_debug_implementations, reason = "it only lives during the start")]
+pub struct Opened {
+    config: Config,
+    manifest: Arc<Manifest>,
+    hotkey: KeyPair,
+    behaviour: Behaviour,
+    exporter: PrometheusHandle,
+    store: Store,
+    recovered: Recovered,
+    retention: Retention,
+    network: p2p::Handle,
+    events: mpsc::Receiver<p2p::Event>,
+    records: (mpsc::Sender<Item>, mpsc::Receiver<Item>),
 }
 
 /// A node that is ready to run.
-struct Assembly {
+#[allow(missing_debug_implementations, reason = "it only lives during the start")]
+pub struct Assembly {
     participant: Participant,
     host: NodeHost,
     driver_thread: DriverThread,
@@ -250,92 +215,142 @@ struct Assembly {
     record_sender: mpsc::Sender<Item>,
     job_receiver: mpsc::Receiver<Job>,
     server: Server,
-    listeners: Listeners,
     calls: Calls,
-    context: http::Context,
+    /// What the HTTP server needs.
+    pub context: Context,
     background: BackgroundTasks,
 }
 
-/// Builds a node's components. Returns `None` if `shutdown` completes while the node is joining
-/// from a snapshot. No other step waits long, so none checks `shutdown`, and a store error is
-/// reported even if a shutdown was requested meanwhile.
-async fn assemble(
-    Start { config, manifest, hotkey, behaviour }: Start,
-    exporter: PrometheusHandle,
-    shutdown: Pin<&mut (impl Future<Output = ()> + Send)>,
-) -> Result<Option<Assembly>, NodeError> {
-    let manifest = Arc::new(manifest);
-    let subnet = manifest.subnet_id();
-    let me = hotkey.hotkey();
-    crate::returning::dropping::complete(&config, subnet)?;
-    let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
-    let retention = Retention::new(&config, &mut store, &recovered).map_err(RestartError::from)?;
-    empty_start::guard(&config, &manifest, &mut store, &recovered)?;
-    driver_thread::take_ballast(&config.data_dir);
+impl Opened {
+    /// Opens the store and starts the network.
+    pub async fn new(start: Start, exporter: PrometheusHandle) -> Result<Self, NodeError> {
+        let Start { config, manifest, hotkey, behaviour } = start;
+        let manifest = Arc::new(manifest);
+        let subnet = manifest.subnet_id();
+        crate::returning::dropping::complete(&config, subnet)?;
+        let OpenedStore { mut store, recovered, .. } =
+            open_to_sign(&config.data_dir, &subnet, &hotkey.hotkey())?;
+        let retention =
+            Retention::new(&config, &mut store, &recovered).map_err(RestartError::from)?;
+        empty_start::guard(&config, &manifest, &mut store, &recovered)?;
+        driver_thread::take_ballast(&config.data_dir);
 
-    let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;
-    let (network, mut events) = parts::start_network(&config, network_config).await?;
-    let (record_sender, record_receiver) = mpsc::channel(RECORDS);
-    let listeners = Listeners::open(&config)?;
-    let token = ApiToken::of(&config.data_dir)?;
+        let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;
+        let (network, events) = parts::start_network(&config, network_config).await?;
+        let records = mpsc::channel(RECORDS);
+        Ok(Self {
+            config,
+            manifest,
+            hotkey,
+            behaviour,
+            exporter,
+            store,
+            recovered,
+            retention,
+            network,
+            events,
+            records,
+        })
+    }
 
-    let starting_point = if let Some(checkpoint) = checkpoint_for(&config, &recovered) {
-        let store = &mut store;
-        let metrics = exporter.clone();
-        let joining =
-            Joining { store, network: &network, manifest: &manifest, me, checkpoint, metrics };
-        joining.run(&recovered, &listeners, &mut events, &record_sender, shutdown).await?
-    } else {
-        Some(StartingPoint::unconnected(restart::recover(&mut store, &recovered, &manifest)?))
-    };
-    let Some(StartingPoint { state, connected }) = starting_point else { return Ok(None) };
+    /// Returns the node's settings.
+    pub const fn config(&self) -> &Config {
+        &self.config
+    }
 
-    let view = parts::view(&config, me, state.clone());
-    let workers = parts::workers(&config, &manifest, &view, &network)?;
-    let (driver, mailbox) = Driver::channel();
-    let (job_sender, job_receiver) = mpsc::channel(jobs::JOBS_MAX);
-    let reader = SharedReader::new(store.reader().clone());
-    let identity = parts::configured_identity(&config, &hotkey, behaviour);
-    let restored = restore_participant(&store, recovered, state, &manifest, identity.clone())?;
-    show_forks(&view, restored.forks);
-    let host = parts::host(&config, store, &network, &view, record_receiver, job_sender);
-    let driver_thread = DriverThread {
-        dir: config.data_dir.clone(),
-        manifest: Arc::clone(&manifest),
-        me,
-        identity,
-        reader: reader.clone(),
-        mailbox,
-        checked: Arc::clone(&driver.checked),
-        pending_jump: driver.pending_jump.clone(),
-        awaits_guidance: Arc::clone(&driver.awaits_guidance),
-        checkpoint: config.checkpoint,
-        history_epochs: retention.history_epochs,
-    };
+    /// Loads the ledger, or joins from a snapshot. While joining, it passes a context to `serve`,
+    /// and later awaits the future that this returned, which must stop that server.
+    ///
+    /// Returns `None` if `shutdown` completes while the node is joining. No other step waits long,
+    /// so none checks it, and a store error is reported even if a shutdown was requested meanwhile.
+    pub async fn load<Stop: Future<Output = ()>>(
+        &mut self,
+        serve: impl FnOnce(Context) -> Result<Stop, NodeError>,
+        shutdown: Pin<&mut (impl Future<Output = ()> + Send)>,
+    ) -> Result<Option<StartingPoint>, NodeError> {
+        let Self { store, recovered, network, manifest, events, .. } = self;
+        let Some(checkpoint) = checkpoint_for(&self.config, recovered) else {
+            return Ok(Some(StartingPoint::unconnected(restart::recover(
+                store, recovered, manifest,
+            )?)));
+        };
+        let me = self.hotkey.hotkey();
+        let metrics = self.exporter.clone();
+        let joining = Joining { store, network, manifest, me, checkpoint, metrics };
+        joining.run(recovered, serve, events, &self.records.0, shutdown).await
+    }
 
-    let mut server = parts::server(&config, &hotkey, &manifest, workers, view);
-    let calls = Calls::new(&config, &server, &network)?;
-    let mut api = parts::context(&config, &server, &calls, reader, &driver, &network, exporter);
-    api.token = Some(token);
-    let background =
-        BackgroundTasks::new(&config, retention, &hotkey, &network, &driver, &mut server, &mut api);
-    connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
-    tracing::info!(target: LOG, api = %listeners.api_address, hotkey = %me, %subnet, "running");
-    Ok(Some(Assembly {
-        participant: restored.participant,
-        host,
-        driver_thread,
-        driver,
-        network,
-        events,
-        record_sender,
-        job_receiver,
-        server,
-        listeners,
-        calls,
-        context: api,
-        background,
-    }))
+    /// Builds the node's components.
+    pub fn assemble(self, start: StartingPoint, token: ApiToken) -> Result<Assembly, NodeError> {
+        let Self {
+            config,
+            manifest,
+            hotkey,
+            behaviour,
+            exporter,
+            store,
+            recovered,
+            retention,
+            network,
+            events,
+            records,
+        } = self;
+        let StartingPoint { state, connected } = start;
+        let (record_sender, record_receiver) = records;
+        let me = hotkey.hotkey();
+
+        let view = parts::view(&config, me, state.clone());
+        let workers = parts::workers(&config, &manifest, &view, &network)?;
+        let (driver, mailbox) = Driver::channel();
+        let (job_sender, job_receiver) = mpsc::channel(jobs::JOBS_MAX);
+        let reader = SharedReader::new(store.reader().clone());
+        let identity = parts::configured_identity(&config, &hotkey, behaviour);
+        let restored = restore_participant(&store, recovered, state, &manifest, identity.clone())?;
+        show_forks(&view, restored.forks);
+        let host = parts::host(&config, store, &network, &view, record_receiver, job_sender);
+        let driver_thread = DriverThread {
+            dir: config.data_dir.clone(),
+            manifest: Arc::clone(&manifest),
+            me,
+            identity,
+            reader: reader.clone(),
+            mailbox,
+            checked: Arc::clone(&driver.checked),
+            pending_jump: driver.pending_jump.clone(),
+            awaits_guidance: Arc::clone(&driver.awaits_guidance),
+            checkpoint: config.checkpoint,
+            history_epochs: retention.history_epochs,
+        };
+
+        let mut server = parts::server(&config, &hotkey, &manifest, workers, view);
+        let calls = Calls::new(&config, &server, &network)?;
+        let mut api = parts::context(&config, &server, &calls, reader, &driver, &network, exporter);
+        api.token = Some(token);
+        let background = BackgroundTasks::new(
+            &config,
+            retention,
+            &hotkey,
+            &network,
+            &driver,
+            &mut server,
+            &mut api,
+        );
+        connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
+        Ok(Assembly {
+            participant: restored.participant,
+            host,
+            driver_thread,
+            driver,
+            network,
+            events,
+            record_sender,
+            job_receiver,
+            server,
+            calls,
+            context: api,
+            background,
+        })
+    }
 }
 
 /// Returns the checkpoint to join from, if the store is empty. A node with stored epochs resumes
@@ -351,13 +366,12 @@ fn show_forks(view: &View, forks: Vec<KnownFork>) {
 }
 
 /// The tasks of a running node.
-struct Running {
+#[allow(missing_debug_implementations, reason = "it has only handles")]
+pub struct Running {
     driver: Driver,
     driver_ended: oneshot::Receiver<Result<(), NodeError>>,
     driver_done: bool,
     must_restart: oneshot::Receiver<String>,
-    serving: JoinHandle<io::Result<()>>,
-    stop_serving: Option<oneshot::Sender<()>>,
     bridge: JoinHandle<String>,
     jobs: JoinHandle<()>,
     background: Vec<JoinHandle<()>>,
@@ -367,7 +381,13 @@ struct Running {
 }
 
 impl Assembly {
-    fn start(self, routes: http::Router) -> Result<Running, NodeError> {
+    /// Returns the gateway, whose routes the HTTP server mounts.
+    pub fn gateway(&self) -> Gateway {
+        self.calls.gateway.clone()
+    }
+
+    /// Starts the driver and the node's tasks.
+    pub fn start(self) -> Result<Running, NodeError> {
         let Self { participant, host, driver_thread, driver, network, server, .. } = self;
         let workers = server.workers.clone();
         let view = self.context.view.clone();
@@ -387,14 +407,14 @@ impl Assembly {
 
         let gateway = self.calls.gateway.clone();
         let (restart, must_restart) = oneshot::channel();
-        let background =
-            self.background.start(restart).into_iter().chain(self.calls.start()).collect();
-
-        let (stop_serving, stopped) = oneshot::channel::<()>();
-        let services = Services { routes, gateway: Some(gateway.clone()), workers: Some(&workers) };
-        let serving = self.listeners.serve(self.context, services, async {
-            let _ = stopped.await;
-        })?;
+        let announcing = tokio::spawn(relaunched::announce(view.clone()));
+        let background = self
+            .background
+            .start(restart)
+            .into_iter()
+            .chain(self.calls.start())
+            .chain([announcing])
+            .collect();
 
         let bridge =
             bridge::run(self.events, network.clone(), driver.clone(), self.record_sender, server);
@@ -412,8 +432,6 @@ impl Assembly {
             driver_ended,
             driver_done: false,
             must_restart,
-            serving,
-            stop_serving: Some(stop_serving),
             bridge: tokio::spawn(bridge),
             jobs: tokio::spawn(jobs),
             background,
@@ -425,10 +443,13 @@ impl Assembly {
 }
 
 impl Running {
-    /// Waits until `shutdown` completes or a task ends unexpectedly.
-    async fn wait(&mut self, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
+    /// Waits until `shutdown` completes or a task ends unexpectedly, such as `serving`, the HTTP server.
+    pub async fn wait(
+        &mut self,
+        serving: &mut JoinHandle<io::Result<()>>,
+        shutdown: impl Future<Output = ()>,
+    ) -> Result<(), NodeError> {
         let bridge = &mut self.bridge;
-        let serving = &mut self.serving;
         let jobs = &mut self.jobs;
         let must_restart = &mut self.must_restart;
         let other = async {
@@ -456,13 +477,8 @@ impl Running {
         }
     }
 
-    /// Stops the node in order: the HTTP server, the driver after its current step, the worker, the
-    /// network.
-    async fn shut_down(mut self) {
-        if let Some(stop) = self.stop_serving.take() {
-            // The server may have ended by itself.
-            let _ = stop.send(());
-        }
+    /// Stops the node in order: the driver after its current step, the worker, the network.
+    pub async fn shut_down(mut self) {
         if !self.driver_done {
             self.driver.stop();
             let _ = tokio::time::timeout(Duration::from_secs(2), &mut self.driver_ended).await;
@@ -529,36 +545,6 @@ fn stopped(result: Result<(), Stopped<StoreError>>, view: &View) -> Result<(), N
 
 fn worker_health(workers: Workers) -> Arc<dyn Fn() -> WorkerHealth + Send + Sync> {
     Arc::new(move || workers.health())
-}
-
-/// Resolves when standard input ends.
-pub async fn stdin_ended() {
-    let (ended, wait) = oneshot::channel();
-    std::thread::spawn(move || {
-        // Only the end of the input matters.
-        let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
-        let _ = ended.send(());
-    });
-    let _ = wait.await;
-}
-
-/// Resolves on Ctrl-C or SIGTERM and, if `with_stdin`, at the end of standard input. For programs that
-/// embed a node; they keep control of all other signals.
-pub async fn asked_to_stop(with_stdin: bool) {
-    use tokio::signal::unix::{SignalKind, signal};
-    let terminated = async {
-        match signal(SignalKind::terminate()) {
-            Ok(mut signal) => {
-                signal.recv().await;
-            }
-            Err(_) => std::future::pending().await,
-        }
-    };
-    tokio::select! {
-        _ = tokio::signal::ctrl_c() => {}
-        () = terminated => {}
-        () = stdin_ended(), if with_stdin => {}
-    }
 }
 
 #[cfg(test)]

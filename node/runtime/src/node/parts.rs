@@ -5,7 +5,6 @@ use std::sync::Arc;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{Config, Worker};
 use ganglion_consensus::ledger::{State, TrackState};
-use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::Who;
 use ganglion_services::clock::Clock;
@@ -29,12 +28,12 @@ use crate::calls::{Calls, unusable};
 use crate::driver::Driver;
 use crate::host::{self, NodeHost};
 use crate::hosting::HostedLeader;
-use crate::network_faults;
 use crate::package::Packages;
 use crate::reports::Reports;
 use crate::sandbox::{check_sandbox, sandbox_of};
 use crate::submissions::{self, Submissions};
 use crate::workers::{Setup, Workers, conditions, server_options};
+use crate::{Context, network_faults};
 
 pub(super) fn view(config: &Config, me: Hotkey, state: State) -> View {
     let view = View::new(me, state);
@@ -236,7 +235,7 @@ pub(super) fn context(
     driver: &Driver,
     network: &p2p::Handle,
     metrics: PrometheusHandle,
-) -> http::Context {
+) -> Context {
     let tasks = TaskClient {
         network: network.clone(),
         view: server.view.clone(),
@@ -245,7 +244,7 @@ pub(super) fn context(
         me: network.local_hotkey(),
     };
 
-    http::Context {
+    Context {
         view: server.view.clone(),
         library: reader,
         submit: Arc::new(driver.clone()),
@@ -262,5 +261,8 @@ pub(super) fn context(
         registry: None,
         token: None,
         hosts: config.serving.api_hosts.clone(),
+        submissions: server.workers.submissions().cloned(),
+        packages: server.workers.packages().cloned(),
+        reports: server.workers.reports().cloned(),
     }
 }

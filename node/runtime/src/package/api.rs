@@ -4,7 +4,6 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade, SubnetPackages};
 use ganglion_api::submissions::Holding;
-use ganglion_http::{PackageStore, UploadError};
 use ganglion_package::{AllowList, describe};
 use ganglion_types::Digest;
 use ganglion_types::package::PackageId;
@@ -13,7 +12,7 @@ use ganglion_types::submission::SubmissionIndex;
 use super::Packages;
 use super::policy::{PolicyInputs, Progress};
 use super::schedule::Upgrade;
-use crate::submissions::{blocking, lock};
+use crate::submissions::{UploadError, blocking, lock};
 
 fn status(policy: &PolicyInputs<'_>, allowed: &AllowList, id: PackageId) -> PackageStatus {
     let mut status = PackageStatus::new(id, policy.allows(&id.digest));
@@ -38,8 +37,9 @@ fn upgrade(policy: &PolicyInputs<'_>, allowed: &AllowList, upgrade: &Upgrade) ->
     PackageUpgrade::new(package, upgrade.from_epoch, upgrade.revision, upgrade.is_decided)
 }
 
-impl PackageStore for Packages {
-    fn status(&self) -> SubnetPackages {
+impl Packages {
+    /// Returns the status of the packages that the certified state names.
+    pub fn status(&self) -> SubnetPackages {
         let state = self.0.view.state();
         let local = lock(&self.0.local);
         let policy = self.policy(&state, &local, None);
@@ -56,40 +56,43 @@ impl PackageStore for Packages {
         packages
     }
 
-    fn content(&self, digest: Digest, part: Option<u32>) -> BoxFuture<'_, Option<Vec<u8>>> {
-        Box::pin(Self::content(self, digest, part))
-    }
-
-    fn holds(&self, id: PackageId) -> bool {
+    /// Returns whether this node holds the whole archive of a package, and has found it valid.
+    pub fn holds(&self, id: PackageId) -> bool {
         // Unpacking refuses what would be unsafe for a visitor's `tar` too, such as links.
         let is_unpacked = self.project(id).is_some();
         is_unpacked && self.held_bytes(id) == id.size
     }
 
-    fn readme(&self, digest: Digest) -> Option<Bytes> {
+    /// Returns the README of a package that this node has unpacked, as JSON. With its pictures it
+    /// can have many megabytes, so all responses share these bytes.
+    pub fn readme(&self, digest: Digest) -> Option<Bytes> {
         lock(&self.0.local).progress.get(&digest)?.readme.clone()
     }
 
-    fn sample_input(&self, digest: Digest) -> Option<Vec<u8>> {
+    /// Returns the `sample.json` of a package that this node has unpacked.
+    pub fn sample_input(&self, digest: Digest) -> Option<Vec<u8>> {
         lock(&self.0.local).progress.get(&digest)?.sample.clone()
     }
 
-    fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>> {
+    /// Begins or resumes the upload of a package that is about to be proposed.
+    pub async fn begin_upload(&self, index: SubmissionIndex) -> Result<Holding, UploadError> {
         let this = self.clone();
         let digest = index.digest();
-        Box::pin(blocking(move || {
+        blocking(move || {
             this.update_persisted(|persisted| persisted.add_upload(&digest));
             this.0.store.begin_upload(digest, index)
-        }))
+        })
+        .await
     }
 
-    fn upload_part(
+    /// Stores the next part of an upload.
+    pub async fn upload_part(
         &self,
         digest: Digest,
         number: u32,
         bytes: Vec<u8>,
-    ) -> BoxFuture<'_, Result<Holding, UploadError>> {
+    ) -> Result<Holding, UploadError> {
         let this = self.clone();
-        Box::pin(blocking(move || this.0.store.upload_part(&digest, number, &bytes)))
+        blocking(move || this.0.store.upload_part(&digest, number, &bytes)).await
     }
 }

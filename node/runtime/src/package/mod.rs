@@ -8,6 +8,8 @@
 
 mod api;
 mod fingerprint;
+#[cfg(any(test, feature = "fixture"))]
+pub mod fixture;
 mod follow;
 mod policy;
 mod schedule;
@@ -61,7 +63,7 @@ pub fn of(state: &State) -> Option<PackageId> {
 /// └── memory.json
 /// ```
 #[derive(Clone, Debug)]
-pub(crate) struct Packages(Arc<Shared>);
+pub struct Packages(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {

@@ -89,7 +89,7 @@ impl Packages {
     }
 
     /// Returns a verified part of the archive, or the encoded index if `part` is `None`.
-    pub(super) async fn content(&self, digest: Digest, part: Option<u32>) -> Option<Vec<u8>> {
+    pub async fn content(&self, digest: Digest, part: Option<u32>) -> Option<Vec<u8>> {
         let entry = self.entry(&digest)?;
         let Some(number) = part else { return Some(entry.index.to_bytes()) };
         blocking(move || {

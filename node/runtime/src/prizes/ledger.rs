@@ -8,13 +8,13 @@ use ganglion_chain::prize::{Cursor, Owner, Part, Queue, Reading, Slice, Wanted, 
 use ganglion_config::manifest;
 use ganglion_config::settings::MANIFEST_NAME;
 use ganglion_consensus::ledger::{Entrant, HeatTerms, State, TrackState, waiting};
-use ganglion_http::{SlicePart, divide_slice, winners_after};
 use ganglion_persist::restart;
 use ganglion_storage::files::layout::parent_dir;
 use ganglion_storage::{Reader, Store};
 use ganglion_types::Manifest;
 
 use super::Prizes;
+use crate::earnings::slice::{SlicePart, divide_slice, winners_after};
 
 /// The most relaunches that a prize is followed through at once.
 const ANCESTORS_MAX: usize = 16;

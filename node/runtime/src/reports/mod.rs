@@ -28,7 +28,6 @@ use ganglion_api::rounds::RoundScore;
 use ganglion_api::{Reported, present_best};
 use ganglion_base::lock;
 use ganglion_consensus::ledger::{State, TrackState};
-use ganglion_http::ReportSource;
 use ganglion_p2p::Handle as Network;
 use ganglion_package::blocking;
 use ganglion_services::rounds::own_medians;
@@ -57,7 +56,7 @@ const OWN_FILE: &str = "own-scores.json";
 
 /// A node's reports, and those that it has collected. Clones share the same state.
 #[derive(Clone, Debug)]
-pub(crate) struct Reports(Arc<Shared>);
+pub struct Reports(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
@@ -213,16 +212,9 @@ impl Reports {
     }
 }
 
-impl ReportSource for Reports {
-    fn reported(&self) -> BoxFuture<'_, Arc<Reported>> {
-        Box::pin(self.medians())
-    }
-
-    fn for_scrape(&self) -> Option<Arc<Reported>> {
-        self.last_medians()
-    }
-
-    fn own_scores(&self) -> Vec<RoundScore> {
+impl Reports {
+    /// Returns this miner's stored scores, oldest first.
+    pub fn own_scores(&self) -> Vec<RoundScore> {
         self.0.own_scores.all()
     }
 }

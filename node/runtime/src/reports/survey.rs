@@ -208,7 +208,7 @@ impl Survey {
 
 impl Reports {
     /// Returns the medians of the validators' reports, after a short wait if a survey is running.
-    pub(super) async fn medians(&self) -> Arc<Reported> {
+    pub async fn medians(&self) -> Arc<Reported> {
         let (running, deadline) = self.start_survey_if_due();
         drop(timeout_at(deadline, running.lock()).await);
         self.cached_medians().await
@@ -232,7 +232,7 @@ impl Reports {
     }
 
     /// Returns the result of the last survey if that is recent, and starts the next if it is due.
-    pub(super) fn last_medians(&self) -> Option<Arc<Reported>> {
+    pub fn last_medians(&self) -> Option<Arc<Reported>> {
         let state = self.0.view.state();
         let finished = lock(&self.0.survey).finished.clone();
         let age = finished.as_ref().map_or(u64::MAX, |(at, _)| state.epoch().get().abs_diff(*at));

@@ -13,9 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ganglion_config::settings::Config;
-use ganglion_http as http;
-use ganglion_p2p as p2p;
-use ganglion_p2p::idle_pause;
+use ganglion_p2p::{self as p2p, idle_pause};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::snapshots::join::{
     Action, CatchUp, CatchUpHost, CatchUpState, Jump, Observation, Trust, require_guidance,
@@ -30,6 +28,7 @@ use tokio::sync::oneshot;
 
 use self::obstacle::Obstacle;
 use self::sources::{ConfiguredAnchors, Peers};
+use crate::Context;
 use crate::driver::{Driver, DriverMessage};
 use crate::upkeep::Retention;
 
@@ -83,7 +82,7 @@ impl Returning {
     pub(crate) fn new(
         config: &Config,
         retention: Retention,
-        context: &http::Context,
+        context: &Context,
         network: &p2p::Handle,
         driver: &Driver,
     ) -> Self {

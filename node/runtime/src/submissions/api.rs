@@ -3,12 +3,11 @@
 use futures::future::BoxFuture;
 use ganglion_api::submissions::{Holding, ValidatorReport};
 use ganglion_consensus::ledger::Submission;
-use ganglion_http::{SubmissionStore, UploadError};
 use ganglion_types::Digest;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use tokio::time::Instant;
 
-use super::{MachineProblem, Submissions, blocking, lock};
+use super::{MachineProblem, Submissions, UploadError, blocking, lock};
 use crate::reports::entries;
 
 impl Submissions {
@@ -20,10 +19,11 @@ impl Submissions {
     }
 }
 
-impl SubmissionStore for Submissions {
-    fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>> {
+impl Submissions {
+    /// Begins or resumes the upload of a submission by this node's hotkey.
+    pub async fn begin_upload(&self, index: SubmissionIndex) -> Result<Holding, UploadError> {
         let this = self.clone();
-        Box::pin(blocking(move || {
+        blocking(move || {
             let recorded =
                 this.own_row().filter(|row| row.status.is_pending() || row.status.is_evaluated());
             let recorded =
@@ -31,55 +31,60 @@ impl SubmissionStore for Submissions {
             let name = recorded
                 .map_or_else(|| commitment(&this.0.me, &index.digest()), |row| row.commitment);
             this.0.store.begin_upload(name, index)
-        }))
+        })
+        .await
     }
 
-    fn upload_part(
+    /// Stores the next part of an upload.
+    pub async fn upload_part(
         &self,
         commitment: Digest,
         number: u32,
         bytes: Vec<u8>,
-    ) -> BoxFuture<'_, Result<Holding, UploadError>> {
+    ) -> Result<Holding, UploadError> {
         let this = self.clone();
-        Box::pin(blocking(move || this.0.store.upload_part(&commitment, number, &bytes)))
+        blocking(move || this.0.store.upload_part(&commitment, number, &bytes)).await
     }
 
-    fn holding(&self, row: &Submission) -> Holding {
+    /// Returns how much of the submission this node stores.
+    pub fn holding(&self, row: &Submission) -> Holding {
         let problem = self.0.reports.transfer_problem(row);
         Holding::new(&row.commitment, row.size, self.0.store.held(row), problem)
     }
 
-    fn demand(&self, row: &Submission) {
+    /// Makes this node fetch a submission and keep it for a while.
+    pub fn demand(&self, row: &Submission) {
         if lock(&self.0.demands).insert(entries::key(row), Instant::now()).is_none() {
             self.0.wake.notify_one();
         }
     }
 
-    fn index(&self, row: &Submission) -> Option<Vec<u8>> {
-        Self::index(self, row)
-    }
-
-    fn part<'a>(&'a self, row: &'a Submission, number: u32) -> BoxFuture<'a, Option<Vec<u8>>> {
+    /// Returns a verified part, if this node holds it.
+    pub async fn part(&self, row: &Submission, number: u32) -> Option<Vec<u8>> {
         // Refresh the demand, so that the archive is not deleted during a download.
         if let Some(asked) = lock(&self.0.demands).get_mut(&entries::key(row)) {
             *asked = Instant::now();
         }
-        Box::pin(Self::part(self, row, number))
+        self.stored_part(row, number).await
     }
 
-    fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>> {
-        Box::pin(self.validator_reports(row))
+    /// Asks each member of the committee for its report.
+    pub async fn reports(&self, row: &Submission) -> Vec<ValidatorReport> {
+        self.validator_reports(row).await
     }
 
-    fn hosts_leader(&self) -> bool {
+    /// Whether this node has the setting `host_leader`.
+    pub fn hosts_leader(&self) -> bool {
         self.0.host_leader
     }
 
-    fn offers_leader(&self) -> bool {
+    /// Whether this node has the setting `offer_leader`.
+    pub fn offers_leader(&self) -> bool {
         self.0.offer_leader
     }
 
-    fn storage_problem(&self, row: &Submission) -> Option<String> {
+    /// Why this node cannot store a submission, in words that anybody may read.
+    pub fn storage_problem(&self, row: &Submission) -> Option<String> {
         Some(match self.machine_problem(row)? {
             MachineProblem::NoCapacity(reason) => reason,
             // The operating system's error may contain a path.
@@ -87,7 +92,8 @@ impl SubmissionStore for Submissions {
         })
     }
 
-    fn hosted_track(&self) -> Option<&str> {
+    /// The setting `host_track`; `None` stands for the default track.
+    pub fn hosted_track(&self) -> Option<&str> {
         self.0.host_track.as_deref()
     }
 }

@@ -7,6 +7,8 @@
 mod api;
 mod entry;
 mod fetch;
+#[cfg(any(test, feature = "fixture"))]
+pub mod fixture;
 mod parts;
 pub(crate) mod peers;
 mod plan;
@@ -15,6 +17,8 @@ mod store;
 #[cfg(test)]
 pub(crate) mod tests;
 mod upload;
+
+pub use self::upload::UploadError;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -74,7 +78,7 @@ impl MachineProblem {
 
 /// The node's settings for submissions.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Options {
+pub struct Options {
     /// The setting `submission_quota` in bytes; `None` means `auto`.
     pub(crate) quota: Option<u64>,
     pub(crate) host_leader: bool,
@@ -84,7 +88,7 @@ pub(crate) struct Options {
 
 /// A node's submissions. Clones share the same state.
 #[derive(Clone, Debug)]
-pub(crate) struct Submissions(Arc<Shared>);
+pub struct Submissions(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {

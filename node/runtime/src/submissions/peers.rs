@@ -73,7 +73,7 @@ impl Submissions {
             }
             _ if !may_read => None,
             Some(Wanted::Index(_)) => self.index(row).map(Content::Index),
-            Some(Wanted::Part(number)) => self.part(row, number).await.map(|bytes| {
+            Some(Wanted::Part(number)) => self.stored_part(row, number).await.map(|bytes| {
                 metrics::counter!("ganglion_submission_bytes_total", "direction" => "sent")
                     .increment(bytes.len() as u64);
                 Content::Part(bytes)
@@ -83,11 +83,12 @@ impl Submissions {
         response
     }
 
-    pub(super) fn index(&self, row: &Submission) -> Option<Vec<u8>> {
+    /// Returns the encoded index, if this node holds it.
+    pub fn index(&self, row: &Submission) -> Option<Vec<u8>> {
         self.0.store.of(row).map(|entry| entry.index.to_bytes())
     }
 
-    pub(super) async fn part(&self, row: &Submission, number: u32) -> Option<Vec<u8>> {
+    pub(super) async fn stored_part(&self, row: &Submission, number: u32) -> Option<Vec<u8>> {
         let entry = self.0.store.of(row)?;
         blocking(move || entry.read(number).ok().flatten()).await
     }

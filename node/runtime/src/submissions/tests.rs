@@ -1,220 +1,32 @@
-//! Tests of submission transfer and storage, with nodes on a loopback network. Each test closes the
-//! ledger's epochs itself.
+//! Tests of submission transfer and storage.
 
-use std::assert_matches;
-use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+use std::{assert_matches, fs};
 
 use ganglion_consensus::ledger::State;
-use ganglion_http::{SubmissionStore as _, UploadError};
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_services::fixture::{self, hotkey, key};
 use ganglion_types::op::PowChallenge;
-use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
+use ganglion_types::proto::submission_request::Wanted;
+use ganglion_types::proto::submission_response::Content;
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex, commitment};
 use ganglion_types::{
     Body, Competition, Digest, GenesisParticipant, Item, Manifest, Operation, PayoutRules, Rao,
-    RegistryOp,
+    RegistryOp, proto,
 };
 use ganglion_watchdog::WATCHDOG;
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 
+use super::UploadError;
+use super::fixture::*;
 use super::*;
 
-mod downloads;
 pub(crate) mod heats;
 mod privacy;
 mod reporting;
 mod tracks;
-
-const PART: usize = PART_BYTES as usize;
-
-/// A test subnet with validators 1 and 2, and miners 3 to 6.
-struct Subnet {
-    state: Arc<State>,
-    views: Vec<View>,
-    addresses: Vec<String>,
-}
-
-/// How a node answers its peers.
-#[derive(Clone, Copy, PartialEq)]
-enum PeerKind {
-    Honest,
-    Silent,
-    /// Changes one byte of every part.
-    Corrupting,
-}
-
-struct Node {
-    submissions: Submissions,
-    parts_served: Arc<AtomicUsize>,
-    requests: Arc<AtomicUsize>,
-    tasks: JoinSet<()>,
-}
-
-impl Subnet {
-    fn new() -> Self {
-        Self::with(|_| {})
-    }
-
-    fn with(change: impl FnOnce(&mut Manifest)) -> Self {
-        let mut manifest = Manifest::clone(fixture::genesis(true).manifest());
-        let miner = manifest.participants[2].clone();
-        let more =
-            (4..=6).map(|number| GenesisParticipant { hotkey: hotkey(number), ..miner.clone() });
-        manifest.participants.extend(more);
-        manifest.accounts.push((miner.coldkey, Rao::new(100 * Rao::PER_UNIT)));
-        let mut rules = Competition::DEFAULT;
-        (rules.trials, rules.fetch_epochs, rules.work, rules.time_limit_ms) = (2, 1, 1, 100);
-        manifest.hyperparameters.max_validators = 4;
-        manifest.hyperparameters.extensions.payout.insert(PayoutRules::LEADER).hold = 2;
-        manifest.hyperparameters.extensions.competition = Some(rules);
-        change(&mut manifest);
-        let state = Arc::new(State::genesis(Arc::new(manifest)).unwrap());
-        Self { state, views: Vec::new(), addresses: Vec::new() }
-    }
-
-    async fn node(
-        &mut self,
-        number: u8,
-        dir: &TempDir,
-        options: Options,
-        conduct: PeerKind,
-    ) -> Node {
-        let config = p2p::Config::new(key(number), *self.state.subnet());
-        let config = p2p::Config { bootnodes: self.addresses.clone(), ..config };
-        let (network, mut events) = p2p::start(config).await.unwrap();
-        self.addresses.push(format!(
-            "{}/p2p/{}",
-            network.listen_addresses()[0],
-            network.local_peer_id()
-        ));
-        let view = View::new(hotkey(number), State::clone(&self.state));
-        self.views.push(view.clone());
-        let submissions = Submissions::open(dir.path(), options, view, network.clone());
-        let (this, parts_served) = (submissions.clone(), Arc::new(AtomicUsize::new(0)));
-        let (served, mut tasks) = (Arc::clone(&parts_served), JoinSet::new());
-        let requests = Arc::new(AtomicUsize::new(0));
-        let received = Arc::clone(&requests);
-        tasks.spawn(submissions.clone().follow_ledger());
-        tasks.spawn(async move {
-            while let Some(event) = events.recv().await {
-                let Event::Request { from, request, token } = event else { continue };
-                let Some(proto::request::Request::Extension(proto::ExtensionRequest {
-                    submission: Some(asked),
-                    ..
-                })) = request.request
-                else {
-                    continue;
-                };
-                received.fetch_add(1, Ordering::Relaxed);
-                let mut answer = this.answer(from, asked).await;
-                if let Some(Content::Part(bytes)) = &mut answer.content {
-                    bytes[0] ^= u8::from(conduct == PeerKind::Corrupting);
-                    served.fetch_add(1, Ordering::Relaxed);
-                }
-                if conduct != PeerKind::Silent {
-                    let response = Some(answer.into());
-                    network.respond(token, proto::Response { response });
-                }
-            }
-        });
-        Node { submissions, parts_served, requests, tasks }
-    }
-
-    async fn honest(&mut self, number: u8, dir: &TempDir) -> Node {
-        self.node(number, dir, Options::default(), PeerKind::Honest).await
-    }
-
-    fn close(&mut self, items: Vec<Item>) {
-        self.state = fixture::close(&self.state, items).state;
-        for view in &self.views {
-            view.update(|now| {
-                now.state = Arc::clone(&self.state);
-                now.latencies.insert(self.state.epoch(), 1);
-            });
-        }
-    }
-
-    /// Certifies an epoch that contains only miner `number`'s submit operation, and returns the
-    /// resulting ledger row.
-    fn record(&mut self, number: u8, commitment: Digest, size: usize) -> Submission {
-        let (subnet, author, size) = (*self.state.subnet(), hotkey(number), size as u64);
-        let uid = self.state.uid_of(&author).unwrap();
-        let nonce = self.state.participant(uid).unwrap().nonce;
-        let challenge = PowChallenge::for_submission(&subnet, &author, nonce, &commitment, size);
-        let difficulty = self.state.submission_difficulty().unwrap();
-        let pow_nonce = (0..).find(|tried| challenge.is_solved_by(*tried, difficulty)).unwrap();
-        let operation = Operation::Submit { commitment, size, pow_nonce };
-        let (signer, valid_until) = (*author.as_bytes(), self.state.next_epoch());
-        let op = RegistryOp { signer, nonce, valid_until, operation };
-        self.close(vec![Item::sign(subnet, Body::RegistryOp(op), &key(number))]);
-        self.state.submissions()[&uid].clone()
-    }
-
-    async fn submit(&mut self, number: u8, miner: &Node, bytes: &[u8]) -> Submission {
-        let commitment = miner.upload(bytes).await;
-        self.record(number, commitment, bytes.len())
-    }
-}
-
-impl Node {
-    async fn upload(&self, bytes: &[u8]) -> Digest {
-        let begun = self.submissions.begin_upload(index_of(bytes)).await.unwrap();
-        let commitment = Digest::from_hex(&begun.commitment).unwrap();
-        for (number, part) in (0..).zip(bytes.chunks(PART)) {
-            self.submissions.upload_part(commitment, number, part.into()).await.unwrap();
-        }
-        commitment
-    }
-
-    async fn until_held(&self, row: &Submission) {
-        until("the bytes", || self.submissions.0.store.held(row) == row.size).await;
-    }
-
-    async fn until_problem(&self, row: &Submission, words: &str) {
-        until(words, || self.submissions.0.reports.of(row, false).transfer_problem.contains(words))
-            .await;
-    }
-
-    async fn stop(mut self) {
-        self.tasks.shutdown().await;
-        self.submissions.0.network.shutdown();
-        self.submissions.0.network.stopped().await;
-    }
-}
-
-async fn until(what: &str, condition: impl Fn() -> bool) {
-    let (end, mut ticks) =
-        (Instant::now() + WATCHDOG, tokio::time::interval(Duration::from_millis(10)));
-    while !condition() {
-        assert!(Instant::now() < end, "timed out waiting for {what}");
-        ticks.tick().await;
-    }
-}
-
-fn dirs<const N: usize>() -> [TempDir; N] {
-    std::array::from_fn(|_| TempDir::new().unwrap())
-}
-
-fn index_of(bytes: &[u8]) -> SubmissionIndex {
-    let hashes = bytes.chunks(PART).map(SubmissionIndex::hash_part).collect();
-    SubmissionIndex::new(bytes.len() as u64, hashes).unwrap()
-}
-
-/// Builds an archive of three parts with one file, `model`, whose bytes are all `fill`.
-fn archive(fill: u8) -> Vec<u8> {
-    let ([dir], mut bytes) = (dirs(), Vec::new());
-    fs::write(dir.path().join("model"), vec![fill; 2 * PART + 100]).unwrap();
-    ganglion_sandbox::archive::pack(dir.path(), &mut bytes, u64::MAX).unwrap();
-    bytes
-}
-
-fn stored(dir: &TempDir, commitment: &Digest) -> std::path::PathBuf {
-    dir.path().join("submissions").join(commitment.to_hex())
-}
 
 #[tokio::test]
 async fn bytes_are_served_once_certified_and_pass_between_validators() {

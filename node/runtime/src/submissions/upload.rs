@@ -1,7 +1,6 @@
 //! Receives uploads of packages and submissions from the API. All methods block on disk I/O.
 
 use ganglion_api::submissions::Holding;
-use ganglion_http::UploadError;
 use ganglion_package::require_space;
 use ganglion_types::Digest;
 use ganglion_types::submission::SubmissionIndex;
@@ -46,4 +45,15 @@ fn refused(error: &AppendError) -> UploadError {
         AppendError::Disk(_) => UploadError::Disk(error.to_string()),
         _ => UploadError::Part(error.to_string()),
     }
+}
+
+/// Why an upload was refused.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UploadError {
+    /// No upload with this commitment has begun.
+    Unknown,
+    /// The part does not match the index, or is not the next one.
+    Part(String),
+    /// The node cannot write the upload to disk.
+    Disk(String),
 }

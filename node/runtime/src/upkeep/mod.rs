@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use ganglion_config::settings::{AnchorBackend, Config, History};
 use ganglion_consensus::ledger::State;
-use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::history::{HISTORY_EPOCHS, default_history};
 use ganglion_persist::{
@@ -25,6 +24,8 @@ use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_storage::{Reader, Recovered, Store, StoreError};
 use ganglion_types::merkle;
+
+use crate::Context;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::history";
@@ -99,7 +100,7 @@ impl Upkeep {
     pub(crate) fn new(
         config: &Config,
         retention: Retention,
-        context: &http::Context,
+        context: &Context,
         network: &p2p::Handle,
     ) -> Self {
         Self {

@@ -3,9 +3,9 @@
 use ganglion_api::show_fraction;
 use ganglion_api::types::{MarkingMeasure, MarkingReport};
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_runtime::earnings::payments::{Payments, is_forfeited};
 
 use super::{NAMED_MAX, list, percent};
-use crate::payments::{Payments, is_forfeited};
 
 /// The factors of an epoch with cross-marking.
 pub(super) struct Factors<'a> {

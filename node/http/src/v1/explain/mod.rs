@@ -19,6 +19,7 @@ use axum::response::{IntoResponse, Response};
 use ganglion_api::types::Amount;
 use ganglion_api::{ExplainedRow, Explanation, TrackOutcome};
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
+use ganglion_runtime::epochs::{EffectiveWeights, not_kept, result};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Epoch, Hyperparameters, Rao, Role, Uid};
 use serde::Deserialize;
@@ -27,7 +28,6 @@ use utoipa::{IntoParams, ToSchema};
 use self::marking::Factors;
 use self::payout::Contest;
 use super::epochs::{epoch_of, load_complete};
-use crate::epochs::{EffectiveWeights, not_kept, result};
 use crate::{ApiError, App, Shared, committees};
 
 /// The value of a 16-bit share that stands for 100 %.

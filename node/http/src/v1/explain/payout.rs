@@ -7,11 +7,10 @@ use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
 use ganglion_api::{describe_challenger, show_capped_lead};
 use ganglion_base::text::counted;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_runtime::earnings::payments::Payments;
 use ganglion_services::proof::explains_pay;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Extensions, Rao};
-
-use crate::payments::Payments;
 
 /// The data for explaining an epoch in which `[payout]` or tracks had an effect.
 pub(super) struct Contest<'a> {

@@ -5,7 +5,6 @@ use std::assert_matches;
 
 use ganglion_api::EntryId;
 use ganglion_consensus::ledger::SubmissionStatus;
-use ganglion_http::ReportSource as _;
 use ganglion_types::op::consent_hash;
 use ganglion_types::{Coldkey, Uid, WeightCommit, WeightReveal, sign};
 use ganglion_worker::{Better, Measure};
@@ -165,7 +164,7 @@ async fn many_readers_share_a_survey_that_includes_former_leaders() {
         network.clone(),
         Some(observer.submissions.clone()),
     );
-    let read = || reports.reported();
+    let read = || reports.medians();
     while futures::future::join_all((0..100).map(|_| read())).await[0].entries.len() < 3 {
         assert!(started.elapsed() < WATCHDOG);
     }

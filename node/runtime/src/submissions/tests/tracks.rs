@@ -10,24 +10,8 @@ use ganglion_types::{Epoch, ParamValue, Track, TrackId, Tracks, Uid};
 
 use super::*;
 
-const A: TrackId = TrackId(0);
-const B: TrackId = TrackId(1);
-
 fn uid(miner: u16) -> Uid {
     Uid::new(miner - 1)
-}
-
-pub(super) fn two_tracks(private_epochs: u32) -> Subnet {
-    Subnet::with(|manifest| {
-        let track = |name: &str| Track { name: name.into(), share: 500_000, ..Track::default() };
-        manifest.extensions.tracks.tracks = Tracks(vec![track("a"), track("b")]);
-        manifest.extensions.tracks.miners = [(hotkey(5), B), (hotkey(6), B)].into();
-        let rules = &mut manifest.hyperparameters;
-        rules.revision_delay = 2;
-        rules.extensions.rules = Rules::V4;
-        rules.extensions.committee.approval = true;
-        rules.extensions.competition.as_mut().unwrap().private_epochs = private_epochs;
-    })
 }
 
 impl Subnet {
@@ -47,16 +31,6 @@ impl Subnet {
         let [a, b] = [A, B].map(|id| TrackState::of(&self.state, id).leader().unwrap().since);
         assert_eq!(a, b);
         rows
-    }
-
-    pub(super) fn revise_tracks(&mut self, change: impl FnOnce(&mut [Track])) {
-        let mut table = self.state.tracks().clone();
-        change(&mut table.0);
-        let effective = self.state.next_epoch().next().next();
-        self.operate(101, 0, Operation::ReviseTracks { effective, tracks: table.clone() });
-        let revision = *self.state.revisions().keys().next().unwrap();
-        self.operate(102, 0, Operation::Approve { revision });
-        self.close_until(|state| *state.tracks() == table);
     }
 
     fn next_epoch(&mut self, scheduler: &mut Scheduler) -> Epoch {

@@ -6,8 +6,9 @@ use std::path::Path;
 use ganglion_api::StatementPage;
 use ganglion_chain::prize::Note;
 use ganglion_consensus::ledger::State;
-use ganglion_http::{StatementSelection, read_stopped};
 use ganglion_persist::restart::stored_state;
+use ganglion_runtime::earnings::{Selection, statement};
+use ganglion_services::Sources;
 use ganglion_services::prizes::Notes;
 use ganglion_storage::files::layout::is_parent_dir;
 use ganglion_types::{Coldkey, Rao};
@@ -49,9 +50,10 @@ impl<'a> Source<'a> {
             Self::Node(client) => client,
             Self::Directory(_, stopped) => {
                 let [eras, from_submission] = [args.eras, args.from_submission].map(Some);
-                let selection =
-                    StatementSelection { from_ms, to_ms, pool_rao, page, eras, from_submission };
-                return Ok(read_stopped(&stopped.0.reader, &stopped.1, &selection)?);
+                let selection = Selection { from_ms, to_ms, pool_rao, page, eras, from_submission };
+                let mut sources = Sources { reader: &stopped.0.reader, fetcher: None };
+                let page = statement(&mut sources, &stopped.1, &selection);
+                return Ok(page.map_err(ganglion_http::ApiError::from)?);
             }
         };
 

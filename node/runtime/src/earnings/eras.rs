@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::{StatementPage, StatementPeriod};
-use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{State, WHOLE_SHARE};
 use ganglion_persist::Rows;
@@ -12,7 +11,7 @@ use ganglion_types::history::{EraRow, PayRow};
 use ganglion_types::{Coldkey, hex};
 
 use super::{PAGE_ROWS, Selection, Sums, period};
-use crate::ApiError;
+use crate::read_error::ReadError;
 
 /// A page ends early after this time, because totals may have to be fetched.
 const PAGE_TIME: Duration = Duration::from_secs(2);
@@ -21,13 +20,15 @@ pub(super) fn read_page(
     sources: &mut Sources<'_>,
     state: &State,
     selection: &Selection,
-) -> Result<StatementPage, ApiError> {
+) -> Result<StatementPage, ReadError> {
     let began = Instant::now();
     let (period, eras) = resolve(state, selection)?;
     let first = selection.page.unwrap_or(period.first_epoch);
     let is_start = selection.to_ms.is_some() && eras.iter().any(|era| era.first == first);
     if selection.page.is_some() && !is_start {
-        return Err(ApiError::bad_request("page needs to_ms, and must start an era of the period"));
+        return Err(ReadError::Invalid(
+            "page needs to_ms, and must start an era of the period".into(),
+        ));
     }
     let prize = selection.pool_rao.unwrap_or(0).checked_div(period.epochs).unwrap_or(0);
     let mut rest = eras.iter().skip_while(|era| era.first < first);
@@ -35,7 +36,8 @@ pub(super) fn read_page(
     let mut rows_read = 0;
     for era in rest.by_ref() {
         let rows = sources.rows(Rows::Pay(era.first), &era.pay_root)?;
-        let overflow = || ApiError::bad_request("a total reaches 2^64 rao; use a shorter period");
+        let overflow =
+            || ReadError::Invalid("a total reaches 2^64 rao; use a shorter period".into());
         sums.add_era(era, decode_pay(&rows), prize).ok_or_else(overflow)?;
         rows_read += rows.len();
         if rows_read >= PAGE_ROWS || began.elapsed() >= PAGE_TIME {
@@ -51,9 +53,9 @@ pub(super) fn read_page(
 fn resolve(
     state: &State,
     selection: &Selection,
-) -> Result<(StatementPeriod, Vec<EraRow>), ApiError> {
+) -> Result<(StatementPeriod, Vec<EraRow>), ReadError> {
     let times = period::times(state, selection.from_ms, selection.to_ms)?;
-    let refuse = |message: String| ApiError::gone(message).with_cause(&Code::NO_ERA);
+    let refuse = |message: String| ReadError::NoEra(message);
     let oldest = state.first_era().ok_or_else(|| {
         refuse(
             "this subnet has no eras: they start with its first epoch under rules 3 or later"

@@ -8,10 +8,11 @@ use ganglion_api::reachable;
 use ganglion_config::settings::{Config, Explorer};
 use ganglion_gateway::Gateway;
 use ganglion_http as http;
+use ganglion_runtime::context;
+use tokio::sync::oneshot;
+use tokio::task::JoinHandle;
 
 use super::{LOG, NodeError};
-use crate::calls::unusable;
-use crate::workers::Workers;
 
 /// The node's listening HTTP sockets. They stay open when the server used for joining is replaced
 /// by the main one, so that no client is refused.
@@ -26,15 +27,18 @@ pub(super) struct Listeners {
     publishing: Explorer,
 }
 
-/// The optional parts of an HTTP server. A node that is still joining has none of them.
-#[derive(Default)]
-pub(super) struct Services<'a> {
-    /// The routes of a program that embeds the node.
-    pub(super) routes: http::Router,
-    /// If `None`, connections to the gateway socket wait for a later server.
-    pub(super) gateway: Option<Gateway>,
-    /// Provides the stores of submissions and packages.
-    pub(super) workers: Option<&'a Workers>,
+/// A running HTTP server. Dropping it stops the server.
+pub(super) struct Serving {
+    pub(super) task: JoinHandle<io::Result<()>>,
+    stop: oneshot::Sender<()>,
+}
+
+impl Serving {
+    /// Stops the server, and waits until it has ended.
+    pub(super) async fn stop(self) {
+        drop(self.stop);
+        let _ = self.task.await;
+    }
 }
 
 fn bind(address: SocketAddr) -> io::Result<(TcpListener, SocketAddr)> {
@@ -49,8 +53,10 @@ fn bind_optional(
     message: &str,
 ) -> Result<Option<TcpListener>, NodeError> {
     let Some(address) = address else { return Ok(None) };
-    let (socket, address) = bind(address)
-        .map_err(|error| unusable(setting)(format!("cannot listen on {address}: {error}")))?;
+    let (socket, address) = bind(address).map_err(|error| NodeError::Setting {
+        setting,
+        reason: format!("cannot listen on {address}: {error}"),
+    })?;
     tracing::info!(target: LOG, %address, "{message}");
     Ok(Some(socket))
 }
@@ -86,15 +92,14 @@ impl Listeners {
         })
     }
 
-    /// Starts a server on these sockets.
+    /// Starts a server on these sockets. Without a `gateway`, connections to its socket wait for a
+    /// later server.
     pub(super) fn serve(
         &self,
-        mut context: http::Context,
-        services: Services<'_>,
-        shutdown: impl Future<Output = ()> + Send + 'static,
-    ) -> Result<tokio::task::JoinHandle<io::Result<()>>, NodeError> {
-        let Services { routes, gateway, workers } = services;
-
+        mut context: context::Context,
+        routes: http::Router,
+        gateway: Option<Gateway>,
+    ) -> Result<Serving, NodeError> {
         context.hosts.clone_from(&self.api_hosts);
         let explorer = self.explorer.as_ref().map(share).transpose()?;
         let mut server = http::Server::new(context)
@@ -106,16 +111,11 @@ impl Listeners {
         if let Some(gateway) = gateway {
             server = server.with_gateway(gateway, self.gateway.as_ref().map(share).transpose()?);
         }
-        if let Some(submissions) = workers.and_then(Workers::submissions) {
-            server = server.with_submissions(std::sync::Arc::new(submissions.clone()));
-        }
-        if let Some(reports) = workers.and_then(Workers::reports) {
-            server = server.with_reports(std::sync::Arc::new(reports.clone()));
-        }
-        if let Some(packages) = workers.and_then(Workers::packages) {
-            server = server.with_packages(std::sync::Arc::new(packages.clone()));
-        }
-        Ok(tokio::spawn(server.serve(share(&self.api)?, shutdown)))
+        let (stop, stopped) = oneshot::channel();
+        let shutdown = async {
+            let _ = stopped.await;
+        };
+        Ok(Serving { task: tokio::spawn(server.serve(share(&self.api)?, shutdown)), stop })
     }
 }
 

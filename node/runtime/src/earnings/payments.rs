@@ -8,11 +8,11 @@ use ganglion_services::proof::explains_pay;
 
 /// An epoch's validator reward totals, before and after the applied cross-marking factors.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Payments {
+pub struct Payments {
     /// The sum of Yuma's amounts for validating, without those that were forfeited.
-    pub(crate) earned: u64,
+    pub earned: u64,
     /// The value of `earned` if each amount is multiplied by its factor.
-    pub(crate) left: u64,
+    pub left: u64,
     /// If `[payout]` replaced the incentives, the ratio that converts Yuma's amounts to payments:
     /// the participants' emission over the sum of those amounts.
     scale: Option<(u64, u64)>,
@@ -23,7 +23,8 @@ pub(crate) struct Payments {
 const ROUNDING: u64 = 4;
 
 impl Payments {
-    pub(crate) fn of(rows: &[ResultRow]) -> Self {
+    /// Sums the rows of one epoch.
+    pub fn of(rows: &[ResultRow]) -> Self {
         let sum = |part: fn(&ResultRow) -> u64| {
             rows.iter().filter(|row| !is_forfeited(row)).map(part).fold(0, u64::saturating_add)
         };
@@ -31,7 +32,7 @@ impl Payments {
     }
 
     /// Like [`Self::of`], but also correct if `[payout]` or tracks replaced the incentives.
-    pub(crate) fn of_result(result: &EpochResult) -> Self {
+    pub fn of_result(result: &EpochResult) -> Self {
         let header = &result.header;
         let payments = Self::of(&result.rows);
         let mining = result.rows.iter().map(|row| row.server_emission).fold(0, u64::saturating_add);
@@ -43,13 +44,13 @@ impl Payments {
 
     /// Returns whether the factors changed any payment. The ledger ignores them if they would
     /// reduce all amounts to 0.
-    pub(crate) const fn are_redistributed(self) -> bool {
+    pub const fn are_redistributed(self) -> bool {
         0 < self.left && self.left < self.earned
     }
 
     /// Returns the part of a payment that is for mining. A uid can earn in both roles in the epochs
     /// after it changes its role.
-    pub(crate) fn for_mining(self, row: &ResultRow) -> u64 {
+    pub fn for_mining(self, row: &ResultRow) -> u64 {
         let validating = if self.are_redistributed() {
             u128::from(after_factor(row)) * u128::from(self.earned) / u128::from(self.left)
         } else {
@@ -76,14 +77,14 @@ impl Payments {
     }
 
     /// Returns the part of a payment that is for validating, including the delegators' part.
-    pub(crate) fn for_validating(self, row: &ResultRow) -> u64 {
+    pub fn for_validating(self, row: &ResultRow) -> u64 {
         row.paid.get() - self.for_mining(row)
     }
 }
 
 /// Returns whether a uid was paid nothing, although its validator reward after the factor exceeds a
 /// rounding error.
-pub(crate) fn is_forfeited(row: &ResultRow) -> bool {
+pub fn is_forfeited(row: &ResultRow) -> bool {
     row.paid.is_zero() && after_factor(row) > 1
 }
 
@@ -91,6 +92,11 @@ fn after_factor(row: &ResultRow) -> u64 {
     let factor = row.marking.map_or(u16::MAX, |marking| marking.applied_factor());
     let amount = u128::from(row.validator_emission) * u128::from(factor) / u128::from(u16::MAX);
     u64::try_from(amount).unwrap_or(u64::MAX)
+}
+
+/// Returns the payment less the delegators' part.
+pub const fn paid_to_owner(row: &ResultRow) -> u64 {
+    row.paid.get().saturating_sub(row.delegated.get())
 }
 
 #[cfg(test)]

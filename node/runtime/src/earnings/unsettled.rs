@@ -14,20 +14,21 @@ use ganglion_storage::Reader;
 use ganglion_types::extensions::MILLION;
 use ganglion_types::{CutId, Epoch};
 
-use super::back_pay::{self, Failure};
+use super::back_pay;
 use super::period::certified_result;
 use crate::epochs::cut_time;
+use crate::read_error::ReadError;
 
 /// The most runs of epochs. The last result of each stands for all of it.
 const RUNS_MAX: u64 = 64;
 
 /// The estimate for the newest state that was asked about.
 #[derive(Debug, Default)]
-pub(crate) struct UnsettledCache(Mutex<Option<(CutId, Arc<Unsettled>)>>);
+pub struct UnsettledCache(Mutex<Option<(CutId, Arc<Unsettled>)>>);
 
 impl UnsettledCache {
     /// Blocks. Callers wait for each other, so that only one of them reads.
-    pub(crate) fn get(&self, reader: &Reader, state: &State) -> Arc<Unsettled> {
+    pub fn get(&self, reader: &Reader, state: &State) -> Arc<Unsettled> {
         let mut kept = lock(&self.0);
         let current = kept.take().filter(|(head, _)| *head == state.head());
         let current = current.unwrap_or_else(|| (state.head(), Arc::new(estimate(reader, state))));
@@ -51,8 +52,8 @@ fn estimate(reader: &Reader, state: &State) -> Unsettled {
         match read_run(reader, state, &mut settlement, first..=end) {
             Ok(stretches) => all.stretches.extend(stretches),
             // Such an epoch follows the ledger's pay, so nothing of it waits.
-            Err(Some(Failure::Rules(_))) => {}
-            Err(Some(Failure::Store(_)) | None) => all.unknown_until = Some(end),
+            Err(Some(ReadError::Prize(_))) => {}
+            Err(_) => all.unknown_until = Some(end),
         }
         first = end + 1;
     }
@@ -63,16 +64,16 @@ fn estimate(reader: &Reader, state: &State) -> Unsettled {
 fn read_run(
     reader: &Reader,
     state: &State,
-    settlement: &mut Settlement<'_, impl FnMut(Epoch) -> Result<EpochResult, Failure>>,
+    settlement: &mut Settlement<'_, impl FnMut(Epoch) -> Result<EpochResult, ReadError>>,
     epochs: RangeInclusive<u64>,
-) -> Result<Vec<Stretch>, Option<Failure>> {
+) -> Result<Vec<Stretch>, Option<ReadError>> {
     let time_of = |epoch| match epoch {
         0 => Ok(state.manifest().genesis_time),
-        _ => cut_time(reader, Epoch::new(epoch)).map_err(Failure::Store)?.ok_or(None::<Failure>),
+        _ => cut_time(reader, Epoch::new(epoch))?.ok_or(None::<ReadError>),
     };
     let time = time_of(epochs.start() - 1)?..time_of(*epochs.end())?;
     let slowest = slowest_epoch(&epochs, time.clone(), time_of)?;
-    let result = certified_result(reader, Epoch::new(*epochs.end())).map_err(Failure::Store)?;
+    let result = certified_result(reader, Epoch::new(*epochs.end()))?;
 
     let mut stretches = Vec::new();
     for (recipient, share) in settlement.divide(&result, MILLION.into())? {

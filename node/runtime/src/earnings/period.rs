@@ -4,23 +4,21 @@
 
 use std::ops::Range;
 
-use axum::http::StatusCode;
 use ganglion_api::StatementPeriod;
-use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_storage::Reader;
 use ganglion_types::Epoch;
 
-use crate::ApiError;
 use crate::epochs::{cut, cut_time, first_stored, result};
+use crate::read_error::ReadError;
 
 /// Applies the defaults to a period's bounds. Fails if a future epoch could still fall into it.
 pub(super) fn times(
     state: &State,
     from_ms: Option<u64>,
     to_ms: Option<u64>,
-) -> Result<Range<u64>, ApiError> {
+) -> Result<Range<u64>, ReadError> {
     let earliest = state.manifest().genesis_time.saturating_add(1);
     let latest = state.chain().time.saturating_add(1);
     let from_ms = from_ms.unwrap_or(earliest);
@@ -33,11 +31,11 @@ pub(super) fn times(
             state.epoch(),
             show_time(latest)
         );
-        return Err(ApiError::conflict(message).with_cause(&Code::PERIOD_OPEN));
+        return Err(ReadError::PeriodOpen(message));
     }
     if from_ms > to_ms {
         let start = show_time(from_ms);
-        return Err(ApiError::bad_request(format!("the period ends before its start, {start}")));
+        return Err(ReadError::Invalid(format!("the period ends before its start, {start}")));
     }
     if let Some(parent) = &state.manifest().extensions.succession
         && from_ms < earliest
@@ -47,7 +45,7 @@ pub(super) fn times(
             show_time(earliest),
             parent.subnet.to_hex()
         );
-        return Err(ApiError::refused(message).with_cause(&Code::PERIOD_BEFORE_RELAUNCH));
+        return Err(ReadError::BeforeRelaunch(message));
     }
     Ok(from_ms..to_ms)
 }
@@ -58,7 +56,7 @@ pub(super) fn resolve(
     state: &State,
     from_ms: Option<u64>,
     to_ms: Option<u64>,
-) -> Result<StatementPeriod, ApiError> {
+) -> Result<StatementPeriod, ReadError> {
     let Range { start: from_ms, end: to_ms } = times(state, from_ms, to_ms)?;
     let first_epoch = first_at(reader, state, from_ms)?;
     let end = first_at(reader, state, to_ms)?;
@@ -70,7 +68,7 @@ pub(super) fn resolve(
 }
 
 /// Returns the first epoch whose cut has, or will have, a time of at least `time`.
-fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ApiError> {
+fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ReadError> {
     let time_of =
         |epoch| cut_time(reader, Epoch::new(epoch))?.ok_or_else(|| missing(reader, epoch));
     let last = state.epoch().get();
@@ -93,10 +91,10 @@ fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ApiError> 
 }
 
 /// Returns the result of an epoch, checked against the root in its cut.
-pub(super) fn certified_result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ApiError> {
+pub(super) fn certified_result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ReadError> {
     let damaged = |problem: &str| {
         let message = format!("the stored result of epoch {epoch} {problem}");
-        ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, message)
+        ReadError::Damaged(message)
     };
     let absent = || missing(reader, epoch.get());
     let root = cut(reader, epoch)?.ok_or_else(absent)?.result_root;
@@ -106,7 +104,7 @@ pub(super) fn certified_result(reader: &Reader, epoch: Epoch) -> Result<EpochRes
 }
 
 /// Returns the error for a certified epoch whose result is not stored.
-fn missing(reader: &Reader, epoch: u64) -> ApiError {
+fn missing(reader: &Reader, epoch: u64) -> ReadError {
     let kept_from = match reader.pruned_before() {
         Ok(first) => first,
         Err(error) => return error.into(),
@@ -131,7 +129,7 @@ fn missing(reader: &Reader, epoch: u64) -> ApiError {
         if first == last { format!("epoch {first}") } else { format!("epochs {first} to {last}") };
     let time = cut_time(reader, Epoch::new(last)).ok().flatten();
     let until = time.map_or_default(|time| format!(" (until {})", show_time(time)));
-    ApiError::gone(format!(
+    ReadError::Gone(format!(
         "the period is incomplete: this node lacks {epochs}{until}, because it {cause}"
     ))
 }

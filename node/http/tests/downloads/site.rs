@@ -6,6 +6,7 @@ use ganglion_api::ApiToken;
 use ganglion_config::settings::Explorer;
 use ganglion_http::Server;
 use ganglion_p2p::Handle as Network;
+use ganglion_runtime::Context;
 use ganglion_services::view::View;
 use ganglion_storage::Store;
 use metrics_exporter_prometheus::PrometheusBuilder;
@@ -36,10 +37,9 @@ pub(crate) struct Response {
 
 impl Site {
     pub(crate) async fn start(
-        view: &View,
-        network: &Network,
+        (view, network): (&View, &Network),
         settings: Explorer,
-        add_stores: impl FnOnce(Server) -> Server,
+        add_stores: impl FnOnce(&mut Context),
     ) -> Self {
         let dir = TempDir::new().unwrap();
         let subnet = *view.state().subnet().as_bytes();
@@ -47,8 +47,10 @@ impl Site {
         let (store, _) = Store::open(dir.path(), subnet).unwrap();
         let metrics = PrometheusBuilder::new().build_recorder().handle();
         let reader = store.reader().clone();
-        let mut context = crate::node::idle_context(view.clone(), reader, network.clone(), metrics);
+        let mut context =
+            ganglion_runtime::node::idle_context(view.clone(), reader, network.clone(), metrics);
         context.token = ApiToken::new(TOKEN);
+        add_stores(&mut context);
 
         let api_socket = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let explorer_socket = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -56,7 +58,7 @@ impl Site {
         let explorer = explorer_socket.local_addr().unwrap();
         let server = Server::new(context).with_explorer(settings, Some(explorer_socket));
         let mut tasks = JoinSet::new();
-        tasks.spawn(add_stores(server).serve(api_socket, std::future::pending()));
+        tasks.spawn(server.serve(api_socket, std::future::pending()));
         Self { api, explorer, _server: tasks, _dir: dir }
     }
 

@@ -1,16 +1,14 @@
-//! `GET /v1/earnings`. `docs/guides/sponsor.md` defines its figures.
+//! Statements of what each coldkey earned in a period. `docs/guides/sponsor.md` defines their figures.
 
 mod back_pay;
 mod eras;
+pub mod payments;
 mod period;
-pub(crate) mod slice;
-pub(crate) mod unsettled;
+pub mod slice;
+pub mod unsettled;
 
 use std::collections::BTreeMap;
 
-use axum::Json;
-use axum::extract::rejection::QueryRejection;
-use axum::extract::{Query, State};
 use ganglion_api::competition::DisplayName;
 use ganglion_api::types::Amount;
 use ganglion_api::{
@@ -25,9 +23,8 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use self::back_pay::Fallback;
-use super::account_history::paid_to_owner;
-use crate::payments::Payments;
-use crate::{ApiError, Shared};
+use self::payments::{Payments, paid_to_owner};
+use crate::read_error::ReadError;
 
 /// Maximum number of epochs in a page. Even at the highest emission, their sum is far below 2^64.
 const PAGE_EPOCHS: u64 = 256;
@@ -56,57 +53,30 @@ pub struct Selection {
     pub from_submission: Option<bool>,
 }
 
-/// A period's certified pay by coldkey, and each coldkey's part of a prize.
-#[utoipa::path(
-    get, path = "/earnings", operation_id = "earnings", tag = "subnet",
-    params(Selection),
-    responses((status = 200, description = "The sums of at most 256 epochs, or of some eras.", body = StatementPage))
-)]
-pub(crate) async fn get(
-    State(app): Shared,
-    selection: Result<Query<Selection>, QueryRejection>,
-) -> Result<Json<StatementPage>, ApiError> {
-    let Query(selection) = selection?;
-    if selection.eras == Some(true) && selection.from_submission == Some(true) {
-        return Err(ApiError::bad_request("from_submission cannot be used with eras"));
-    }
-    app.read(move |app| {
-        let now = app.now();
-        super::shares::refuse_if_forked(&now)?;
-        let reader = app.reader()?;
-        if selection.eras == Some(true) {
-            return eras::read_page(&mut app.sources(&reader), &now.state, &selection).map(Json);
-        }
-        read_page(&reader, &now.state, &selection).map(Json)
-    })
-    .await
-}
-
-/// Reads a page from the store of a node that does not run.
-///
-/// # Errors
-/// As the route does.
-pub fn read_stopped(
-    reader: &Reader,
+/// Reads a page of a statement.
+pub fn statement(
+    sources: &mut Sources<'_>,
     state: &Ledger,
     selection: &Selection,
-) -> Result<StatementPage, ApiError> {
+) -> Result<StatementPage, ReadError> {
     if selection.eras == Some(true) {
-        return eras::read_page(&mut Sources { reader, fetcher: None }, state, selection);
+        return eras::read_page(sources, state, selection);
     }
-    read_page(reader, state, selection)
+    read_page(sources.reader, state, selection)
 }
 
 fn read_page(
     reader: &Reader,
     state: &Ledger,
     selection: &Selection,
-) -> Result<StatementPage, ApiError> {
+) -> Result<StatementPage, ReadError> {
     let period = period::resolve(reader, state, selection.from_ms, selection.to_ms)?;
     let epochs = period.first_epoch..period.first_epoch + period.epochs;
     // Without a fixed end, each page could divide the pool by a different number of epochs.
     if selection.page.is_some_and(|page| selection.to_ms.is_none() || !epochs.contains(&page)) {
-        return Err(ApiError::bad_request("page needs to_ms, and must be an epoch of the period"));
+        return Err(ReadError::Invalid(
+            "page needs to_ms, and must be an epoch of the period".into(),
+        ));
     }
     let prize = selection.pool_rao.unwrap_or(0).checked_div(period.epochs).unwrap_or(0);
     let mut next = selection.page.unwrap_or(epochs.start);

@@ -8,7 +8,7 @@ use ganglion_types::{Coldkey, Epoch, TrackId};
 
 use super::back_pay::{self, Fallback};
 use super::{Sums, period};
-use crate::ApiError;
+use crate::read_error::ReadError;
 
 /// A part of a slice's pool.
 #[derive(Clone, Copy, Debug)]
@@ -32,7 +32,7 @@ pub fn divide_slice(
     state: &State,
     (span, pool): (Range<u64>, u64),
     from_submission: bool,
-) -> Result<Vec<SlicePart>, ApiError> {
+) -> Result<Vec<SlicePart>, ReadError> {
     let period = period::resolve(reader, state, Some(span.start), Some(span.end))?;
     let prize = pool.checked_div(period.epochs).unwrap_or(0);
     let mut settlement = back_pay::settlement(reader, state);
@@ -70,7 +70,7 @@ pub fn winners_after(
     reader: &Reader,
     state: &State,
     epoch: u64,
-) -> Result<Vec<(Entrant, Coldkey)>, ApiError> {
+) -> Result<Vec<(Entrant, Coldkey)>, ReadError> {
     let read = |epoch| period::certified_result(reader, epoch);
     let settlement = Settlement::new(state, read);
 

@@ -11,32 +11,34 @@ use ganglion_types::{
 };
 use prost::Message;
 
-use super::error::ApiError;
+use crate::read_error::ReadError;
 
 /// Maximum number of earlier epochs to search for a weight vector that is still in effect.
 const WEIGHTS_AGE_MAX: u64 = 64;
 
 /// One decided epoch.
 #[derive(Debug)]
-pub(super) struct Decided {
-    pub(super) cut: Cut,
-    pub(super) id: CutId,
+pub struct Decided {
+    /// The certified cut.
+    pub cut: Cut,
+    /// Its id.
+    pub id: CutId,
     /// None for genesis.
-    pub(super) certificate: Option<Certificate>,
+    pub certificate: Option<Certificate>,
     /// Empty for genesis; `None` if it was pruned, or if the epoch came with a snapshot.
-    pub(super) result: Option<EpochResult>,
+    pub result: Option<EpochResult>,
 }
 
 impl Decided {
     /// Takes the result, or fails with status 410 if it is not stored.
-    pub(super) fn take_result(&mut self) -> Result<EpochResult, ApiError> {
+    pub fn take_result(&mut self) -> Result<EpochResult, ReadError> {
         self.result.take().ok_or_else(|| not_kept(self.cut.epoch))
     }
 }
 
 /// Returns the error for a result that is not stored.
-pub(super) fn not_kept(epoch: Epoch) -> ApiError {
-    ApiError::gone(format!(
+pub fn not_kept(epoch: Epoch) -> ReadError {
+    ReadError::Gone(format!(
         "the result of epoch {epoch} is no longer kept by this node, or is older than the \
          snapshot from which it joined or continued"
     ))
@@ -44,37 +46,33 @@ pub(super) fn not_kept(epoch: Epoch) -> ApiError {
 
 /// A validator's weight vector as used by Yuma.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct EffectiveWeights {
+pub struct EffectiveWeights {
     /// `(uid, weight)` pairs, sorted by uid.
-    pub(crate) entries: Vec<(u16, u16)>,
+    pub entries: Vec<(u16, u16)>,
     /// The epoch whose cut contains the vector.
-    pub(crate) epoch: Epoch,
+    pub epoch: Epoch,
     /// Whether the validator signed two vectors with the same sequence number, which voids both.
-    pub(crate) equivocated: bool,
+    pub equivocated: bool,
 }
 
 /// Loads an epoch; returns `None` if this node has not decided it yet.
-pub(super) fn load(
-    reader: &Reader,
-    state: &State,
-    epoch: Epoch,
-) -> Result<Option<Decided>, ApiError> {
+pub fn load(reader: &Reader, state: &State, epoch: Epoch) -> Result<Option<Decided>, ReadError> {
     load_with(reader, state, epoch, result)
 }
 
 /// Like [`load`], without the result's rows.
-pub(super) fn load_summary(
+pub fn load_summary(
     reader: &Reader,
     state: &State,
     epoch: Epoch,
-) -> Result<Option<Decided>, ApiError> {
+) -> Result<Option<Decided>, ReadError> {
     load_with(reader, state, epoch, |reader, epoch| {
         Ok(header(reader, epoch)?.map(|header| EpochResult { header, rows: Vec::new() }))
     })
 }
 
 /// Returns the header of a stored result.
-pub(super) fn header(reader: &Reader, epoch: Epoch) -> Result<Option<ResultHeader>, ApiError> {
+pub fn header(reader: &Reader, epoch: Epoch) -> Result<Option<ResultHeader>, ReadError> {
     let bytes = StoredResult::read_header(reader, epoch)?;
     bytes.map(|bytes| ResultHeader::from_bytes(&bytes).ok_or_else(|| corrupt(epoch))).transpose()
 }
@@ -83,8 +81,8 @@ fn load_with(
     reader: &Reader,
     state: &State,
     epoch: Epoch,
-    result: fn(&Reader, Epoch) -> Result<Option<EpochResult>, ApiError>,
-) -> Result<Option<Decided>, ApiError> {
+    result: fn(&Reader, Epoch) -> Result<Option<EpochResult>, ReadError>,
+) -> Result<Option<Decided>, ReadError> {
     let Some(cut) = cut(reader, epoch)? else {
         // The genesis cut can be derived from the manifest before it is stored.
         return Ok(state.genesis_cut().filter(|cut| cut.epoch == epoch).map(genesis));
@@ -103,7 +101,7 @@ fn genesis(cut: Cut) -> Decided {
 }
 
 /// Returns the cut of a stored epoch.
-pub(super) fn cut(reader: &Reader, epoch: Epoch) -> Result<Option<Cut>, ApiError> {
+pub fn cut(reader: &Reader, epoch: Epoch) -> Result<Option<Cut>, ReadError> {
     reader.cut(epoch.get())?.as_deref().map(decode).transpose()
 }
 
@@ -115,31 +113,31 @@ struct CutTime {
 }
 
 /// Returns the timestamp of an epoch's cut, without decoding the item ids that make up most of it.
-pub(super) fn cut_time(reader: &Reader, epoch: Epoch) -> Result<Option<u64>, ApiError> {
+pub fn cut_time(reader: &Reader, epoch: Epoch) -> Result<Option<u64>, ReadError> {
     let time = |bytes: Vec<u8>| CutTime::decode(&*bytes).map(|cut| cut.time);
-    reader.cut(epoch.get())?.map(time).transpose().map_err(|error| ApiError::internal(&error))
+    reader
+        .cut(epoch.get())?
+        .map(time)
+        .transpose()
+        .map_err(|error| ReadError::Corrupt(error.to_string()))
 }
 
-fn corrupt(epoch: Epoch) -> ApiError {
-    ApiError::internal(&format!("the stored result of epoch {epoch} is corrupt"))
+fn corrupt(epoch: Epoch) -> ReadError {
+    ReadError::Corrupt(format!("the stored result of epoch {epoch} is corrupt"))
 }
 
 /// Returns one uid's row of a stored result.
-pub(super) fn result_row(
-    reader: &Reader,
-    epoch: Epoch,
-    uid: Uid,
-) -> Result<Option<ResultRow>, ApiError> {
+pub fn result_row(reader: &Reader, epoch: Epoch, uid: Uid) -> Result<Option<ResultRow>, ReadError> {
     let bytes = reader.result(epoch.get(), uid.get())?;
     bytes.map(|bytes| checked_row(epoch, &bytes)).transpose()
 }
 
 /// Returns the stored rows of several uids, by uid and epoch.
-pub(super) fn result_rows(
+pub fn result_rows(
     reader: &Reader,
     epochs: RangeInclusive<u64>,
     uids: &BTreeSet<u16>,
-) -> Result<BTreeMap<(u16, u64), ResultRow>, ApiError> {
+) -> Result<BTreeMap<(u16, u64), ResultRow>, ReadError> {
     if uids.is_empty() {
         return Ok(BTreeMap::new());
     }
@@ -149,11 +147,11 @@ pub(super) fn result_rows(
 }
 
 /// Returns the rows of a coldkey's uids in a stored result; `None` if the result is not stored.
-pub(super) fn rows_of_coldkey(
+pub fn rows_of_coldkey(
     reader: &Reader,
     epoch: Epoch,
     coldkey: Coldkey,
-) -> Result<Option<EpochResult>, ApiError> {
+) -> Result<Option<EpochResult>, ReadError> {
     let mut stored = StoredResult::read(reader, epoch)?;
     // Filter by byte search first, which is far cheaper than decoding. The match may be the row's
     // hotkey, so the decoded rows are filtered again.
@@ -166,16 +164,13 @@ pub(super) fn rows_of_coldkey(
     Ok(result)
 }
 
-fn checked_row(epoch: Epoch, bytes: &[u8]) -> Result<ResultRow, ApiError> {
+fn checked_row(epoch: Epoch, bytes: &[u8]) -> Result<ResultRow, ReadError> {
     ResultRow::from_bytes(bytes).ok_or_else(|| corrupt(epoch))
 }
 
 /// Returns the ranges of epochs up to `last` whose results are stored, oldest first. There are
 /// several if the node has skipped ahead to a snapshot.
-pub(super) fn result_runs(
-    reader: &Reader,
-    last: Epoch,
-) -> Result<Vec<RangeInclusive<u64>>, ApiError> {
+pub fn result_runs(reader: &Reader, last: Epoch) -> Result<Vec<RangeInclusive<u64>>, ReadError> {
     let is_stored = |epoch| Ok(StoredResult::read_header(reader, Epoch::new(epoch))?.is_some());
     let begun = reader.runs().into_iter().filter(|run| *run.start() <= last.get());
     let mut found = Vec::new();
@@ -196,8 +191,8 @@ pub(super) fn result_runs(
 fn first_in_run(
     epochs: RangeInclusive<u64>,
     expected: u64,
-    is_stored: impl Fn(u64) -> Result<bool, ApiError>,
-) -> Result<u64, ApiError> {
+    is_stored: impl Fn(u64) -> Result<bool, ReadError>,
+) -> Result<u64, ReadError> {
     for epoch in [expected, expected + 1] {
         if epochs.contains(&epoch) && is_stored(epoch)? {
             return first_stored(*epochs.start(), epoch, is_stored);
@@ -207,17 +202,17 @@ fn first_in_run(
 }
 
 /// Returns the oldest epoch whose result is stored; one after `last` if there is none.
-pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
+pub fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ReadError> {
     Ok(result_runs(reader, last)?.first().map_or(last.next().get(), |run| *run.start()))
 }
 
 /// Like [`result_runs`], but leaves out the epochs whose cut was lost to damage, and those in
 /// `window` whose result was.
-pub(super) fn intact_runs(
+pub fn intact_runs(
     reader: &Reader,
     last: Epoch,
     window: RangeInclusive<u64>,
-) -> Result<Vec<RangeInclusive<u64>>, ApiError> {
+) -> Result<Vec<RangeInclusive<u64>>, ReadError> {
     let stored: EpochSet = result_runs(reader, last)?.into_iter().collect();
     let without_cuts = stored.clone().without(&reader.runs());
 
@@ -228,7 +223,7 @@ pub(super) fn intact_runs(
 
 /// Returns the oldest epoch, not before `from`, from which every result through `last` is stored;
 /// one after `last` if that epoch has none.
-pub(super) fn contiguous_from(reader: &Reader, from: u64, last: Epoch) -> Result<u64, ApiError> {
+pub fn contiguous_from(reader: &Reader, from: u64, last: Epoch) -> Result<u64, ReadError> {
     let run = intact_runs(reader, last, from..=last.get())?.pop();
     let run = run.filter(|run| *run.end() == last.get());
     Ok(run.map_or(last.next().get(), |run| from.max(*run.start())))
@@ -236,11 +231,11 @@ pub(super) fn contiguous_from(reader: &Reader, from: u64, last: Epoch) -> Result
 
 /// Binary-searches `from..=last` for the first stored epoch, assuming that `last` is stored. A node
 /// that joined or was repaired from a snapshot stores only genesis and the later epochs.
-pub(super) fn first_stored(
+pub fn first_stored(
     from: u64,
     last: u64,
-    is_stored: impl Fn(u64) -> Result<bool, ApiError>,
-) -> Result<u64, ApiError> {
+    is_stored: impl Fn(u64) -> Result<bool, ReadError>,
+) -> Result<u64, ReadError> {
     if from >= last || is_stored(from)? {
         return Ok(from);
     }
@@ -258,11 +253,11 @@ pub(super) fn first_stored(
 }
 
 /// Returns the result of a decided epoch, if it is stored.
-pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<Option<EpochResult>, ApiError> {
+pub fn result(reader: &Reader, epoch: Epoch) -> Result<Option<EpochResult>, ReadError> {
     checked_result(epoch, StoredResult::read(reader, epoch)?)
 }
 
-fn checked_result(epoch: Epoch, stored: StoredResult) -> Result<Option<EpochResult>, ApiError> {
+fn checked_result(epoch: Epoch, stored: StoredResult) -> Result<Option<EpochResult>, ReadError> {
     let StoredResult { header, rows, .. } = stored;
     let broken = || corrupt(epoch);
     let rows: Vec<ResultRow> =
@@ -276,7 +271,7 @@ fn checked_result(epoch: Epoch, stored: StoredResult) -> Result<Option<EpochResu
 }
 
 /// Loads an epoch's bundle; returns `None` for genesis, or if the bundle is not stored.
-pub(super) fn bundle(reader: &Reader, epoch: Epoch) -> Result<Option<EpochBundle>, ApiError> {
+pub fn bundle(reader: &Reader, epoch: Epoch) -> Result<Option<EpochBundle>, ReadError> {
     if epoch == Epoch::GENESIS {
         return Ok(None);
     }
@@ -287,12 +282,12 @@ pub(super) fn bundle(reader: &Reader, epoch: Epoch) -> Result<Option<EpochBundle
 /// this is the vector in the epoch's cut, or else its latest earlier one. With commit-reveal, a
 /// vector applies from the cut that reveals it, and is cleared by a later commit that expires
 /// unrevealed.
-pub(super) fn effective_weights(
+pub fn effective_weights(
     reader: &Reader,
     state: &State,
     result: &EpochResult,
     newest: &EpochBundle,
-) -> Result<BTreeMap<Uid, EffectiveWeights>, ApiError> {
+) -> Result<BTreeMap<Uid, EffectiveWeights>, ReadError> {
     let epoch = newest.cut.epoch;
     let rules = state.hyperparameters();
     let counting = result.rows.iter().filter(|row| row.active && row.stake_weight > 0);
@@ -385,8 +380,8 @@ impl WeightSearch {
 }
 
 /// Decodes a value from this node's own store, without a size limit.
-pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Result<T, ApiError> {
-    T::from_bytes(bytes, usize::MAX).map_err(|error| ApiError::internal(&error))
+pub fn decode<T: Canonical>(bytes: &[u8]) -> Result<T, ReadError> {
+    T::from_bytes(bytes, usize::MAX).map_err(|error| ReadError::Corrupt(error.to_string()))
 }
 
 #[cfg(test)]

@@ -1,14 +1,18 @@
 //! Tests of the leader's download, through the HTTP server.
 
+use std::fs;
 use std::os::unix::fs::FileExt as _;
 
 use ganglion_config::settings::Explorer;
+use ganglion_runtime::submissions::Options;
+use ganglion_runtime::submissions::fixture::{
+    Node, PART, PeerKind, Subnet, archive, dirs, private_subnet, stored, two_tracks,
+};
 use ganglion_types::extensions::Rules;
+use ganglion_types::submission::PART_BYTES;
+use ganglion_watchdog::WATCHDOG;
 
-use super::privacy::private_subnet;
-use super::tracks::two_tracks;
-use super::*;
-use crate::test_site::Site;
+use crate::site::Site;
 
 const LEADER: &str = "/v1/downloads/leader";
 
@@ -16,33 +20,9 @@ fn public_subnet() -> Subnet {
     Subnet::with(|manifest| manifest.hyperparameters.extensions.rules = Rules::V2)
 }
 
-impl Subnet {
-    async fn offering(&mut self, number: u8, dir: &TempDir) -> Node {
-        let options = Options { offer_leader: true, ..Options::default() };
-        self.node(number, dir, options, PeerKind::Honest).await
-    }
-
-    /// Submits `bytes` as miner `number`, and makes them lead.
-    async fn win(&mut self, number: u8, miner: &Node, bytes: &[u8]) -> Submission {
-        let row = self.submit(number, miner, bytes).await;
-        self.decide(number);
-        row
-    }
-
-    fn release_leader(&mut self) {
-        let since = self.state.leader().unwrap().since.get();
-        let release = since + u64::from(ganglion_api::private_epochs(&self.state));
-        self.close_until(|state| state.next_epoch().get() >= release);
-    }
-}
-
-impl Node {
-    async fn site(&self) -> Site {
-        let Shared { view, network, .. } = &*self.submissions.0;
-        let store = Arc::new(self.submissions.clone());
-        let settings = Explorer { download_rate: 1 << 30, ..Explorer::default() };
-        Site::start(view, network, settings, |server| server.with_submissions(store)).await
-    }
+async fn site_of(node: &Node) -> Site {
+    let settings = Explorer { download_rate: 1 << 30, ..Explorer::default() };
+    Site::start(node.shared(), settings, |it| it.submissions = Some(node.submissions.clone())).await
 }
 
 /// Returns more bytes than the sockets' buffers hold, so that an unread download stays unfinished.
@@ -56,7 +36,7 @@ async fn nobody_gets_a_private_leader_even_from_a_node_that_holds_it() {
     let author = subnet.offering(3, &a).await;
     let validator = subnet.offering(1, &b).await;
     let observer = subnet.offering(9, &c).await;
-    let sites = [author.site().await, validator.site().await, observer.site().await];
+    let sites = [site_of(&author).await, site_of(&validator).await, site_of(&observer).await];
 
     let first = subnet.submit(3, &author, &archive(1)).await;
     validator.until_held(&first).await;
@@ -68,11 +48,11 @@ async fn nobody_gets_a_private_leader_even_from_a_node_that_holds_it() {
         assert!(listed["state"] == "private" && listed["url"].is_null(), "{listed}");
         assert!(listed["released_in_ms"].as_u64().unwrap() > 0);
     }
-    assert!(observer.submissions.plan().is_empty());
+    assert!(observer.plans_nothing());
 
     subnet.release_leader();
     observer.until_held(&first).await;
-    assert!(!observer.submissions.0.store.of(&first).unwrap().is_unpacked());
+    assert!(!observer.is_unpacked(&first));
     for site in &sites {
         assert_eq!(site.get(LEADER).await.body().await, archive(1));
     }
@@ -90,7 +70,7 @@ async fn nobody_gets_a_private_leader_even_from_a_node_that_holds_it() {
 async fn a_revision_that_hides_the_leader_again_ends_its_downloads() {
     let (mut subnet, [dir]) = (private_subnet(), dirs());
     let author = subnet.offering(3, &dir).await;
-    let site = author.site().await;
+    let site = site_of(&author).await;
     subnet.win(3, &author, &large()).await;
     subnet.release_leader();
     let begun = site.get(LEADER).await;
@@ -106,7 +86,7 @@ async fn a_download_keeps_its_bytes_when_a_private_entry_takes_the_lead() {
     let (mut subnet, [a, b, c]) = (private_subnet(), dirs());
     let miners = [subnet.honest(3, &a).await, subnet.honest(4, &b).await];
     let validator = subnet.offering(1, &c).await;
-    let site = validator.site().await;
+    let site = site_of(&validator).await;
     let first = subnet.win(3, &miners[0], &large()).await;
     let second = subnet.submit(4, &miners[1], &archive(2)).await;
     subnet.release_leader();
@@ -126,12 +106,12 @@ async fn without_the_setting_a_visitor_gets_no_leader_and_starts_no_fetch() {
     let observer = subnet.honest(9, &b).await;
     subnet.win(3, &author, &archive(1)).await;
     for node in [&author, &observer] {
-        let site = node.site().await;
+        let site = site_of(node).await;
         assert_eq!(site.status_for_all(LEADER).await, 403);
         let listed = site.downloads().await;
         assert!(listed["offers_leader"] == false && listed["leaders"][0]["state"] == "not_offered");
     }
-    assert!(observer.submissions.plan().is_empty());
+    assert!(observer.plans_nothing());
 }
 
 #[tokio::test]
@@ -139,9 +119,9 @@ async fn a_damaged_archive_is_not_served_until_it_is_fetched_again() {
     let (mut subnet, [a, b]) = (public_subnet(), dirs());
     let author = subnet.honest(3, &a).await;
     let observer = subnet.offering(9, &b).await;
-    let site = observer.site().await;
+    let site = site_of(&observer).await;
     let row = subnet.win(3, &author, &archive(1)).await;
-    observer.submissions.plan();
+    observer.plans_nothing();
     observer.until_held(&row).await;
     author.stop().await;
 
@@ -170,7 +150,7 @@ async fn former_leaders_leave_the_offered_one_its_share_of_the_quota() {
     for (number, miner) in [3, 4].into_iter().zip(&miners) {
         let row = subnet.win(number, miner, &archive(number)).await;
         subnet.release_leader();
-        observer.submissions.plan();
+        observer.plans_nothing();
         observer.until_held(&row).await;
     }
 }
@@ -182,9 +162,9 @@ async fn a_leader_that_exceeds_the_quota_is_listed_with_that_reason() {
     let options = Options { offer_leader: true, quota: Some(1), ..Options::default() };
     let observer = subnet.node(9, &b, options, PeerKind::Honest).await;
     subnet.win(3, &author, &archive(1)).await;
-    observer.submissions.plan();
+    observer.plans_nothing();
 
-    let listed = &observer.site().await.downloads().await["leaders"][0];
+    let listed = &site_of(&observer).await.downloads().await["leaders"][0];
     assert_eq!(listed["state"], "failed");
     assert!(listed["reason"].as_str().unwrap().contains("submission_quota"), "{listed}");
 }
@@ -194,7 +174,7 @@ async fn each_active_track_offers_its_own_leader() {
     let (mut subnet, [a, b, c]) = (two_tracks(0), dirs());
     let miners = [subnet.honest(3, &a).await, subnet.honest(5, &b).await];
     let observer = subnet.offering(9, &c).await;
-    let site = observer.site().await;
+    let site = site_of(&observer).await;
     let rows = [
         subnet.submit(3, &miners[0], &archive(3)).await,
         subnet.submit(5, &miners[1], &archive(5)).await,
@@ -220,7 +200,7 @@ async fn each_active_track_offers_its_own_leader() {
 async fn downloads_that_fill_the_slots_of_an_address_leave_other_requests_alone() {
     let (mut subnet, [dir]) = (public_subnet(), dirs());
     let author = subnet.offering(3, &dir).await;
-    let site = author.site().await;
+    let site = site_of(&author).await;
     subnet.win(3, &author, &large()).await;
 
     let unread = futures::future::join_all((0..12).map(|_| site.get(LEADER))).await;

@@ -1,40 +1,13 @@
 //! Counts a prize from submission, as rules 5 do. Statements and referees both use this, so that a
 //! prize's payments equal its statements.
 
-use ganglion_consensus::ledger::{EpochResult, PrizeError, Recipient, Settlement, State};
+use ganglion_consensus::ledger::{EpochResult, Recipient, Settlement, State};
 use ganglion_storage::Reader;
 use ganglion_types::{Epoch, TrackId};
 
 use super::Sums;
 use super::period::certified_result;
-use crate::ApiError;
-
-pub(super) enum Failure {
-    /// The rules of an epoch do not allow counting from submission.
-    Rules(PrizeError),
-    Store(ApiError),
-}
-
-impl From<PrizeError> for Failure {
-    fn from(error: PrizeError) -> Self {
-        Self::Rules(error)
-    }
-}
-
-impl From<Failure> for ApiError {
-    fn from(failure: Failure) -> Self {
-        match failure {
-            Failure::Rules(error) => error.into(),
-            Failure::Store(error) => error,
-        }
-    }
-}
-
-impl From<PrizeError> for ApiError {
-    fn from(error: PrizeError) -> Self {
-        Self::bad_request(format!("the prize cannot count from submission: {error}"))
-    }
-}
+use crate::read_error::ReadError;
 
 /// What becomes of an epoch that cannot count from submission.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,8 +20,8 @@ pub(super) enum Fallback {
 pub(super) fn settlement<'a>(
     reader: &'a Reader,
     state: &'a State,
-) -> Settlement<'a, impl FnMut(Epoch) -> Result<EpochResult, Failure>> {
-    Settlement::new(state, |epoch| certified_result(reader, epoch).map_err(Failure::Store))
+) -> Settlement<'a, impl FnMut(Epoch) -> Result<EpochResult, ReadError>> {
+    Settlement::new(state, |epoch| certified_result(reader, epoch))
 }
 
 impl Sums {
@@ -56,13 +29,13 @@ impl Sums {
     /// still claim, by track.
     pub(super) fn add_with_back_pay(
         &mut self,
-        settlement: &mut Settlement<'_, impl FnMut(Epoch) -> Result<EpochResult, Failure>>,
+        settlement: &mut Settlement<'_, impl FnMut(Epoch) -> Result<EpochResult, ReadError>>,
         result: &EpochResult,
         prize: u64,
         fallback: Fallback,
-    ) -> Result<Vec<(TrackId, u64)>, Failure> {
+    ) -> Result<Vec<(TrackId, u64)>, ReadError> {
         let parts = match settlement.divide(result, prize) {
-            Err(Failure::Rules(_)) if fallback == Fallback::LedgerPay => {
+            Err(ReadError::Prize(_)) if fallback == Fallback::LedgerPay => {
                 self.add(result, prize);
                 self.totals.epochs_without_back_pay += 1;
                 return Ok(Vec::new());
