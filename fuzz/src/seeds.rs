@@ -193,12 +193,12 @@ fn text(seeds: &mut Seeds) {
     }
     for (_, bytes) in encodings(CONSENSUS).filter(|(name, _)| *name == "proof/epoch") {
         if let Ok(proof) = EpochProof::from_bytes(&bytes, 1 << 20) {
-            put(seeds, "proof_file", ganglion_services::proof::ProofFile::to_json(&proof));
+            put(seeds, "proof_file", ganglion_runtime::proofs::ProofFile::to_json(&proof));
         }
     }
     if let Some(bytes) = find("cut")
         && let Ok(cut) = ganglion_types::Cut::from_bytes(&bytes, 1 << 20)
-        && let Ok(dump) = serde_json::to_vec(&ganglion_services::audit::Dump::new(&cut, &[]))
+        && let Ok(dump) = serde_json::to_vec(&ganglion_runtime::proofs::audit::Dump::new(&cut, &[]))
     {
         put(seeds, "epoch_dump", dump);
     }

@@ -50,7 +50,7 @@ pub fn prizes_and_media(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let _ = (text.parse::<Account>(), text.parse::<Note>());
     let _ = parse_tokens(&text, bytes.last().copied().unwrap_or(0));
-    let _ = ganglion_services::prizes::RefereeRecord::parse(bytes);
+    let _ = ganglion_runtime::prizes::RefereeRecord::parse(bytes);
     let _ = serde_json::from_slice::<PayeesReport>(bytes);
     let _ = serde_json::from_slice::<PrizesReport>(bytes);
     let _ = serde_json::from_slice::<PrizePayReport>(bytes);

@@ -77,7 +77,7 @@ pub(crate) fn note_failure(dir: &Path, failure: Option<&Failure>) {
     // Errors are ignored, because the journal has the reason too.
     let _ = std::fs::remove_file(&path);
     if let Some(failure) = failure
-        && ganglion_services::telemetry::logs_to_journal()
+        && ganglion_runtime::telemetry::logs_to_journal()
     {
         let _ = files::write_atomic(&path, failure.render().as_bytes(), Access::Private, true);
     }

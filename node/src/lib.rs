@@ -61,4 +61,4 @@ pub use ganglion_base::units;
 pub use ganglion_config::{home, keys, manifest, settings as config};
 pub use ganglion_http as http;
 pub use ganglion_packs as models;
-pub use ganglion_services::view;
+pub use ganglion_runtime::status::view;

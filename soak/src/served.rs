@@ -7,7 +7,7 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use ganglion_consensus::proof::row_owner;
 use ganglion_persist::StoredResult;
-use ganglion_services::proof::{HeaderProof, build};
+use ganglion_runtime::proofs::{HeaderProof, build};
 use ganglion_storage::{Reader, ResultRow};
 use ganglion_types::{Epoch, EpochProof, Manifest};
 

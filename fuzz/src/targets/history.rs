@@ -8,8 +8,8 @@ use ganglion_consensus::proof::Checkpoint;
 use ganglion_persist::{
     Milestone, Pruning, Rows, StoreWriter, maintain_log, restart, stored_answer,
 };
-use ganglion_services::proof::{BackwardProof, Payee};
-use ganglion_services::{Sources, decode_pay};
+use ganglion_runtime::history::sources::{Sources, decode_pay};
+use ganglion_runtime::proofs::{BackwardProof, Payee};
 use ganglion_storage::files::faulty::FaultyDisk;
 use ganglion_storage::{Reader, Store};
 use ganglion_subnet::Commit;

@@ -3,15 +3,14 @@
 use std::path::PathBuf;
 
 use arbitrary::Unstructured;
-use ganglion::api::own_weights;
-use ganglion::api::{Explanation, Ledger, about, history, types as api};
-use ganglion::fuzzing::{HistoryFile, Local};
+use ganglion::api::{Explanation, Ledger, about, history, own_weights, types as api};
+use ganglion::fuzzing::{self, HistoryFile, Local};
 use ganglion::home::Home;
 use ganglion::keys::{KeyPair, Password, Phrase, SecretUri};
 use ganglion::models::digits::{TaskInput, TaskLabel};
-use ganglion::{config, fuzzing, manifest};
-use ganglion_services::audit::Dump;
-use ganglion_services::proof;
+use ganglion::{config, manifest};
+use ganglion_runtime::proofs;
+use ganglion_runtime::proofs::audit::Dump;
 use ganglion_storage::{RoundCut, Watermark};
 use ganglion_testnet::control::{Line, Order};
 use ganglion_testnet::observe::Observation;
@@ -120,11 +119,11 @@ pub(super) fn secret_uri(bytes: &[u8]) {
 }
 
 pub(super) fn proof_file(bytes: &[u8]) {
-    if let Ok(file) = proof::ProofFile::parse(bytes) {
-        let text = proof::ProofFile::to_json(&file.proof);
-        let again = proof::ProofFile::parse(text.as_bytes());
+    if let Ok(file) = proofs::ProofFile::parse(bytes) {
+        let text = proofs::ProofFile::to_json(&file.proof);
+        let again = proofs::ProofFile::parse(text.as_bytes());
         assert!(again.is_ok_and(|again| again.proof == file.proof));
-        let _ = proof::check(bytes, file.checkpoint);
+        let _ = proofs::check(bytes, file.checkpoint);
     }
 }
 

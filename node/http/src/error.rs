@@ -9,7 +9,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_consensus::ledger::Inadmissible;
 use ganglion_gateway::KeyRefusal;
-use ganglion_runtime::read_error::ReadError;
+use ganglion_runtime::history::read_error::ReadError;
 use ganglion_storage::StoreError;
 
 /// Log target, which operators name in `log_level`.
@@ -73,7 +73,7 @@ impl ApiError {
     pub(super) fn rule_violation(rule: &Inadmissible) -> Self {
         Self {
             rule: Some(rule.name()),
-            hint: Some(ganglion_services::codes::inadmissible(rule).hint()),
+            hint: Some(ganglion_runtime::codes::inadmissible(rule).hint()),
             ..Self::refused(rule.to_string())
         }
     }

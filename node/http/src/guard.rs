@@ -88,7 +88,7 @@ pub(super) async fn check(
         return to_gateway(gateway, host_is_allowed, request).await;
     }
 
-    let timer = ganglion_services::metrics::Answering::begin();
+    let timer = ganglion_runtime::metrics::Answering::begin();
     let permitted = access.and_then(|access| {
         if access.needs_key(&route)
             && let Some(gateway) = &guard.gateway

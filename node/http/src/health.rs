@@ -11,9 +11,9 @@ use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
 use ganglion_api::types::{MarkingReport, Ready};
 use ganglion_runtime::WorkerHealth;
-use ganglion_services::condition::{Condition, missing_text};
-use ganglion_services::quorum::stake_to_halt;
-use ganglion_services::view::{Snapshot, stranded_text};
+use ganglion_runtime::status::condition::{Condition, missing_text};
+use ganglion_runtime::status::quorum::stake_to_halt;
+use ganglion_runtime::status::view::{Snapshot, stranded_text};
 use ganglion_subnet::close::SigningState;
 use ganglion_types::Coldkey;
 
@@ -335,8 +335,8 @@ fn marking_warning(now: &Snapshot) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_services::fixture::{close, genesis, hotkey};
-    use ganglion_services::view::View;
+    use ganglion_runtime::fixture::{close, genesis, hotkey};
+    use ganglion_runtime::status::view::View;
 
     use super::*;
 

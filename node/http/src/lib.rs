@@ -39,10 +39,10 @@ use axum::response::IntoResponse;
 use axum::routing::get;
 use ganglion_api::Reported;
 use ganglion_config::settings::Explorer;
-use ganglion_runtime::reports::Reports;
-use ganglion_services::metrics::{leaderboard_metrics, prize_metrics};
-use ganglion_services::view::Snapshot;
-use ganglion_services::{Fetcher, Sources};
+use ganglion_runtime::history::sources::{Fetcher, Sources};
+use ganglion_runtime::leaderboard::Reports;
+use ganglion_runtime::metrics::{leaderboard_metrics, prize_metrics};
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_storage::Reader;
 
 use self::download_limits::DownloadLimits;
@@ -229,12 +229,13 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
     let scrape = || {
         let view = &app.context.view;
         let ready = health::is_ready(&app);
-        let connectivity = ganglion_services::connectivity(view, &*app.context.network);
-        ganglion_services::record_connectivity(&connectivity);
+        let connectivity =
+            ganglion_runtime::status::connectivity::connectivity(view, &*app.context.network);
+        ganglion_runtime::status::connectivity::record_connectivity(&connectivity);
         let network = app.context.network.metrics();
         let reported = app.context.reports.as_ref().and_then(Reports::last_medians);
         let quality = reported.map(|reported| leaderboard_metrics(&view.state(), &reported));
-        ganglion_services::metrics::scrape_view(&app.context.metrics, view, ready, &network)
+        ganglion_runtime::metrics::scrape_view(&app.context.metrics, view, ready, &network)
             + &quality.unwrap_or_default()
             + &view.refereed().as_ref().map_or_default(prize_metrics)
     };

@@ -91,7 +91,7 @@ pub(crate) fn redact_rounds(all: &mut Rounds) {
 #[cfg(test)]
 mod tests {
     use ganglion_api::rounds::{MinerOutcome, RoundReport, ValidatorRound};
-    use ganglion_services::rounds::Cause;
+    use ganglion_runtime::rounds::report::Cause;
 
     use super::*;
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 
 use ganglion_api::OutcomeKind;
 use ganglion_consensus::ledger::{NONCE_WINDOW, State, admissible};
-use ganglion_services::view::Snapshot;
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::{
     Body, Canonical as _, Coldkey, Epoch, Hotkey, Item, ItemId, Operation, RegistryOp,
 };

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use ganglion_api::{ApiToken, AskMiners};
-use ganglion_services::network::Network;
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::submit::Submit;
-use ganglion_services::view::View;
 use metrics_exporter_prometheus::PrometheusHandle;
 
+use crate::competition::submissions::Submissions;
+use crate::driver::submit::Submit;
+use crate::history::shared_reader::SharedReader;
+use crate::leaderboard::Reports;
+use crate::network::peers::Network;
 use crate::package::Packages;
-use crate::reports::Reports;
-use crate::submissions::Submissions;
+use crate::status::view::View;
 
 /// The parts of a running node that its HTTP server uses.
 #[derive(Clone)]
@@ -31,9 +31,9 @@ pub struct Context {
     /// All metrics of the process.
     pub metrics: PrometheusHandle,
     /// The anchoring service, if enabled.
-    pub anchors: Option<ganglion_services::anchors::Anchors>,
+    pub anchors: Option<crate::anchors::Anchors>,
     /// This node's latest reading of the external registry, if it watches one.
-    pub registry: Option<ganglion_services::registry_watcher::SharedSeen>,
+    pub registry: Option<crate::registry_watcher::SharedSeen>,
     /// The bearer token required by routes that change the node's state. `None` disables the check.
     pub token: Option<ApiToken>,
     /// Host names that the server answers to, besides `localhost` and all IP addresses.

@@ -323,7 +323,7 @@ fn install_exhaustion_hook(json: bool) {
 fn report_failure(failure: &Failure, json: bool) -> Exit {
     let failure = failure.clone().or_machine_fault();
     let text = if json { failure.json() } else { failure.render() };
-    if ganglion_services::telemetry::logs_to_journal() {
+    if ganglion_runtime::telemetry::logs_to_journal() {
         text.lines().for_each(|line| output::note(&format!("<3>{line}")));
     } else {
         output::note(text.trim_end());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
-use ganglion_services::anchors::{AnchorStatus, chains, stored_parked_reason};
+use ganglion_runtime::anchors::{AnchorStatus, chains, stored_parked_reason};
 use tokio::time::timeout;
 
 use super::machine::RESPONSE_TIMEOUT;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
 use ganglion_p2p::limits::{PARTNER_PEERS_MAX, SPARE_CONNECTIONS};
-use ganglion_services::Memory;
+use ganglion_runtime::status::memory::Memory;
 use ganglion_types::Manifest;
 
 use super::{Report, Target};

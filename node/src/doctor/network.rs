@@ -6,9 +6,8 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_base::diagnostics::Code;
-use ganglion_p2p as p2p;
-use ganglion_p2p::{is_public, local_address_for};
-use ganglion_services::condition::describe_mismatch;
+use ganglion_p2p::{self as p2p, is_public, local_address_for};
+use ganglion_runtime::status::condition::describe_mismatch;
 use multiaddr::{Multiaddr, Protocol};
 
 use super::machine::RESPONSE_TIMEOUT;

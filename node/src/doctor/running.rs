@@ -4,7 +4,7 @@ use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::types::Status;
 use ganglion_base::diagnostics::Code;
 use ganglion_p2p::Nat;
-use ganglion_services::{reached_text, unreachable_text};
+use ganglion_runtime::status::connectivity::{reached_text, unreachable_text};
 
 use super::{Report, Target};
 use crate::api::types::Ready;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Code;
 use ganglion_config::intended_track;
 use ganglion_package::{Host, worker_spec};
-use ganglion_runtime::workers::server_options;
-use ganglion_services::rounds::track_setups;
+use ganglion_runtime::rounds::report::track_setups;
+use ganglion_runtime::rounds::workers::server_options;
 use ganglion_worker::{Launch, Program, Role, WorkerHandle, WorkerState};
 use tokio::time::timeout;
 

@@ -6,9 +6,8 @@ use std::io;
 
 use ganglion_api::ApiToken;
 use ganglion_http as http;
-use ganglion_runtime::context;
 use ganglion_runtime::node::Opened;
-use ganglion_services::metrics;
+use ganglion_runtime::{context, metrics};
 use tokio::sync::oneshot;
 
 use self::listeners::{Listeners, Serving};

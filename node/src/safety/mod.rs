@@ -166,7 +166,7 @@ mod tests {
     use crate::keys::KeyPair;
 
     pub(super) fn founded(founders: u8, stake: u64, reserve: u64) -> Manifest {
-        let mut manifest = Manifest::clone(ganglion_services::fixture::genesis(true).manifest());
+        let mut manifest = Manifest::clone(ganglion_runtime::fixture::genesis(true).manifest());
         let founder = |number| {
             let pair = KeyPair::from_seed(&[number; 32]);
             let (hotkey, coldkey, stake) = (pair.hotkey(), pair.coldkey(), Rao::new(stake));

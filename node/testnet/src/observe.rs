@@ -8,14 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use ganglion_api::Client;
 use ganglion_api::history::Payouts;
 use ganglion_api::rounds::Rounds;
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Peer, Score, Status,
 };
-use ganglion_api::{ApiToken, TrackRow};
-use ganglion_services::rounds::ROUNDS_MAX;
+use ganglion_api::{ApiToken, Client, TrackRow};
+use ganglion_runtime::rounds::report::ROUNDS_MAX;
 use serde::{Deserialize, Serialize};
 
 use super::node_state::NodeState;

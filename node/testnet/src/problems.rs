@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use ganglion_api::rounds::{RoundReport, Rounds};
 use ganglion_base::text::counted;
-use ganglion_services::LAGGING;
+use ganglion_runtime::driver::lag::LAGGING;
 use serde::{Deserialize, Serialize};
 
 use super::behaviour::Behaviour;

@@ -11,7 +11,7 @@ use ganglion_base::files::{self, FileError};
 use ganglion_config::keys::{KeyFile, KeyKind};
 use ganglion_config::{manifest, package};
 use ganglion_package::{LOCAL_LINKS, workspaces};
-use ganglion_services::prizes::referee_key_copy;
+use ganglion_runtime::prizes::referee_key_copy;
 use ganglion_types::Digest;
 use ganglion_types::package::PackageId;
 

@@ -5,7 +5,7 @@ use ganglion::api::history::Payouts;
 use ganglion::api::types::{EpochDetail, Metagraph, ReplayReport};
 use ganglion_consensus::ledger::State;
 use ganglion_persist::snapshots;
-use ganglion_services::proof::ProofFile;
+use ganglion_runtime::proofs::ProofFile;
 use ganglion_types::marking::{Lines, Marks, Sample, Selection};
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::weights::{CommitScope, salt};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ganglion_api::{PrizePay, PrizePayReport};
 use ganglion_chain::prize::{Account, Holdings, Note, Payee, Summary, Terms};
-use ganglion_services::prizes::Refereed;
+use ganglion_runtime::prizes::Refereed;
 use ganglion_types::Operation;
 use ganglion_types::extensions::Rules;
 use serde_json::Value;

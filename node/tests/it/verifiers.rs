@@ -7,7 +7,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
-use ganglion_services::proof::ProofFile;
+use ganglion_runtime::proofs::ProofFile;
 use ganglion_types::{ConsensusMode, CutId, Hyperparameters, Manifest, Marking, Rao};
 use serde_json::Value;
 

@@ -24,19 +24,18 @@ const LAYERS: &str = "
     config: base openai p2p persist subnet types
     api: base chain consensus types
     gateway: base openai types
-    services: api base chain config consensus gateway p2p persist storage subnet types worker
     explorer:
     package: api base config packs sandbox types worker
     play: api base config consensus package packs sandbox subnet types worker
-    runtime: api base chain config consensus gateway openai p2p package packs persist play sandbox services storage subnet types watchdog worker
-    http: api base config consensus explorer gateway p2p persist runtime services storage subnet types worker
-    testnet: api base chain config openai package packs play runtime sandbox services storage subnet types worker
+    runtime: api base chain config consensus gateway openai p2p package packs persist play sandbox storage subnet types watchdog worker
+    http: api base config consensus explorer gateway p2p persist runtime storage subnet types worker
+    testnet: api base chain config openai package packs play runtime sandbox storage subnet types worker
     subtensor: api base types
     sim: consensus persist storage subnet types
-    ganglion: api base chain config consensus gateway http openai outbound p2p package packs persist play runtime sandbox services storage subnet subtensor testnet types worker
-    soak: ganglion base consensus p2p persist services storage subnet testnet types
-    fuzz: ganglion chain config consensus gateway openai p2p persist runtime sandbox services storage subnet subtensor testnet types worker
-    dev: fuzz services sim";
+    ganglion: api base chain config consensus gateway http openai outbound p2p package packs persist play runtime sandbox storage subnet subtensor testnet types worker
+    soak: ganglion base consensus p2p persist runtime storage subnet testnet types
+    fuzz: ganglion chain config consensus gateway openai p2p persist runtime sandbox storage subnet subtensor testnet types worker
+    dev: fuzz runtime sim";
 
 /// All other libraries of the deterministic crates. The BFT core pulls in tokio and an older
 /// libp2p-identity, which we do not use.
@@ -47,15 +46,15 @@ const DETERMINISTIC: &str = "
 
 /// Dependencies for IO, entropy and models, each with the only crates that may use it.
 const RESTRICTED: &str = "
-    tokio: ganglion chain dev fuzz gateway http openai p2p package packs play runtime sandbox services soak subtensor testnet watchdog worker
+    tokio: ganglion chain dev fuzz gateway http openai p2p package packs play runtime sandbox soak subtensor testnet watchdog worker
     subxt: chain
     reqwest: ganglion chain openai outbound
     ureq: api
     libp2p: p2p
     sled: storage
     smartcore: packs
-    serde_json: ganglion api base chain config fuzz gateway http openai package packs play runtime sandbox services sim soak subtensor testnet worker
-    getrandom: ganglion api config gateway runtime services testnet";
+    serde_json: ganglion api base chain config fuzz gateway http openai package packs play runtime sandbox sim soak subtensor testnet worker
+    getrandom: ganglion api config gateway runtime testnet";
 
 fn rows(table: &str) -> impl Iterator<Item = (&str, BTreeSet<&str>)> {
     let rows = table.trim().lines().map(|line| line.trim().split_once(':').unwrap());

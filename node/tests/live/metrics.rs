@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use ganglion_services::metrics::table::{self, Kind, Metric, Since, Values};
+use ganglion_runtime::metrics::table::{self, Kind, Metric, Since, Values};
 
 use crate::support::process::{Node, peer_of, subnet_of_two};
 use crate::support::run::Ganglion;

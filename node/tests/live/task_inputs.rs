@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use ganglion_services::tasks::INPUT_BYTES;
+use ganglion_runtime::calls::task_client::INPUT_BYTES;
 
 use crate::support::api_commands::{home, ok, run_against};
 use crate::support::run::Ganglion;

@@ -8,11 +8,11 @@ use ganglion::config::Worker;
 use ganglion::view::View;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
-use ganglion_runtime::blobs::Blobs;
 use ganglion_runtime::driver::{Arrived, Driver};
-use ganglion_runtime::jobs;
-use ganglion_runtime::workers::{Setup, Workers};
-use ganglion_services::rounds::{Round, assign_worker};
+use ganglion_runtime::rounds::blobs::Blobs;
+use ganglion_runtime::rounds::jobs;
+use ganglion_runtime::rounds::report::{Round, assign_worker};
+use ganglion_runtime::rounds::workers::{Setup, Workers};
 use ganglion_subnet::{Caller, Input, Job, JobId, Response};
 use ganglion_types::{
     Digest, Hyperparameters, Manifest, ParamValue, Payload, Role, TaskParams, Track, TrackId,

@@ -12,7 +12,7 @@ use futures::future::join_all;
 use ganglion::config::Worker::{Auto, Builtin};
 use ganglion::models;
 use ganglion::models::digits::{self, accuracy_probe};
-use ganglion_runtime::workers::{Setup, Workers};
+use ganglion_runtime::rounds::workers::{Setup, Workers};
 use ganglion_types::Hyperparameters;
 use ganglion_watchdog::{WATCHDOG, WATCHDOG_MS, skip, until};
 use ganglion_worker::{

@@ -6,7 +6,7 @@ use axum::{Extension, Json};
 use ganglion_api::about::{NodeInfo, SubnetInfo};
 use ganglion_api::params_json;
 use ganglion_api::types::Ready;
-use ganglion_runtime::epochs::first_result;
+use ganglion_runtime::history::epochs::first_result;
 use ganglion_subnet::Schedule;
 use ganglion_worker::WorkerState;
 

@@ -12,7 +12,7 @@ use ganglion_api::types::{Amount, OperationOutcome};
 use ganglion_consensus::ledger::{State as Ledger, TrackState};
 use ganglion_persist::stored::Outcomes;
 use ganglion_runtime::earnings::payments::paid_to_owner;
-use ganglion_runtime::epochs::{
+use ganglion_runtime::history::epochs::{
     contiguous_from, cut_time, decode, header, intact_runs, not_kept, result_rows, rows_of_coldkey,
 };
 use ganglion_storage::Reader;

@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use ganglion_api::types::{AnchorEntry, AnchorFound, WitnessSeen};
-use ganglion_services::anchors::{AnchorStatus, Anchors, Order, WitnessLogs};
+use ganglion_runtime::anchors::{AnchorStatus, Anchors, Order, WitnessLogs};
 use ganglion_types::{Epoch, Hotkey, hex};
 use serde::Deserialize;
 use utoipa::IntoParams;

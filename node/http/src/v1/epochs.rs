@@ -10,10 +10,10 @@ use ganglion_api::history::{EpochCut, EpochGaps};
 use ganglion_api::types::{Amount, EpochDetail, EpochSummary, Offence, ResultRow, WeightsRow};
 use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow, State as Ledger};
 use ganglion_persist::stored::Outcomes;
-use ganglion_runtime::epochs::{
+use ganglion_runtime::history::epochs::{
     Decided, EffectiveWeights, bundle, effective_weights, intact_runs, load, load_summary,
 };
-use ganglion_services::view::Snapshot;
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_storage::Reader;
 use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;

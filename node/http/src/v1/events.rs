@@ -12,7 +12,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse as _, Response};
 use futures::StreamExt as _;
-use ganglion_services::view::Snapshot;
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::Epoch;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, sleep};

@@ -5,7 +5,7 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use ganglion_api::types::ForkSeen;
-use ganglion_services::proof::{ForkError, ProofFile, fork};
+use ganglion_runtime::proofs::{ForkError, ProofFile, fork};
 use serde_json::value::RawValue;
 
 use super::status::fork_seen;

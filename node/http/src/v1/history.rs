@@ -11,7 +11,7 @@ use ganglion_api::history::{HistoryPoint, ParticipantHistory, RecentHistory, Rec
 use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{Participant, ResultRow, State as Ledger, TrackState};
 use ganglion_persist::StoredResult;
-use ganglion_runtime::epochs::{cut_time, first_result, result_row, result_rows};
+use ganglion_runtime::history::epochs::{cut_time, first_result, result_row, result_rows};
 use ganglion_storage::Reader;
 use ganglion_types::{Epoch, Hotkey, Role, Uid};
 use prost::Message;

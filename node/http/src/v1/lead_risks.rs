@@ -2,7 +2,7 @@
 
 use ganglion_api::{LeadAtRisk, RevisionRisks, RiskyRevision};
 use ganglion_consensus::ledger::{RevisionEffects, State, TrackState, revision_effects, waiting};
-use ganglion_services::prizes::has_back_pay;
+use ganglion_runtime::prizes::has_back_pay;
 use ganglion_types::{Operation, TrackId, Uid};
 
 /// Describes the leader and the queue of each of these tracks.

@@ -9,9 +9,9 @@ use ganglion_api::competition::DisplayName;
 use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
 use ganglion_api::{MinerTrack, TrackOutcome};
 use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger, TrackState};
-use ganglion_runtime::epochs;
-use ganglion_services::merit;
-use ganglion_services::view::Snapshot;
+use ganglion_runtime::history::epochs;
+use ganglion_runtime::status::own_track::merit;
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::{Epoch, Uid};
 
 use crate::{ApiError, App, Shared};

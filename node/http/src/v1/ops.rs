@@ -11,7 +11,7 @@ use ganglion_config::address;
 use ganglion_consensus::ledger::{
     self, Failure, Inadmissible, Outcome, Preflight, State as Ledger, ended_leads, violations,
 };
-use ganglion_services::submit::SubmitError;
+use ganglion_runtime::driver::submit::SubmitError;
 use ganglion_types::{
     Body as ItemBody, Canonical as _, Epoch, Item, Operation, RegistryOp, limits,
 };
@@ -196,7 +196,7 @@ fn dry_run(state: &Ledger, op: &RegistryOp) -> OpCheck {
 
     match preflight {
         Preflight::Inadmissible { reason, from } => {
-            let rule = (reason.name(), ganglion_services::codes::inadmissible(&reason));
+            let rule = (reason.name(), ganglion_runtime::codes::inadmissible(&reason));
             refused(false, rule, reason.to_string(), from)
         }
         Preflight::Fails { failure: failure @ Failure::Rules, from } => {
@@ -205,7 +205,7 @@ fn dry_run(state: &Ledger, op: &RegistryOp) -> OpCheck {
             refused(true, rule, format!("{failure}: {broken}"), from)
         }
         Preflight::Fails { failure, from } => {
-            let rule = (failure.name(), ganglion_services::codes::failed(&failure));
+            let rule = (failure.name(), ganglion_runtime::codes::failed(&failure));
             refused(true, rule, failure.to_string(), from)
         }
         Preflight::Waits { next } => {

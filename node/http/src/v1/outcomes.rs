@@ -13,9 +13,9 @@ use ganglion_api::OutcomeKind;
 use ganglion_api::types::{Amount, OpStatus, OperationOutcome};
 use ganglion_consensus::ledger::{State as Ledger, VALID_AHEAD_MAX, admissible};
 use ganglion_persist::stored::Outcomes;
-use ganglion_services::audit::{self, AuditError};
-use ganglion_services::codes::{self, FINAL_REFUSALS};
-use ganglion_services::view::Snapshot;
+use ganglion_runtime::codes::{self, FINAL_REFUSALS};
+use ganglion_runtime::proofs::audit::{self, AuditError};
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::{
     Canonical as _, Coldkey, Cut, Epoch, Hotkey, Item, ItemId, Operation, Rao, RegistryOp,
 };

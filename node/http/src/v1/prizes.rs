@@ -8,7 +8,7 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use ganglion_api::{PayeesReport, PrizePayReport, PrizesReport};
 use ganglion_base::units::now_ms;
-use ganglion_services::prizes::{Miner, pay_report, prizes_report};
+use ganglion_runtime::prizes::{Miner, pay_report, prizes_report};
 use ganglion_types::{Coldkey, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;

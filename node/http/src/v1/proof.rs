@@ -5,9 +5,9 @@ use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
 use ganglion_api::ProofCut;
 use ganglion_base::diagnostics::{Code, Diagnose as _, Fault};
-use ganglion_services::RowsError;
-use ganglion_services::anchors::AnchorStatus;
-use ganglion_services::proof::{
+use ganglion_runtime::anchors::AnchorStatus;
+use ganglion_runtime::history::sources::RowsError;
+use ganglion_runtime::proofs::{
     BackwardError, BuildError, HeaderProof, Payee, ProofFile, build, forward_remedy,
 };
 use ganglion_types::{Coldkey, Epoch, Hotkey};

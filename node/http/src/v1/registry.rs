@@ -3,7 +3,7 @@
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::types::{RegistryPoint, RegistryView};
-use ganglion_services::registry_watcher;
+use ganglion_runtime::registry_watcher;
 
 use crate::{ApiError, Shared};
 

@@ -11,7 +11,7 @@ use ganglion_api::{
 };
 use ganglion_config::parameters;
 use ganglion_consensus::ledger::{Participant, Revision, State as Ledger, approves, class_of};
-use ganglion_services::quorum::stake_to_certify;
+use ganglion_runtime::status::quorum::stake_to_certify;
 use ganglion_types::{Change, Coldkey, Parameter};
 
 use crate::Shared;

@@ -5,7 +5,7 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::HeaderMap;
 use ganglion_api::rounds::Rounds;
-use ganglion_services::rounds::{ROUNDS_MAX, current_problem, zero_problem};
+use ganglion_runtime::rounds::report::{ROUNDS_MAX, current_problem, zero_problem};
 use serde::Deserialize;
 use utoipa::IntoParams;
 

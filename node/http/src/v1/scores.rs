@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::HeaderMap;
 use ganglion_api::types::Score;
-use ganglion_services::rounds::revealed_epochs;
+use ganglion_runtime::rounds::report::revealed_epochs;
 
 use crate::{Shared, token};
 

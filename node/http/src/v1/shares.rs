@@ -6,7 +6,7 @@ use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
 use ganglion_api::track_result;
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, TrackState, split};
 use ganglion_runtime::earnings::payments::Payments;
-use ganglion_services::view::Snapshot;
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::extensions::MILLION;
 
 use super::metagraph::last_result;

@@ -13,7 +13,7 @@ use ganglion_api::{entry_scores, former_winners};
 use ganglion_consensus::ledger::{
     Inadmissible, Refusal, State as Ledger, Submission, SubmissionStatus, TrackState,
 };
-use ganglion_runtime::submissions::Submissions;
+use ganglion_runtime::competition::submissions::Submissions;
 use ganglion_types::{Digest, Uid};
 
 use super::history::find;

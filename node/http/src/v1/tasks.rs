@@ -13,8 +13,8 @@ use ganglion_api::{AskMiners, LeaderAnswer, NoAnswer, NoAnswerCause, TrackPay};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::json;
 use ganglion_consensus::ledger::{State as Ledger, TrackState};
-use ganglion_services::metrics::{Task, task_ended};
-use ganglion_services::tasks::INPUT_BYTES;
+use ganglion_runtime::calls::task_client::INPUT_BYTES;
+use ganglion_runtime::metrics::{Task, task_ended};
 use ganglion_types::Uid;
 use ganglion_worker::track_input;
 use serde::{Deserialize, Serialize};
@@ -229,7 +229,7 @@ pub(crate) async fn call(
         return Err(ApiError::conflict(message));
     }
     let me = app.context.view.read(|now| now.hotkey);
-    if let Some(refusal) = ganglion_services::serving::refusal(&state, &me) {
+    if let Some(refusal) = ganglion_runtime::calls::serving::refusal(&state, &me) {
         return Err(ApiError::forbidden(refusal).with_cause(&Code::GATEWAY_NOT_AUTHORISED));
     }
 

@@ -7,7 +7,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use ganglion_api::submissions::Holding;
 use ganglion_consensus::ledger::{Inadmissible, Refusal};
-use ganglion_runtime::submissions::UploadError;
+use ganglion_runtime::competition::submissions::UploadError;
 use ganglion_types::Digest;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
 

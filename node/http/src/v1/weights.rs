@@ -9,8 +9,8 @@ use axum::http::{HeaderMap, StatusCode};
 use ganglion_api::own_weights::{DroppedWeight, OwnWeight, OwnWeights, SetWeights, scale};
 use ganglion_base::diagnostics::Code;
 use ganglion_consensus::ledger::{RowRules, State as Ledger};
-use ganglion_services::rounds::revealed_epochs;
-use ganglion_services::view::Snapshot;
+use ganglion_runtime::rounds::report::revealed_epochs;
+use ganglion_runtime::status::view::Snapshot;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_types::{Epoch, Hotkey, Uid};
 

@@ -4,8 +4,8 @@ use std::fs;
 use std::os::unix::fs::FileExt as _;
 
 use ganglion_config::settings::Explorer;
-use ganglion_runtime::submissions::Options;
-use ganglion_runtime::submissions::fixture::{
+use ganglion_runtime::competition::submissions::Options;
+use ganglion_runtime::competition::submissions::fixture::{
     Node, PART, PeerKind, Subnet, archive, dirs, private_subnet, stored, two_tracks,
 };
 use ganglion_types::extensions::Rules;

@@ -7,7 +7,7 @@ use ganglion_config::settings::Explorer;
 use ganglion_http::Server;
 use ganglion_p2p::Handle as Network;
 use ganglion_runtime::Context;
-use ganglion_services::view::View;
+use ganglion_runtime::status::view::View;
 use ganglion_storage::Store;
 use metrics_exporter_prometheus::PrometheusBuilder;
 use serde_json::Value;

@@ -8,6 +8,8 @@ mod probes;
 mod server;
 mod server_health;
 pub(crate) mod service;
+pub mod serving;
+pub mod task_client;
 pub(crate) mod tasks;
 mod tracks;
 mod worker;
@@ -19,8 +21,7 @@ use ganglion_base::files;
 use ganglion_config::settings::{Conduct, Config};
 use ganglion_gateway::{Dispatcher, Gateway, GatewaySettings, Timeouts};
 use ganglion_openai::Server;
-use ganglion_p2p as p2p;
-use ganglion_p2p::idle_pause;
+use ganglion_p2p::{self as p2p, idle_pause};
 use ganglion_packs::ServerOptions;
 use tokio::task::JoinHandle;
 
@@ -29,8 +30,8 @@ use self::outbound::Outbound;
 use self::probes::Prober;
 use self::server::CallServer;
 use self::service::FactorFile;
+use crate::network::task_server::Server as TaskServer;
 use crate::node::NodeError;
-use crate::task_server::Server as TaskServer;
 
 /// Minimum interval between writes of the API keys' usage, and between writes of the service
 /// factors.
@@ -65,7 +66,7 @@ fn audit_token(config: &Config) -> Result<Option<String>, String> {
 }
 
 /// Writes the service factors when they have changed.
-async fn save_factors(file: FactorFile, workers: crate::workers::Workers) {
+async fn save_factors(file: FactorFile, workers: crate::rounds::workers::Workers) {
     loop {
         workers.service().changed.notified().await;
         let file = file.clone();
@@ -104,7 +105,7 @@ impl Calls {
         let server = Arc::new(CallServer {
             node: node.clone(),
             outbound: Arc::clone(&outbound),
-            pack: crate::workers::pack_of(&node.view.state().manifest().task),
+            pack: crate::rounds::workers::pack_of(&node.view.state().manifest().task),
             budget: ganglion_gateway::budget::Budget::default(),
             time_limit: settings.call_time_limit,
             conduct: settings.conduct.clone(),

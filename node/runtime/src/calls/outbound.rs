@@ -9,12 +9,12 @@ use ganglion_gateway::budget::{Budget, FREE_BYTES, Held};
 use ganglion_gateway::wire::{Failure, SILENCE};
 use ganglion_gateway::{Link, Miner, Node, Subnet, Track};
 use ganglion_p2p::{self as p2p, CallError};
-use ganglion_services::view::{Snapshot, View};
 use ganglion_types::{Epoch, Hotkey, Role};
 use serde_json::Value;
 
 use super::callers::Callers;
 use super::tracks;
+use crate::status::view::{Snapshot, View};
 
 /// The values that calls need from the certified state, computed once per epoch.
 #[derive(Debug)]
@@ -92,7 +92,7 @@ impl CallState {
             subnet: Arc::new(subnet),
             params,
             callers: Callers::of(state),
-            refusal: ganglion_services::serving::refusal(state, &now.hotkey),
+            refusal: super::serving::refusal(state, &now.hotkey),
             is_validator: now.role() == Role::Validator.name(),
         }
     }
@@ -131,7 +131,7 @@ impl Node for Outbound {
     }
 
     fn miners_admit(&self, request: &ganglion_openai::Request) -> bool {
-        let pack = crate::workers::pack_of(&self.view.state().manifest().task);
+        let pack = crate::rounds::workers::pack_of(&self.view.state().manifest().task);
         pack.is_none_or(|pack| pack.admit(&mut request.clone(), &self.call_state().params))
     }
 
@@ -210,8 +210,8 @@ impl Link for Wire {
 
 #[cfg(test)]
 mod tests {
+    use crate::fixture::{hotkey, result_row};
     use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
-    use ganglion_services::fixture::{hotkey, result_row};
     use ganglion_types::Rao;
 
     use super::*;

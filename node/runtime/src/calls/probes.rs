@@ -21,7 +21,7 @@ use tokio::time::{sleep, timeout};
 
 use super::outbound::Outbound;
 use super::service::ProbeFailure;
-use crate::workers::Workers;
+use crate::rounds::workers::Workers;
 
 const LOG: &str = "ganglion::probes";
 /// Maximum number of concurrent probes. It is below the capacity of the scorer's call queue.

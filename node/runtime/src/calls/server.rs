@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::model_server::ModelServer;
 use super::outbound::{self, CallState, Outbound};
-use crate::task_server::Server;
+use crate::network::task_server::Server;
 
 /// Time within which a caller must read a message. Gateways drop clients that stop reading before
 /// this expires.

@@ -6,7 +6,8 @@
 //! rejects the API key.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
 use std::time::Duration;
 
 use ganglion_openai::{EMBEDDINGS, Output, Request, Route, Server, ServerError, ServerErrorKind};
@@ -15,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::model_server::ModelServer;
 use super::outbound::Outbound;
-use crate::workers::Workers;
+use crate::rounds::workers::Workers;
 
 /// Minimum interval between checks.
 const TICK: Duration = Duration::from_secs(1);

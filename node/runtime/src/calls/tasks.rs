@@ -12,8 +12,9 @@ use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{
     Dispatcher, Miner, TaskOutcome, TaskReply, TaskRequest, least_of_a_peer, run_task,
 };
-use ganglion_services::tasks::{MINERS_MAX, Rejected, TaskClient, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
+
+use super::task_client::{MINERS_MAX, Rejected, TaskClient, failure};
 
 /// Sends a task to `miners` miners, replacing any that fail while time remains. Answers are sorted
 /// by descending incentive, and there is at least one.

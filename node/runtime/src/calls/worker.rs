@@ -7,7 +7,7 @@ use ganglion_worker::CHUNKS_MAX;
 use tokio::sync::mpsc;
 
 use super::server::Admitted;
-use crate::task_server::{Server, failure};
+use crate::network::task_server::{Server, failure};
 
 const LOG: &str = "ganglion::calls";
 

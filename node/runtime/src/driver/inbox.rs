@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::Channel;
 
+use super::fair_queue::{FairQueue, Lane};
 use super::{Arrived, DriverMessage, MAILBOX};
-use crate::fair_queue::{FairQueue, Lane};
 
 /// Maximum time that the loop waits for a message before it runs its periodic checks.
 const IDLE: Duration = Duration::from_secs(1);

@@ -7,7 +7,7 @@ use ganglion_types::{Epoch, TrackId};
 
 use super::Sums;
 use super::period::certified_result;
-use crate::read_error::ReadError;
+use crate::history::read_error::ReadError;
 
 /// What becomes of an epoch that cannot count from submission.
 #[derive(Clone, Copy, PartialEq, Eq)]

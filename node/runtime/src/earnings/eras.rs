@@ -6,12 +6,12 @@ use ganglion_api::{StatementPage, StatementPeriod};
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{State, WHOLE_SHARE};
 use ganglion_persist::Rows;
-use ganglion_services::{Sources, decode_pay};
 use ganglion_types::history::{EraRow, PayRow};
 use ganglion_types::{Coldkey, hex};
 
 use super::{PAGE_ROWS, Selection, Sums, period};
-use crate::read_error::ReadError;
+use crate::history::read_error::ReadError;
+use crate::history::sources::{Sources, decode_pay};
 
 /// A page ends early after this time, because totals may have to be fetched.
 const PAGE_TIME: Duration = Duration::from_secs(2);

@@ -15,7 +15,6 @@ use ganglion_api::{
     StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
 };
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, TrackState};
-use ganglion_services::Sources;
 use ganglion_storage::Reader;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Coldkey, Epoch};
@@ -24,7 +23,8 @@ use utoipa::IntoParams;
 
 use self::back_pay::Fallback;
 use self::payments::{Payments, paid_to_owner};
-use crate::read_error::ReadError;
+use crate::history::read_error::ReadError;
+use crate::history::sources::Sources;
 
 /// Maximum number of epochs in a page. Even at the highest emission, their sum is far below 2^64.
 const PAGE_EPOCHS: u64 = 256;

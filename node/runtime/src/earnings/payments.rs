@@ -4,7 +4,8 @@
 //! parts are estimated from these, and are exact for a uid that earned in one role only.
 
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
-use ganglion_services::proof::explains_pay;
+
+use crate::proofs::explains_pay;
 
 /// An epoch's validator reward totals, before and after the applied cross-marking factors.
 #[derive(Clone, Copy, Debug)]
@@ -101,7 +102,7 @@ pub const fn paid_to_owner(row: &ResultRow) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_services::fixture::{assessment, result_row};
+    use crate::fixture::{assessment, result_row};
     use ganglion_types::Rao;
 
     use super::*;

@@ -10,8 +10,8 @@ use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_storage::Reader;
 use ganglion_types::Epoch;
 
-use crate::epochs::{cut, cut_time, first_stored, result};
-use crate::read_error::ReadError;
+use crate::history::epochs::{cut, cut_time, first_stored, result};
+use crate::history::read_error::ReadError;
 
 /// Applies the defaults to a period's bounds. Fails if a future epoch could still fall into it.
 pub(super) fn times(

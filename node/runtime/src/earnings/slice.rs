@@ -8,7 +8,7 @@ use ganglion_types::{Coldkey, Epoch, TrackId};
 
 use super::back_pay::{self, Fallback};
 use super::{Sums, period};
-use crate::read_error::ReadError;
+use crate::history::read_error::ReadError;
 
 /// A part of a slice's pool.
 #[derive(Clone, Copy, Debug)]

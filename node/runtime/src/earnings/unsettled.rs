@@ -9,15 +9,15 @@ use std::sync::{Arc, Mutex};
 
 use ganglion_base::lock;
 use ganglion_consensus::ledger::{EpochResult, Recipient, Settlement, State, waiting};
-use ganglion_services::prizes::{Stretch, Unsettled};
 use ganglion_storage::Reader;
 use ganglion_types::extensions::MILLION;
 use ganglion_types::{CutId, Epoch};
 
 use super::back_pay;
 use super::period::certified_result;
-use crate::epochs::cut_time;
-use crate::read_error::ReadError;
+use crate::history::epochs::cut_time;
+use crate::history::read_error::ReadError;
+use crate::prizes::{Stretch, Unsettled};
 
 /// The most runs of epochs. The last result of each stands for all of it.
 const RUNS_MAX: u64 = 64;

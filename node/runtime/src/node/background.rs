@@ -8,24 +8,24 @@ use futures::future::{OptionFuture, join, select};
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_p2p as p2p;
-use ganglion_services::anchors::{self, Anchors, Exchange, limit_publishers};
-use ganglion_services::registry_watcher::{self, RegistryWatcher};
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::store_outcomes;
-use ganglion_services::view::View;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use crate::Context;
-use crate::bridge::Server;
+use crate::anchors::{self, Anchors, Exchange, limit_publishers};
+use crate::competition::submissions::Submissions;
 use crate::driver::Driver;
+use crate::driver::bridge::Server;
+use crate::history::returning::Returning;
+use crate::history::shared_reader::SharedReader;
+use crate::history::upkeep::{Retention, Upkeep};
+use crate::leaderboard::Reports;
 use crate::package::Packages;
-use crate::prizes::Prizes;
-use crate::reports::Reports;
-use crate::returning::Returning;
-use crate::submissions::Submissions;
-use crate::upkeep::{Retention, Upkeep};
+use crate::prizes::task::Prizes;
+use crate::registry_watcher::{self, RegistryWatcher};
+use crate::status::outcomes::file::store_outcomes;
+use crate::status::view::View;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
@@ -123,7 +123,11 @@ impl BackgroundTasks {
                 self.network.clone(),
                 self.bootnodes.clone(),
             ))),
-            Some(tokio::spawn(crate::successor::watch(self.view, self.network, self.bootnodes))),
+            Some(tokio::spawn(crate::network::successor::watch(
+                self.view,
+                self.network,
+                self.bootnodes,
+            ))),
         ];
         handles.into_iter().flatten().chain(anchoring.into_iter().flatten()).collect()
     }
@@ -149,7 +153,7 @@ async fn watch_bootnodes(view: View, network: p2p::Handle, chosen: BTreeSet<Hotk
         let mut failures = network.bootnode_failures();
         let has_peers = !failures.is_empty() && network.peers().iter().any(|peer| peer.subscribed);
         failures.retain(|failure| !has_peers || chosen.contains(&failure.hotkey));
-        ganglion_services::condition::report_bootnodes(view.notices(), &failures, has_peers);
+        crate::status::condition::report_bootnodes(view.notices(), &failures, has_peers);
     }
 }
 

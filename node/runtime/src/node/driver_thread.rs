@@ -10,7 +10,7 @@
 //! ```
 //! Any other failure stops the node: see `docs/spec/storage.md`, section 7.
 //!
-//! A [snapshot sync](crate::returning) also reopens the store, but without a suspension.
+//! A [snapshot sync](crate::history::returning) also reopens the store, but without a suspension.
 //! Reopening completes the snapshot sync, as it would after a crash.
 //!
 //! # While the disk takes no writes
@@ -37,9 +37,6 @@ use ganglion_p2p as p2p;
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::snapshots::join::{Jump, adopt};
-use ganglion_services::metrics;
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Repair, Store, StoreError};
 use ganglion_subnet::close::SigningState;
 use ganglion_subnet::runner::Stopped;
@@ -51,10 +48,13 @@ use super::{
     NodeError, OpenedStore, Restored, open_store, open_to_sign, restore_participant, show_forks,
     stopped,
 };
+use crate::driver::host::{NodeHost, Parts, Rest};
+use crate::driver::signatures::CheckedEpochs;
 use crate::driver::{self, DriverMessage};
-use crate::host::{NodeHost, Parts, Rest};
-use crate::returning::{self, PendingJump};
-use crate::signatures::CheckedEpochs;
+use crate::history::returning::{self, PendingJump};
+use crate::history::shared_reader::SharedReader;
+use crate::metrics;
+use crate::status::view::View;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::drive";
@@ -384,8 +384,8 @@ fn decline(rest: &Rest, message: DriverMessage) {
 
 #[cfg(test)]
 mod tests {
+    use crate::fixture::genesis;
     use ganglion_config::keys::KeyPair;
-    use ganglion_services::fixture::genesis;
     use ganglion_storage::SigningHistory;
     use ganglion_subnet::Behaviour;
 

@@ -6,11 +6,11 @@ use ganglion_base::units::now_ms;
 use ganglion_config::settings::{Config, Relaunched};
 use ganglion_package::blocking;
 use ganglion_persist::{is_late_and_empty, is_unproven, mark_empty, set_unproven};
-use ganglion_services::view::View;
 use ganglion_storage::{Recovered, Store, StoreError};
 use ganglion_types::Manifest;
 
 use super::LOG;
+use crate::status::view::View;
 
 /// Records what the node cannot know, before it may sign.
 pub(super) fn guard(

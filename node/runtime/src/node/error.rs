@@ -9,8 +9,9 @@ use ganglion_p2p as p2p;
 use ganglion_packs as models;
 use ganglion_persist::restart::RestartError;
 use ganglion_persist::snapshots::join::JoinError;
-use ganglion_services::codes::store::{of_opening, of_the_store};
 use ganglion_storage::{OpenError, StoreError};
+
+use crate::codes::store::{of_opening, of_the_store};
 
 /// Why a node could not start, or stopped by itself.
 #[derive(Debug, thiserror::Error)]

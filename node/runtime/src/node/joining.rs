@@ -13,16 +13,16 @@ use ganglion_p2p as p2p;
 use ganglion_persist::restart;
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::snapshots::join::JoinError;
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::submit::{Submit, SubmitError};
-use ganglion_services::view::View;
 use ganglion_storage::{Reader, Recovered, Store};
 use ganglion_types::{Fork, Hotkey, Item, ItemId, Manifest};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::mpsc;
 
 use super::NodeError;
-use crate::snapshots::join;
+use crate::driver::submit::{Submit, SubmitError};
+use crate::history::shared_reader::SharedReader;
+use crate::history::snapshots::join;
+use crate::status::view::View;
 use crate::{Context, WorkerHealth};
 
 /// The error message for submissions and external tasks while the node is joining.
@@ -129,9 +129,9 @@ impl Joining<'_> {
 async fn watch_mismatches(view: View, network: &p2p::Handle) {
     while network.peers_changed().await {
         let in_contact = network.peers().iter().any(|peer| peer.subscribed);
-        ganglion_services::condition::report_mismatches(&view, &network.mismatches(), in_contact);
+        crate::status::condition::report_mismatches(&view, &network.mismatches(), in_contact);
         let failures = network.bootnode_failures();
-        ganglion_services::condition::report_bootnodes(view.notices(), &failures, in_contact);
+        crate::status::condition::report_bootnodes(view.notices(), &failures, in_contact);
     }
 }
 

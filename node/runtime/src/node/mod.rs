@@ -36,9 +36,6 @@ use ganglion_p2p as p2p;
 use ganglion_persist::restart::{self, Who};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::{KnownFork, RestartError};
-use ganglion_services::metrics;
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Recovered, Store, StoreError, quarantine};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Behaviour, Halt, Input, Job, Participant};
@@ -50,13 +47,16 @@ use tokio::task::JoinHandle;
 use self::background::BackgroundTasks;
 use self::driver_thread::DriverThread;
 use self::joining::Joining;
-use crate::bridge::{self, Server};
 use crate::calls::Calls;
 use crate::driver::Driver;
-use crate::host::NodeHost;
-use crate::upkeep::Retention;
-use crate::workers::Workers;
-use crate::{Context, WorkerHealth, jobs};
+use crate::driver::bridge::{self, Server};
+use crate::driver::host::NodeHost;
+use crate::history::shared_reader::SharedReader;
+use crate::history::upkeep::Retention;
+use crate::rounds::jobs;
+use crate::rounds::workers::Workers;
+use crate::status::view::View;
+use crate::{Context, WorkerHealth};
 
 pub use error::NodeError;
 #[cfg(feature = "fixture")]
@@ -227,7 +227,7 @@ impl Opened {
         let Start { config, manifest, hotkey, behaviour } = start;
         let manifest = Arc::new(manifest);
         let subnet = manifest.subnet_id();
-        crate::returning::dropping::complete(&config, subnet)?;
+        crate::history::returning::dropping::complete(&config, subnet)?;
         let OpenedStore { mut store, recovered, .. } =
             open_to_sign(&config.data_dir, &subnet, &hotkey.hotkey())?;
         let retention =
@@ -354,7 +354,7 @@ impl Opened {
 }
 
 /// Returns the checkpoint to join from, if the store is empty. A node with stored epochs resumes
-/// from those, and [follows the history](crate::returning) that has the checkpoint.
+/// from those, and [follows the history](crate::history::returning) that has the checkpoint.
 fn checkpoint_for(config: &Config, recovered: &Recovered) -> Option<Checkpoint> {
     if restart::is_fresh(recovered) { config.checkpoint } else { None }
 }

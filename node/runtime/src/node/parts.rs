@@ -7,12 +7,6 @@ use ganglion_config::settings::{Config, Worker};
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_p2p as p2p;
 use ganglion_persist::restart::Who;
-use ganglion_services::clock::Clock;
-use ganglion_services::load_outcomes;
-use ganglion_services::metrics::DriverMetrics;
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::tasks::TaskClient;
-use ganglion_services::view::View;
 use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
 use ganglion_types::{Canonical as _, Hotkey, Item, Manifest, Role, SubnetId, limits};
@@ -21,19 +15,26 @@ use tokio::sync::mpsc;
 
 use super::serving::Tasks;
 use super::{NodeError, SEED_CHAINS, worker_health};
-use crate::blobs::Blobs;
-use crate::bridge::Server;
+use crate::Context;
 use crate::calls::model_server::ModelServer;
+use crate::calls::task_client::TaskClient;
 use crate::calls::{Calls, unusable};
+use crate::competition::hosting::HostedLeader;
+use crate::competition::sandbox::{check_sandbox, sandbox_of};
+use crate::competition::submissions::{self, Submissions};
 use crate::driver::Driver;
-use crate::host::{self, NodeHost};
-use crate::hosting::HostedLeader;
+use crate::driver::bridge::Server;
+use crate::driver::clock::Clock;
+use crate::driver::host::{self, NodeHost};
+use crate::history::shared_reader::SharedReader;
+use crate::leaderboard::Reports;
+use crate::metrics::DriverMetrics;
+use crate::network::faults;
 use crate::package::Packages;
-use crate::reports::Reports;
-use crate::sandbox::{check_sandbox, sandbox_of};
-use crate::submissions::{self, Submissions};
-use crate::workers::{Setup, Workers, conditions, server_options};
-use crate::{Context, network_faults};
+use crate::rounds::blobs::Blobs;
+use crate::rounds::workers::{Setup, Workers, conditions, server_options};
+use crate::status::outcomes::file::load_outcomes;
+use crate::status::view::View;
 
 pub(super) fn view(config: &Config, me: Hotkey, state: State) -> View {
     let view = View::new(me, state);
@@ -115,8 +116,8 @@ pub(super) async fn start_network(
     config: &Config,
     network: p2p::Config,
 ) -> Result<(p2p::Handle, tokio::sync::mpsc::Receiver<p2p::Event>), NodeError> {
-    if network_faults::are_ordered(&config.data_dir) {
-        network_faults::start(&config.data_dir, network).await
+    if faults::are_ordered(&config.data_dir) {
+        faults::start(&config.data_dir, network).await
     } else {
         Ok(p2p::start(network).await?)
     }

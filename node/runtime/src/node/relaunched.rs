@@ -1,8 +1,9 @@
 //! Notifies the operator that a relaunched subnet is waiting for validators to move to it.
 
-use ganglion_services::notices::Level;
-use ganglion_services::view::View;
 use ganglion_types::Epoch;
+
+use crate::status::notices::Level;
+use crate::status::view::View;
 
 /// Shows the notice `relaunched` until a successor has certified its first epoch.
 pub(super) async fn announce(view: View) {

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use ganglion_p2p::idle_pause;
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::view::View;
 use ganglion_subnet::Input;
 use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_subnet::participant::resume_mark;
 
 use crate::driver::{Driver, DriverMessage};
+use crate::history::shared_reader::SharedReader;
+use crate::status::view::View;
 
 const POLL: Duration = Duration::from_millis(500);
 

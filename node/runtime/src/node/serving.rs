@@ -5,15 +5,15 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use ganglion_api::types::TaskAnswers;
 use ganglion_api::{AskMiners, LeaderAnswer, NoAnswer, NoAnswerCause};
-use ganglion_services::submit::{Submit, SubmitError};
-use ganglion_services::tasks::{INPUT_BYTES, TaskClient};
 use ganglion_subnet::Input;
 use ganglion_subnet::supplied::Supplied;
 use ganglion_types::{Fork, ItemId, proto};
 
-use crate::bundles::Bundles;
+use crate::calls::task_client::{INPUT_BYTES, TaskClient};
+use crate::competition::hosting::HostedLeader;
+use crate::driver::submit::{Submit, SubmitError};
 use crate::driver::{self, Driver, DriverMessage};
-use crate::hosting::HostedLeader;
+use crate::rounds::bundles::Bundles;
 
 impl Submit for Driver {
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {

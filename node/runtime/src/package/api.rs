@@ -1,7 +1,6 @@
 //! Gives the HTTP server access to packages: their status, downloads and uploads.
 
 use bytes::Bytes;
-use futures::future::BoxFuture;
 use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade, SubnetPackages};
 use ganglion_api::submissions::Holding;
 use ganglion_package::{AllowList, describe};
@@ -12,7 +11,7 @@ use ganglion_types::submission::SubmissionIndex;
 use super::Packages;
 use super::policy::{PolicyInputs, Progress};
 use super::schedule::Upgrade;
-use crate::submissions::{UploadError, blocking, lock};
+use crate::competition::submissions::{UploadError, blocking, lock};
 
 fn status(policy: &PolicyInputs<'_>, allowed: &AllowList, id: PackageId) -> PackageStatus {
     let mut status = PackageStatus::new(id, policy.allows(&id.digest));

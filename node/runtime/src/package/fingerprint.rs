@@ -9,14 +9,14 @@ use ganglion_base::text;
 use ganglion_consensus::ledger::State;
 use ganglion_package::Installed;
 use ganglion_play::Fingerprint;
-use ganglion_services::notices::Level;
-use ganglion_services::{Memory, largest_child_bytes};
 use ganglion_types::{Manifest, Role};
 use ganglion_worker::WorkerState;
 use tokio::time::sleep;
 
 use super::{LOG, Packages};
-use crate::submissions::{blocking, lock};
+use crate::competition::submissions::{blocking, lock};
+use crate::status::memory::{Memory, largest_child_bytes};
+use crate::status::notices::Level;
 
 const NOTICE: &str = "other_tasks";
 const POLL_EVERY: Duration = Duration::from_secs(2);

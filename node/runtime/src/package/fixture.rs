@@ -11,13 +11,13 @@ use ganglion_config::package::{allow, saved_archive};
 use ganglion_config::settings::{ConfigArgs, resolve};
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_sandbox::archive;
-use ganglion_services::fixture::{self, hotkey, key};
 use ganglion_types::{Competition, Manifest, PayoutRules, proto};
 use ganglion_watchdog::WATCHDOG;
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 
 use super::*;
+use crate::fixture::{self, hotkey, key};
 
 pub struct Subnet {
     pub state: State,

@@ -16,8 +16,6 @@ use ganglion_package::{
     NODE_LINKS, Progress, Site, prepare, read_test_data, readme, remove_dir, sample, shared_cache,
     unpack, with_links,
 };
-use ganglion_services::notices::Level;
-use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Epoch, Role};
 use serde::{Deserialize, Serialize};
@@ -26,9 +24,11 @@ use tokio::time::{Instant, timeout};
 
 use super::policy::{Data, Worker};
 use super::{LOG, Packages};
-use crate::sandbox::check_sandbox;
-use crate::submissions::{blocking, lock};
-use crate::workers::conditions;
+use crate::competition::sandbox::check_sandbox;
+use crate::competition::submissions::{blocking, lock};
+use crate::rounds::workers::conditions;
+use crate::status::notices::Level;
+use crate::status::view::Snapshot;
 
 /// Maximum interval between reads of the consent file.
 const POLL_EVERY: Duration = Duration::from_secs(1);
@@ -480,8 +480,8 @@ pub(crate) fn may_be_behind(now: &Snapshot, wall: u64) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_services::fixture::{genesis, hotkey};
-    use ganglion_services::view::View;
+    use crate::fixture::{genesis, hotkey};
+    use crate::status::view::View;
     use ganglion_subnet::Stranded;
     use ganglion_types::Epoch;
 

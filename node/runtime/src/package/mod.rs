@@ -28,19 +28,21 @@ use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
 use ganglion_package::{Host, NODE_LINKS, remove_dir};
 use ganglion_sandbox::Sandbox;
-use ganglion_services::view::View;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Role};
 use ganglion_worker::{Enforcement, Launch, TrackSetup, WorkerHandle, WorkerSpec};
 use tokio::sync::Notify;
-pub use transfer::stored_package;
 
 use self::follow::Persisted;
-pub(crate) use self::follow::may_be_behind;
 use self::policy::{Data, PolicyInputs, Progress, Trial, Worker};
 use self::schedule::Schedule;
-use crate::network_faults::TESTNET_MARKER;
-use crate::submissions::{Store, lock};
+use crate::competition::submissions::{Store, lock};
+use crate::network::faults::TESTNET_MARKER;
+use crate::status::view::View;
+
+pub use transfer::stored_package;
+
+pub(crate) use self::follow::may_be_behind;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::package";

@@ -8,12 +8,12 @@ use ganglion_api::package::PackageState;
 use ganglion_config::package::{Consent, allow, withdraw};
 use ganglion_package::Packed;
 use ganglion_sandbox::archive;
-use ganglion_services::notices::Level;
 use ganglion_types::package::BYTES_MAX;
 use ganglion_worker::WorkerState;
 
 use super::fixture::*;
 use super::*;
+use crate::status::notices::Level;
 
 /// Changes the header of the first file, and corrects its checksum.
 fn with_header(mut archive: Vec<u8>, at: usize, bytes: &[u8]) -> Vec<u8> {

@@ -15,7 +15,7 @@ use ganglion_types::{Digest, Hotkey, proto};
 use tokio::time::{Instant, sleep};
 
 use super::{LOG, Packages};
-use crate::submissions::{AppendError, Entry, Store, TransferLimits, blocking};
+use crate::competition::submissions::{AppendError, Entry, Store, TransferLimits, blocking};
 
 const REQUEST_TIME: Duration = Duration::from_secs(10);
 /// Limits on downloading from one peer before moving to the next, so that a slow peer cannot stall

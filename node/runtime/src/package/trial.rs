@@ -10,13 +10,13 @@ use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::State;
 use ganglion_package::{Installed, remove_dir};
 use ganglion_play::{Plan, check_track};
-use ganglion_services::{Memory, largest_child_bytes};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 
 use super::policy::Trial;
 use super::{LOG, Packages};
-use crate::submissions::{blocking, lock};
+use crate::competition::submissions::{blocking, lock};
+use crate::status::memory::{Memory, largest_child_bytes};
 
 /// The most tasks of a trial, which shares the machine with real rounds.
 const TASKS_MAX: u32 = 16;

@@ -1,8 +1,9 @@
 //! Turns a referee's alerts into notices.
 
 use ganglion_chain::prize::{Account, Alert, show_tokens};
-use ganglion_services::notices::{CODES, Level, Notices};
-use ganglion_services::prizes::RefereeSettings;
+
+use super::RefereeSettings;
+use crate::status::notices::{CODES, Level, Notices};
 
 pub(super) const STALLED: &str = "prize_stalled";
 

@@ -13,7 +13,7 @@ use ganglion_storage::files::layout::parent_dir;
 use ganglion_storage::{Reader, Store};
 use ganglion_types::Manifest;
 
-use super::Prizes;
+use super::task::Prizes;
 use crate::earnings::slice::{SlicePart, divide_slice, winners_after};
 
 /// The most relaunches that a prize is followed through at once.

@@ -1,80 +1,67 @@
-//! Keeps payout notes on every node, and runs the referee of a node that has one
-//! (`docs/spec/prizes.md`). This module bypasses the driver.
+//! What a node knows of prizes (`docs/spec/prizes.md`): payout notes, the validators' records,
+//! and, if it has a referee's setup, its own reading of the chain.
 
 mod alerts;
+pub(crate) mod collecting;
+pub(crate) mod headline;
+pub(crate) mod key;
 mod ledger;
+pub(crate) mod names;
 pub(crate) mod notes;
+pub(crate) mod pay;
+pub(crate) mod record;
 mod referee;
+pub(crate) mod report;
+pub(crate) mod review;
+pub(crate) mod setup;
+pub(crate) mod task;
 
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
 
-use ganglion_config::keys::KeyPair;
-use ganglion_p2p::Handle as Network;
-use ganglion_package::blocking;
-use ganglion_services::prizes::{REFEREE_RECORD, RefereeRecord, RefereeSettings};
-use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::submit::Submit;
-use ganglion_services::view::View;
+use ganglion_base::lock;
+use ganglion_chain::prize::{Account, Summary};
 
-/// Log target, which operators name in `log_level`.
-const LOG: &str = "ganglion::prizes";
+use crate::status::view::View;
 
-/// The parts of a node that prizes need.
-#[derive(Clone)]
-pub(crate) struct Prizes {
-    pub(crate) data_dir: PathBuf,
-    pub(crate) home: ganglion_config::home::Home,
-    pub(crate) view: View,
-    pub(crate) reader: SharedReader,
-    pub(crate) network: Network,
-    pub(crate) submit: Arc<dyn Submit>,
-    pub(crate) hotkey: KeyPair,
+pub use key::{keep_referee_key, referee_key_copy};
+pub use names::{Token, chain_text, round_tokens};
+pub use notes::Notes;
+pub use pay::{Miner, Stretch, Unsettled, pay_report};
+pub use record::{Offer, REFEREE_RECORD, RefereeRecord};
+pub use report::{default_slice, fit, has_back_pay, offer_text, prizes_report, show_span};
+pub use review::{
+    Doubt, can_stop, doubts, gas_budget, long_heats_text, short_grace_text, unfit_text,
+    validator_of,
+};
+pub use setup::{Accepted, RefereeSettings, SetupError, prize_file, write_prize_file};
+
+/// What this node's referee last read from the chain.
+#[derive(Clone, Debug, Default)]
+pub struct Refereed {
+    /// The prizes, each with its token's decimal places.
+    pub prizes: BTreeMap<Account, (Summary, u8)>,
+    /// The chain's time.
+    pub time: u64,
+    /// The referee's balance, in wei. It is not read once every prize is finished.
+    pub coins: Option<u128>,
 }
 
-impl Prizes {
-    /// Runs for as long as the node does.
-    pub(crate) async fn run(self) {
-        let this = self.clone();
-        blocking(move || {
-            if let Err(error) =
-                ganglion_services::prizes::keep_referee_key(&this.data_dir, &this.home)
-            {
-                tracing::warn!(target: LOG, "cannot keep a copy of the referee's key: {error}");
-            }
-            notes::load(&this);
-        })
-        .await;
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Prizes {
+    notes: Arc<Mutex<Notes>>,
+    refereed: Arc<Mutex<Option<Refereed>>>,
+}
 
-        let mut certified = self.view.certified();
-        // Dropping it ends the referee's thread.
-        let mut running = None;
-        loop {
-            let this = self.clone();
-            let is_started = running.is_some();
-            let must_start = blocking(move || {
-                notes::follow(&this);
-                !is_started && this.needs_referee()
-            });
-            if must_start.await {
-                running = referee::start(self.clone());
-            }
-
-            if certified.changed().await.is_err() {
-                return;
-            }
-        }
+impl View {
+    /// Locks the node's payout notes.
+    pub fn kept_notes(&self) -> MutexGuard<'_, Notes> {
+        lock(&self.prizes.notes)
     }
 
-    /// Returns whether the node is a referee, or has a record to withdraw that says so.
-    fn needs_referee(&self) -> bool {
-        let state = self.view.state();
-        // Older subnets may use the record's name for something else.
-        let has_record = |uid| {
-            let record = state.records(uid).find(|(name, _)| *name == REFEREE_RECORD);
-            record.is_some_and(|(_, record)| RefereeRecord::parse(&record.value).is_some())
-        };
-        state.uid_of(&self.hotkey.hotkey()).is_some_and(has_record)
-            || !matches!(RefereeSettings::read(&self.data_dir), Ok(None))
+    /// Locks the referee's last reading, which is `None` without an accepted prize, and once the chain
+    /// has stopped answering.
+    pub fn refereed(&self) -> MutexGuard<'_, Option<Refereed>> {
+        lock(&self.prizes.refereed)
     }
 }

@@ -5,15 +5,16 @@ use std::time::{Duration, Instant};
 
 use ganglion_base::files::{self, FileError};
 use ganglion_chain::prize::{Account, Book, Host, Outcome, Reading, Referee, Sponsoring, Wanted};
-use ganglion_services::notices::Level;
-use ganglion_services::prizes::{
-    Offer, REFEREE_RECORD, RefereeRecord, RefereeSettings, Refereed, prize_file, write_prize_file,
-};
 use ganglion_types::{Body, Canonical as _, Coldkey, Epoch, Item, Operation, RegistryOp};
 use tokio::runtime::Handle;
 
 use super::ledger::{self, Parent};
-use super::{LOG, Prizes, alerts};
+use super::task::{LOG, Prizes};
+use super::{
+    Offer, REFEREE_RECORD, RefereeRecord, RefereeSettings, Refereed, alerts, prize_file,
+    write_prize_file,
+};
+use crate::status::notices::Level;
 
 const BOOK: &str = "book.json";
 const BOOK_BYTES_MAX: u64 = 256 << 20;
@@ -35,7 +36,7 @@ impl Host for Node<'_> {
     }
 
     fn share_notes(&mut self, chain_id: u64, of: &[Coldkey]) {
-        self.runtime.block_on(super::notes::fetch(self.node, chain_id, of));
+        self.runtime.block_on(super::collecting::fetch(self.node, chain_id, of));
     }
 
     fn note(&mut self, chain_id: u64, of: Coldkey) -> Option<(Account, u64)> {

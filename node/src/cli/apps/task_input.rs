@@ -3,11 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
-use ganglion_base::files;
 use ganglion_base::json::{self, DEPTH_MAX, JsonError};
-use ganglion_base::text;
-use ganglion_base::{Media, attach};
-use ganglion_services::tasks::INPUT_BYTES;
+use ganglion_base::{Media, attach, files, text};
+use ganglion_runtime::calls::task_client::INPUT_BYTES;
 use serde_json::value::RawValue;
 
 use crate::cli::exit::Failure;

@@ -16,7 +16,7 @@ use ganglion_package::{
 };
 use ganglion_play::{Lineup, Plan};
 use ganglion_runtime::package::stored_package;
-use ganglion_runtime::workers::server_options;
+use ganglion_runtime::rounds::workers::server_options;
 use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest};

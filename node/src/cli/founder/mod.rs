@@ -19,7 +19,7 @@ use ganglion_base::files::{self, Access};
 use ganglion_config::invitation::Invitation;
 use ganglion_config::package::{Consent, Consents};
 use ganglion_package::limits_of;
-use ganglion_runtime::sandbox::sandbox_of;
+use ganglion_runtime::competition::sandbox::sandbox_of;
 use ganglion_sandbox::Limits;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};

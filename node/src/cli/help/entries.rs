@@ -77,13 +77,16 @@ mod tests {
     fn every_notice_is_explained_without_markup() {
         let notices = notices();
 
-        assert_eq!(codes(&notices), ganglion_services::notices::CODES.iter().copied().collect());
+        assert_eq!(
+            codes(&notices),
+            ganglion_runtime::status::notices::CODES.iter().copied().collect()
+        );
         assert!(notices.iter().all(|notice| !notice.cure.contains("](")));
     }
 
     #[test]
     fn every_cause_of_lost_score_is_explained() {
-        let counted = ganglion_services::rounds::CAUSE_CODES.iter().copied();
+        let counted = ganglion_runtime::rounds::report::CAUSE_CODES.iter().copied();
         // Reports have these two as well, but the metric does not count them.
         let all = counted.chain(["lagging", "scored_zero"]).collect();
 

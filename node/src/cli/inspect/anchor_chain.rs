@@ -6,7 +6,7 @@ use std::sync::Arc;
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_chain::{Anchor, AnchorError, Effort, Finality, Found, Publisher, Searched, Wanted};
-use ganglion_services::anchors::{chains, open_for_reading};
+use ganglion_runtime::anchors::{chains, open_for_reading};
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 
 use crate::cli::exit::Failure;

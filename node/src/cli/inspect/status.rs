@@ -8,10 +8,9 @@ use ganglion_api::condition::{NoticeLevel, Scoring};
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_api::{IntendedRole, OwnOutcomes, OwnTrack};
 use ganglion_base::diagnostics::Code;
-use ganglion_base::text;
-use ganglion_base::text::counted;
-use ganglion_services::condition::missing_text;
-use ganglion_services::{reached_text, unreachable_text};
+use ganglion_base::text::{self, counted};
+use ganglion_runtime::status::condition::missing_text;
+use ganglion_runtime::status::connectivity::{reached_text, unreachable_text};
 use serde_json::json;
 
 use crate::api::Client;

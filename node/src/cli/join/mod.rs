@@ -24,32 +24,32 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::files::{Access, FileError};
-use ganglion_base::{files, lock_settings};
+use ganglion_base::files::{self, Access, FileError};
+use ganglion_base::lock_settings;
 use ganglion_config::intended_role;
 use ganglion_config::invitation::{Invitation, InvitationError};
 use ganglion_config::package::Consent;
 use ganglion_persist::snapshots::Checkpoint;
-use ganglion_runtime::manifests;
+use ganglion_runtime::network::manifests;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Role};
 
-pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::meter::Meter;
 use crate::cli::common::{address, key_cache, progress};
 use crate::cli::exit::{Failure, no_randomness};
-use crate::cli::founder;
 use crate::cli::operate::{self, init, run};
 use crate::cli::wallet::payee::Payee;
-use crate::cli::{Global, output};
+use crate::cli::{Global, founder, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::keys::{KeyKind, KeyPair};
 use crate::manifest;
 use crate::node::{NodeError, Start};
 use crate::relaunch::{handover, parent};
+
+pub(crate) use self::args::JoinArgs;
 
 /// How long the invitation's peers get to accept a connection.
 const CONNECT_TIME: Duration = Duration::from_secs(20);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
-use ganglion_services::anchors::{AnchorStatus, DailyCost, FlightSeen};
+use ganglion_runtime::anchors::{AnchorStatus, DailyCost, FlightSeen};
 
 use crate::api::types::{AnchorFound, ForkSeen, WitnessSeen};
 use crate::cli::common::api::{ApiArgs, Rows, short};
@@ -289,7 +289,7 @@ fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(),
 
 #[cfg(feature = "evm")]
 fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
-    use ganglion_services::anchors::chains;
+    use ganglion_runtime::anchors::chains;
 
     use crate::config::AnchorBackend;
     let config = crate::config::EvmConfig {

@@ -5,7 +5,7 @@ use ganglion_api::StatementPage;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::lock_settings;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, parse_tokens, show_tokens};
-use ganglion_services::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_budget};
+use ganglion_runtime::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_budget};
 use serde_json::json;
 
 use super::{Agreement, Own, Prize, chain_failure, columns, describe, setup_failure};

@@ -6,7 +6,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_chain::prize::{
     Account, COIN_DECIMALS, SLICES_MAX, Sponsoring, Terms, parse_tokens, show_tokens,
 };
-use ganglion_services::prizes::{Accepted, default_slice, doubts, gas_budget, show_span};
+use ganglion_runtime::prizes::{Accepted, default_slice, doubts, gas_budget, show_span};
 use ganglion_types::SubnetId;
 
 use super::deploy::Deployment;

@@ -19,7 +19,7 @@ use ganglion_chain::AnchorError;
 use ganglion_chain::prize::{
     Account, Head, Holdings, Sponsoring, Terms, fee_cap_text, show_tokens,
 };
-use ganglion_services::prizes::{
+use ganglion_runtime::prizes::{
     Doubt, RefereeSettings, SetupError, Token, chain_text, round_tokens, show_span, validator_of,
 };
 
@@ -120,7 +120,7 @@ fn data_dir(global: &Global, api: &ApiArgs) -> Result<PathBuf, Failure> {
         Failure::input(Code::NO_REFEREE, "a referee needs a node on this machine")
             .with_hint("Select one with --node or --data-dir, or create one with `ganglion join`.")
     })?;
-    ganglion_services::prizes::keep_referee_key(&dir, &global.home())?;
+    ganglion_runtime::prizes::keep_referee_key(&dir, &global.home())?;
     Ok(dir)
 }
 

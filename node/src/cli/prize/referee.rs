@@ -4,7 +4,7 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_chain::AnchorError;
 use ganglion_chain::prize::{COIN_DECIMALS, fee_cap_text, show_tokens};
-use ganglion_services::prizes::{
+use ganglion_runtime::prizes::{
     RefereeSettings, keep_referee_key, prize_file, referee_key_copy, write_prize_file,
 };
 use serde_json::json;

@@ -4,7 +4,7 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_chain::prize::{Account, Call, Sponsoring};
-use ganglion_services::prizes::{
+use ganglion_runtime::prizes::{
     Doubt, Offer, RefereeSettings, Token, can_stop, doubts, offer_text, show_span,
 };
 use ganglion_types::Coldkey;

@@ -2,7 +2,7 @@
 
 use ganglion_api::PrizeFit;
 use ganglion_chain::prize::{Terms, show_tokens};
-use ganglion_services::prizes::{
+use ganglion_runtime::prizes::{
     Doubt, can_stop, long_heats_text, round_tokens, short_grace_text, show_span, unfit_text,
 };
 

@@ -6,7 +6,7 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, Call, Sponsoring, show_tokens};
 use ganglion_chain::{AnchorError, Prepared};
-use ganglion_services::prizes::RefereeSettings;
+use ganglion_runtime::prizes::RefereeSettings;
 use serde_json::json;
 
 use super::wait::wait;

@@ -7,7 +7,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_base::text::line;
-use ganglion_services::quorum::stake_to_certify;
+use ganglion_runtime::status::quorum::stake_to_certify;
 
 use super::SubmitArgs;
 use super::record::has_heats;

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use ganglion_api::OutcomeKind;
 use ganglion_base::diagnostics::{Code, Diagnose as _, Fault};
 use ganglion_base::pause;
-use ganglion_services::codes::FINAL_REFUSALS;
+use ganglion_runtime::codes::FINAL_REFUSALS;
 
 use super::journal::{Entry, Journal};
 use super::signed::Signed;

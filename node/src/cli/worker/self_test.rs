@@ -10,7 +10,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_config::intended_track;
 use ganglion_openai::SET_MODEL_ADVICE;
-use ganglion_runtime::workers::server_options;
+use ganglion_runtime::rounds::workers::server_options;
 use ganglion_types::{Manifest, Role};
 use serde_json::{Value, json};
 
@@ -23,7 +23,8 @@ use crate::cli::model::{chosen_track, track_params};
 use crate::cli::subnet::tracks;
 use crate::cli::{Global, join, output};
 use crate::config::Config;
-use crate::manifest::{self, round::RoundTimes};
+use crate::manifest;
+use crate::manifest::round::RoundTimes;
 use crate::models::ServerOptions;
 use crate::models::self_test::{self, Check, Outcome, PROMPTS, Plan};
 

@@ -1,8 +1,8 @@
 //! Assertions about rounds, notices, links, anchors and halts.
 
 use ganglion_base::document::{Field, Notes, Section, take};
-use ganglion_services::notices::CODES as NOTICE_CODES;
-use ganglion_services::rounds::CAUSE_CODES;
+use ganglion_runtime::rounds::report::CAUSE_CODES;
+use ganglion_runtime::status::notices::CODES as NOTICE_CODES;
 
 use super::{Of, unknown};
 use crate::measure::Scope;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::shell_word;
 use ganglion_chain::{Anchor, AnchorError, Finality, Found};
-use ganglion_services::anchors::chains::{Options, open};
+use ganglion_runtime::anchors::chains::{Options, open};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Epoch, Manifest, SubnetId, hex};
 use tokio::task::JoinSet;

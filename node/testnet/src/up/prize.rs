@@ -9,7 +9,7 @@ use ganglion_api::Client;
 use ganglion_base::files::shell_word;
 use ganglion_base::units::show_ms;
 use ganglion_chain::prize::{Account, parse_tokens};
-use ganglion_services::prizes::round_tokens;
+use ganglion_runtime::prizes::round_tokens;
 use ganglion_types::sign::tagged_hash;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;

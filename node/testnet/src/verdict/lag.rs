@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_base::text::counted;
-use ganglion_services::LAGGING;
+use ganglion_runtime::driver::lag::LAGGING;
 
 use crate::behaviour::Behaviour;
 use crate::observe::{NodeView, Observation};

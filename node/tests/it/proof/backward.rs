@@ -1,6 +1,6 @@
 //! Backward proofs in both verifiers.
 
-use ganglion_services::proof::Claim;
+use ganglion_runtime::proofs::Claim;
 use ganglion_types::extensions::Rules;
 
 use super::*;

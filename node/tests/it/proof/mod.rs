@@ -9,7 +9,7 @@ use std::path::Path;
 
 use ganglion::api::types::Status;
 use ganglion_consensus::proof::Checkpoint;
-use ganglion_services::proof::{BackwardProof, ProofFile, check};
+use ganglion_runtime::proofs::{BackwardProof, ProofFile, check};
 use ganglion_types::{
     Canonical, Certificate, CommitteeMembers, Cut, Epoch, EpochProof, Operation, Rao, Round,
     VoteType, limits,
@@ -180,7 +180,7 @@ fn assert_verdicts(files: &Files, checkpoint: Checkpoint, subdirectory: &str) {
         } else {
             check(bytes, checkpoint).map(drop)
         };
-        let found = found.as_ref().err().map(ganglion_services::proof::Refusal::code);
+        let found = found.as_ref().err().map(ganglion_runtime::proofs::Refusal::code);
         if found != *code {
             wrong.push((name, found, *code));
         }

@@ -1,6 +1,6 @@
 //! Tampered proof files, each with the error code that a verifier must report.
 
-use ganglion_services::proof::{ProofFile, SCHEMA};
+use ganglion_runtime::proofs::{ProofFile, SCHEMA};
 use ganglion_types::{
     Certificate, CommitteeMembers, CutId, Digest, Epoch, EpochProof, Hotkey, MerkleProof, Round,
     Signature, SubnetId, Vote, VoteType, hex,

@@ -5,7 +5,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 
 use ganglion::config::SETTINGS;
-use ganglion_services::metrics::table::{self, Label, Metric, Values};
+use ganglion_runtime::metrics::table::{self, Label, Metric, Values};
 use serde_json::{Value, json};
 
 use crate::docs::help;

@@ -4,7 +4,7 @@
 use std::fs;
 
 use ganglion_chain::prize::Book;
-use ganglion_services::prizes::RefereeSettings;
+use ganglion_runtime::prizes::RefereeSettings;
 use ganglion_subnet::queue::Accounts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -12,10 +12,10 @@ use ganglion::config::Worker;
 use ganglion::view::View;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
-use ganglion_runtime::blobs::Blobs;
 use ganglion_runtime::driver::{Arrived, Driver, DriverMessage};
-use ganglion_runtime::jobs;
-use ganglion_runtime::workers::{Setup, Workers};
+use ganglion_runtime::rounds::blobs::Blobs;
+use ganglion_runtime::rounds::jobs;
+use ganglion_runtime::rounds::workers::{Setup, Workers};
 use ganglion_subnet::scoring::RoundResult;
 use ganglion_subnet::{
     AnswerToken, AskId, Behaviour, Channel, Config, Effect, GossipToken, Input, Job, MinerScore,

@@ -9,13 +9,14 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use ganglion_base::pause;
-use ganglion_services::prizes::RefereeSettings;
+use ganglion_runtime::prizes::RefereeSettings;
 use ganglion_watchdog::WATCHDOG;
 use serde_json::Value;
 
-pub(crate) use self::compare::differences;
 use crate::support::process::{Node, free_port, peer_of};
 use crate::support::run::{CommandOutput, Ganglion};
+
+pub(crate) use self::compare::differences;
 
 /// A released commit, which is also the name of its fixture directory.
 #[derive(Clone, Copy)]

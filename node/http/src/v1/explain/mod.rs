@@ -19,7 +19,7 @@ use axum::response::{IntoResponse, Response};
 use ganglion_api::types::Amount;
 use ganglion_api::{ExplainedRow, Explanation, TrackOutcome};
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
-use ganglion_runtime::epochs::{EffectiveWeights, not_kept, result};
+use ganglion_runtime::history::epochs::{EffectiveWeights, not_kept, result};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Epoch, Hyperparameters, Rao, Role, Uid};
 use serde::Deserialize;

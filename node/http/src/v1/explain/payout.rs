@@ -8,7 +8,7 @@ use ganglion_api::{describe_challenger, show_capped_lead};
 use ganglion_base::text::counted;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_runtime::earnings::payments::Payments;
-use ganglion_services::proof::explains_pay;
+use ganglion_runtime::proofs::explains_pay;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Extensions, Rao};
 

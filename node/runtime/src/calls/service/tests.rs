@@ -1,10 +1,10 @@
-use ganglion_services::fixture::{close, genesis, hotkey, key};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{
     Body, Coldkey, Epoch, Item, Manifest, Operation, Rao, RegistryOp, Track, Tracks, op, sign,
 };
 
 use super::*;
+use crate::fixture::{close, genesis, hotkey, key};
 
 const MINER: Hotkey = Hotkey::new([1; 32]);
 const REJECTED: ProbeFailure = ProbeFailure::Rejected;

@@ -9,12 +9,12 @@ use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_ms;
 use ganglion_config::package::{Consents, Project};
 use ganglion_package::{DataError, Installed, check_data, check_marking};
-use ganglion_services::notices::Level;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Hyperparameters, Role};
 use ganglion_worker::{Enforcement, Launch, Program, TestData};
 
 use super::schedule::Schedule;
+use crate::status::notices::Level;
 
 /// Number of epochs before an upgrade at which the new program is started, so that it loads in
 /// time.

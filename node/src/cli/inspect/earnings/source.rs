@@ -8,8 +8,8 @@ use ganglion_chain::prize::Note;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::restart::stored_state;
 use ganglion_runtime::earnings::{Selection, statement};
-use ganglion_services::Sources;
-use ganglion_services::prizes::Notes;
+use ganglion_runtime::history::sources::Sources;
+use ganglion_runtime::prizes::Notes;
 use ganglion_storage::files::layout::is_parent_dir;
 use ganglion_types::{Coldkey, Rao};
 

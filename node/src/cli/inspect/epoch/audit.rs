@@ -11,7 +11,7 @@ use comfy_table::{Cell, Color};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::{files, text};
 use ganglion_consensus::ledger::stages::{Stage, stages};
-use ganglion_services::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
+use ganglion_runtime::proofs::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Cut, Epoch, Manifest};
 use serde_json::{Value, json};

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
-use ganglion_services::audit::ASK_AN_ARCHIVE;
+use ganglion_runtime::proofs::audit::ASK_AN_ARCHIVE;
 
 use super::{marking, payout};
 use crate::api::Explanation;

@@ -6,9 +6,9 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_chain::Found;
 use ganglion_persist::restart::stored_state;
-use ganglion_services::Sources;
-use ganglion_services::anchors::AnchorStatus;
-use ganglion_services::proof::{
+use ganglion_runtime::anchors::AnchorStatus;
+use ganglion_runtime::history::sources::Sources;
+use ganglion_runtime::proofs::{
     BackwardError, BuildError, FILE_BYTES_MAX, HeaderProof, Payee, ProofFile, build, forward_remedy,
 };
 use ganglion_types::{Epoch, SubnetId};

@@ -2,7 +2,7 @@
 
 use ganglion_consensus::ledger::ResultExtensions;
 use ganglion_consensus::proof::Checkpoint;
-use ganglion_services::proof::{BackwardProof, Claim, Refusal};
+use ganglion_runtime::proofs::{BackwardProof, Claim, Refusal};
 use ganglion_types::Rao;
 use serde_json::json;
 

@@ -10,12 +10,11 @@ use std::sync::Arc;
 use clap::Args;
 use ganglion_api::TrackOutcome;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::footprint;
-use ganglion_base::footprint::quoting_bytes;
+use ganglion_base::footprint::{self, quoting_bytes};
 use ganglion_base::text;
 use ganglion_consensus::ledger::{ResultExtensions, ResultRow, State};
 use ganglion_consensus::proof::{Checkpoint, ProofError, Proven};
-use ganglion_services::proof::{BackwardProof, FILE_BYTES_MAX, ProofFile, Refusal, check};
+use ganglion_runtime::proofs::{BackwardProof, FILE_BYTES_MAX, ProofFile, Refusal, check};
 use ganglion_types::{CutId, Epoch, EpochProof, SubnetId};
 use serde_json::{Value, json};
 
