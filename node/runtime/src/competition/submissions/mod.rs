@@ -82,10 +82,10 @@ impl MachineProblem {
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// The setting `submission_quota` in bytes; `None` means `auto`.
-    pub(crate) quota: Option<u64>,
-    pub(crate) host_leader: bool,
-    pub(crate) host_track: Option<String>,
-    pub(crate) offer_leader: bool,
+    pub quota: Option<u64>,
+    pub host_leader: bool,
+    pub host_track: Option<String>,
+    pub offer_leader: bool,
 }
 
 /// A node's submissions. Clones share the same state.
